@@ -21,7 +21,13 @@ import {
   withRestored,
 } from '@kvstore/backup';
 import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
-import { clusterTagOf, type FrameCodec, type Lanes, type Subjects } from '@kvstore/contract';
+import {
+  clusterTagOf,
+  type FrameCodec,
+  isFailure,
+  type Lanes,
+  type Subjects,
+} from '@kvstore/contract';
 import type { Keyring } from '@kvstore/encryption';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -161,7 +167,7 @@ async function open(
 /** A linearizable read shows that the leader is the present one, and has committed all that came before its term. */
 async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
   const read = await client.get(ANY_KEY, STATUS_MS);
-  if (read.kind === 'failure') return undefined;
+  if (isFailure(read)) return undefined;
   const members = (await client.status(STATUS_MS)).flatMap(({ consensus }) => consensus ?? []);
   if (!members.some(({ role }) => role === 'leader')) return undefined;
   return Math.max(...members.map(({ commitIndex }) => commitIndex));

@@ -2,7 +2,7 @@
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { needsUpgrade } from '@kvstore/cluster-client';
-import { failure, faultsOf } from '@kvstore/contract';
+import { failure, faultsOf, isFailure } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
@@ -206,7 +206,7 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
 
 async function faultyMembers({ kv, identity }: Service): Promise<string | undefined> {
   const nodes = await kv.status(INQUIRY_MS);
-  if ('code' in nodes) return nodes.detail;
+  if (isFailure(nodes)) return nodes.detail;
   const members = clusterStatus(identity, nodes, kv).groups.flatMap((group) => group.members);
   const faulty = members.flatMap((member) => {
     const faults = faultsOf(member);

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createPort, type Server, type Socket } from 'node:net';
 import type { InitResult } from '@kvstore/cluster-client';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { listenError, Shutdown } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';
 import { REQUEST_ID_HEADER, requestIdOf, writeProblem } from '@kvstore/nest-kit';
@@ -90,7 +90,7 @@ export class WaitingServer {
     response.setHeader('connection', 'close');
     const [path] = (request.url ?? '').split('?');
     const result = await this.#resultOf(request, path);
-    if ('code' in result) {
+    if (isFailure(result)) {
       const given = request.headers[REQUEST_ID_HEADER];
       writeProblem(response, result, requestIdOf(typeof given === 'string' ? given : undefined));
       return;
@@ -110,7 +110,7 @@ export class WaitingServer {
     // The reason names other nodes, and this route needs no token.
     if (path === '/readyz') return failure('UNAVAILABLE', 'This node has no store: see its log.');
     const caller = this.#tokens?.admit(headers.authorization);
-    if (caller?.kind === 'failure') return caller;
+    if (isFailure(caller)) return caller;
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
     // A page of another site can send a POST without being asked.
     if (headers.origin !== undefined) {
@@ -120,8 +120,6 @@ export class WaitingServer {
       );
     }
     const result = await this.#waiting.init();
-    return result.kind === 'failure'
-      ? result
-      : { founded: result.founded, members: result.members };
+    return isFailure(result) ? result : { founded: result.founded, members: result.members };
   }
 }

@@ -23,6 +23,7 @@ import {
   type BackupRequest,
   type Failure,
   failure,
+  isFailure,
   type MemberList,
   type MemberRequest,
 } from '@kvstore/contract';
@@ -186,7 +187,7 @@ export class MemoryKvClient implements KvClient {
     const { revision } = this.#machine;
     if (revision < at.revision) return { kind: 'none', revision };
     const answer = await this.query(changes(at.revision - 1, { at }), EVENTUAL, waitMs);
-    if (answer.kind === 'failure') return { kind: 'unreadable' };
+    if (isFailure(answer)) return { kind: 'unreadable' };
     return { kind: 'changes', result: answer.result, revision };
   }
 

@@ -1,5 +1,6 @@
 /** Asks the cluster to add this node, and waits until it is a voter. */
 import type { ClusterClient } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { NodeId } from '@kvstore/std';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -22,17 +23,18 @@ export async function becomeMember(
   const beganMs = performance.now();
   for (;;) {
     const list = await client.members({ kind: 'list' }, ASK_MS);
-    const role =
-      list.kind === 'failure' ? undefined : list.members.find((each) => each.node === node)?.role;
+    const role = isFailure(list)
+      ? undefined
+      : list.members.find((each) => each.node === node)?.role;
     // Why: the voter of this name may be a disk that this node has lost. Its consensus then logs that.
     if (role === 'voter' && (await takesPart(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';
     }
-    isJoining ||= list.kind !== 'failure' && role !== 'voter';
-    if (list.kind !== 'failure' && role === undefined) {
+    isJoining ||= !isFailure(list) && role !== 'voter';
+    if (!isFailure(list) && role === undefined) {
       const added = await client.members({ kind: 'add', node }, ASK_MS);
-      if (added.kind === 'failure') {
+      if (isFailure(added)) {
         // Its disk or its name has been a member's before.
         const isFinal = added.code === 'INVALID_ARGUMENT';
         // Its parts are still starting.

@@ -9,6 +9,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { backoffMs, type NodeId } from '@kvstore/std';
 import type { Membership } from './become-member.ts';
@@ -66,7 +67,7 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     if (attempts > 0) await wait(backoffMs(RETRY, attempts - 1));
     const list = await client.members({ kind: 'list' }, ASK_MS);
-    if (list.kind === 'failure') {
+    if (isFailure(list)) {
       cause = list.detail;
       continue;
     }
@@ -86,7 +87,7 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
       return refuse('it runs, and answers the leader');
     }
     const removed = await client.members({ kind: 'remove', node: lost }, ASK_MS);
-    if (removed.kind !== 'failure') {
+    if (!isFailure(removed)) {
       return log.event('info', `${node} has replaced ${lost}, which is removed from the cluster`);
     }
     cause = removed.detail;

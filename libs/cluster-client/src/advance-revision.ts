@@ -1,5 +1,5 @@
 /** Moves the revision of an empty cluster ahead, for a restore of everything. */
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { RejectCode, type RetainedOutcome } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import type { KvClient } from './kv-client.ts';
@@ -13,7 +13,7 @@ export async function advanceRevision(
   timeoutMs: number,
 ): Promise<RetainedOutcome | Failure> {
   const result = await client.write({ kind: 'advance-revision', ...WRITE, to }, timeoutMs);
-  if (result.kind === 'failure') return result;
+  if (isFailure(result)) return result;
   const { outcome } = result;
   if (outcome.kind === 'retained') return outcome;
   assert(

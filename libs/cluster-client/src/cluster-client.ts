@@ -6,18 +6,19 @@ import {
   type ConsensusStatus,
   ControlOperation,
   type EncryptionRequest,
-  FEATURE_LEVEL,
   type Failure,
   failure,
+  FEATURE_LEVEL,
   FrameCodec,
   type FrameSecret,
   type GatewayClaim,
+  isFailure,
   type Lanes,
   type MemberList,
   type MemberRequest,
-  SenderRole,
   type Protection,
   type ReportedProtection,
+  SenderRole,
   type StatusRequest,
   type StorageStatus,
   Subjects,
@@ -333,7 +334,7 @@ export class ClusterClient implements KvClient, FeedSource {
       const result = await this.#atLevel(levelOf(request), leftMs, (ms) =>
         this.#writer.write(request, ms, revision, route),
       );
-      if (result.kind === 'failure') return result;
+      if (isFailure(result)) return result;
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
         if (allowedBy !== undefined) return { kind: 'decided', outcome: result };
         this.#withSchemas.add(request.namespace);

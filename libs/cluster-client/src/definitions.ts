@@ -5,7 +5,7 @@
  * Changes need feature level 9, and a single node raises its level for them. While a cluster has a
  * lower one, every call fails with UNAVAILABLE.
  */
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {
   type DefinitionChange,
   type DefinitionChangedOutcome,
@@ -34,7 +34,7 @@ export class Definitions {
     const invalid = invalidDefinitionChange({ id, change: { kind: 'delete' } });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs, LINEARIZABLE);
-    return 'code' in found ? found : found[0];
+    return isFailure(found) ? found : found[0];
   }
 
   /** All of a kind, by namespace and name. The time limit is for each page of 500. */
@@ -94,7 +94,7 @@ export class Definitions {
     do {
       const query = { kind: 'definitions', prefix, resumeAt } as const;
       const answer = await this.#client.query(query, options, timeoutMs);
-      if (answer.kind === 'failure') return answer;
+      if (isFailure(answer)) return answer;
       found.push(...answer.result.definitions);
       ({ resumeAt } = answer.result);
     } while (resumeAt !== undefined);
@@ -112,7 +112,7 @@ export class Definitions {
     const origin = { namespace: 'default', principal: this.#principal, idempotencyKey: undefined };
     const command = { kind: 'change-definition', ...origin, id, ifVersion, change } as const;
     const done = await this.#client.write(command, timeoutMs);
-    if (done.kind === 'failure') return done;
+    if (isFailure(done)) return done;
     const { outcome } = done;
     if (outcome.kind === 'rejected') return failureOf(outcome);
     assert(outcome.kind === 'definition-changed', 'a write with the outcome of another kind');

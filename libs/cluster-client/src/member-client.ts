@@ -10,6 +10,7 @@ import {
   failure,
   type Failure,
   type FrameCodec,
+  isFailure,
   isStoragesBehind,
   type MemberList,
   type MemberQuestion,
@@ -71,7 +72,7 @@ export class MemberClient {
         if (answer.kind === 'not-leader' && answer.leader !== undefined) {
           routing.hint(leader, answer.leader);
         }
-        if (answer.kind === 'failure') {
+        if (isFailure(answer)) {
           // Why not at once: the reason may have passed at the next attempt.
           const passes = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
           if (!passes) return isUnanswered ? unknown() : answer;

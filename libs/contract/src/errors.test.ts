@@ -1,4 +1,4 @@
-import { ErrorCodes, errorRow, failure } from './errors.ts';
+import { ErrorCodes, errorRow, failure, FailureException, orThrow } from './errors.ts';
 
 describe('the error table', () => {
   test('every code has a status on every protocol, a title and a remedy', () => {
@@ -27,4 +27,11 @@ describe('the error table', () => {
       retryAfterMs: 5,
     });
   });
+});
+
+test('orThrow throws a failure, and returns any other answer', () => {
+  expect(() => orThrow(failure('UNAVAILABLE', 'no leader'))).toThrow(FailureException);
+  for (const answer of [undefined, [], { kind: 'rejected', code: 'UNAVAILABLE' }]) {
+    expect(orThrow(answer)).toBe(answer);
+  }
 });

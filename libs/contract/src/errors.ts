@@ -284,6 +284,11 @@ export function failure(
   return { kind: 'failure', code, detail, ...more };
 }
 
+/** Tells a `Failure` from any other answer, including one that has a `code` of its own. */
+export function isFailure(answer: object | undefined): answer is Failure {
+  return answer !== undefined && 'kind' in answer && answer.kind === 'failure';
+}
+
 /** Carries a `Failure` out of a decoder or handler of the public API. Cores never throw it. */
 export class FailureException extends Error {
   override readonly name = 'FailureException';
@@ -293,6 +298,14 @@ export class FailureException extends Error {
     super(failure.detail);
     this.failure = failure;
   }
+}
+
+/** Returns the answer, or throws it as a `FailureException` if it is a failure. */
+export function orThrow<Answer extends object | undefined>(
+  answer: Answer,
+): Exclude<Answer, Failure> {
+  if (isFailure(answer)) throw new FailureException(answer);
+  return answer as Exclude<Answer, Failure>;
 }
 
 /** Refuses a request as INVALID_ARGUMENT. */

@@ -95,7 +95,16 @@ export {
   encodePullReply,
 } from './entries.ts';
 export type { Archived, Live, LogEntry, Pull, PullReply } from './entries.ts';
-export { ErrorCodes, errorRow, failure, FailureException, GrpcStatus, refuse } from './errors.ts';
+export {
+  ErrorCodes,
+  errorRow,
+  failure,
+  FailureException,
+  GrpcStatus,
+  isFailure,
+  orThrow,
+  refuse,
+} from './errors.ts';
 export type { ErrorCode, Failure, JsonValue } from './errors.ts';
 export {
   claimedKind,

@@ -1,7 +1,7 @@
 /** Runs the protocol in a gateway: a round every second by default, and what it shows in the log, the status and the metrics. */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Peer } from '@kvstore/mirrors';
 import type { Clock, Timer, Timers } from '@kvstore/std';
@@ -73,7 +73,7 @@ export class Failover {
   /** The other region takes this as a promise, so it reads the state again. */
   async report(): Promise<FailoverReply | Failure> {
     const region = await this.#parts.home.read();
-    if ('code' in region) return region;
+    if (isFailure(region)) return region;
     const { peer = 'ok', witness = 'ok' } = this.#problems;
     return { ...encodeReport({ ...region, isServing: this.#protocol.isServing }), peer, witness };
   }
@@ -133,7 +133,7 @@ export class Failover {
     switch (request.kind) {
       case 'read': {
         const region = await home.read();
-        return 'code' in region ? undefined : region;
+        return isFailure(region) ? undefined : region;
       }
       case 'ask':
         return this.#ask();

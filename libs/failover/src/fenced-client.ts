@@ -6,7 +6,7 @@
  * served, and so are reads that may be stale: `eventual` ones, those at a revision, and the change feed.
  */
 import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
 
 const UNFENCED: ReadonlySet<Query['kind']> = new Set([
@@ -61,7 +61,7 @@ export class FencedClient implements KvClient {
     const refusal = this.#refusal();
     if (refusal !== undefined) return refusal;
     const result = await this.#client.write(request, timeoutMs, allowedBy);
-    if (result.kind === 'failure' || this.#refusal() === undefined) return result;
+    if (isFailure(result) || this.#refusal() === undefined) return result;
     return result.outcome.kind === 'rejected' ? (this.#refusal() ?? result) : LATE;
   };
 

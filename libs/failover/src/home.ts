@@ -3,7 +3,7 @@
  * in JSON. Each cluster, generation and key has its own, so a store that starts over begins with none.
  */
 import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { advance, demote, generationOf, isIncomplete, promote } from '@kvstore/mirrors';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
@@ -33,9 +33,9 @@ export class Home {
   /** Why the role last: a store that has yielded counts as fenced only if it is demoted after that. */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(KIND, this.#timeoutMs);
-    if ('code' in all) return all;
+    if (isFailure(all)) return all;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
-    if (mirror.kind === 'failure') return mirror;
+    if (isFailure(mirror)) return mirror;
     const { role, source, turn } = mirror.result;
     const [cluster, generation] = [this.#cluster(), generationOf(mirror.revision)];
     const { name } = this.#idOf({ cluster, generation });
@@ -61,18 +61,18 @@ export class Home {
       region.version,
       this.#timeoutMs,
     );
-    return done.kind === 'failure' ? undefined : done.version;
+    return isFailure(done) ? undefined : done.version;
   }
 
   /** Returns why not. */
   async promote(): Promise<Failure | undefined> {
     const done = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
-    return 'code' in done ? done : undefined;
+    return isFailure(done) ? done : undefined;
   }
 
   async demote(): Promise<Failure | undefined> {
     const done = await demote(this.#client, this.#timeoutMs);
-    return 'code' in done ? done : undefined;
+    return isFailure(done) ? done : undefined;
   }
 
   /** Why the state first: a generation without one belongs to no pair. */
@@ -84,9 +84,9 @@ export class Home {
     const id = this.#idOf({ cluster: region.cluster, generation });
     const body = encodeUtf8(JSON.stringify(state));
     const stored = await this.#definitions.set(id, body, 0, this.#timeoutMs);
-    if (stored.kind === 'failure' && stored.code !== 'CONDITION_FAILED') return stored;
+    if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
     const done = await advance(this.#client, generation, this.#timeoutMs);
-    return 'code' in done ? done : undefined;
+    return isFailure(done) ? done : undefined;
   }
 
   #idOf({ cluster, generation }: Pick<Region, 'cluster' | 'generation'>): DefinitionId {

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror } from '@kvstore/api';
 import type { QueryOptions } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
@@ -18,7 +18,7 @@ import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
 import { heldCursor } from './source/hold.ts';
-import { ask, isFailure, TIMEOUT_MS } from './store.ts';
+import { ask, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -263,7 +263,7 @@ export class Follower {
     const { client, link } = this.#parts;
     const { namespace = '', prefix = '' } = link.edge ?? {};
     const found = await client.query({ kind: 'mirror' }, EVENTUAL, TIMEOUT_MS);
-    if (found.kind === 'failure') return found;
+    if (isFailure(found)) return found;
     let state: MirrorState | Failure = found.result;
     if (state.role === 'primary') {
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };

@@ -5,11 +5,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import type { Status } from './status.ts';
-import { type MirrorClient, must, ORIGIN, TIMEOUT_MS } from './store.ts';
+import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 import { isOfEarlierRelease } from './succession.ts';
 
 interface Stored {
@@ -26,7 +27,7 @@ export async function knownPeer(
   if (state.turn === 0) return undefined;
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
-  const { writer, peer } = JSON.parse(decodeUtf8(must(found).body)) as Stored;
+  const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
   // A restore raises the lineage of a promoted standby, and its cursor at the source stays.
   const isOfSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && isOfSource) return peer;
@@ -41,7 +42,7 @@ export async function rememberPeer(
   if (isDeepStrictEqual(await knownPeer(client, state), peer)) return;
   const stored: Stored = { writer: historyId(clusterOf(client), state.lineage), peer };
   const body = encodeUtf8(JSON.stringify(stored));
-  must(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
+  orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
 }
 
 /** The pages of an earlier release have no turn, so its successor stores that of its demotion. */

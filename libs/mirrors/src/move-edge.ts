@@ -1,9 +1,10 @@
 /** An edge whose source fails looks among its addresses for the region that has replaced that source. */
+import { isFailure } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
 import { historyId } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
 import { follow } from './roles.ts';
-import { isFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
+import { type MirrorClient, TIMEOUT_MS } from './store.ts';
 
 /** Returns whether it follows that region now. It serves the keys that it has while it copies. */
 export async function moveEdge(

@@ -1,6 +1,7 @@
 /** Asks the other region for its role. It demotes a primary that was replaced, and reports two primaries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';
+import { isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { clusterOf } from '@kvstore/sinks';
 import type { MirrorState } from '@kvstore/state-machine';
@@ -10,7 +11,7 @@ import { knownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
 import { demote, generationOf, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
-import { ask, caught, isFailure, type MirrorClient, must, TIMEOUT_MS } from './store.ts';
+import { ask, caught, type MirrorClient, TIMEOUT_MS } from './store.ts';
 import { isOfEarlierRelease, mustYield } from './succession.ts';
 import { copiedBy } from './uncopied.ts';
 
@@ -113,7 +114,7 @@ export class PeerMonitor {
     if (!mustYield(own, other)) return false;
     if (!hasWitness) return true;
     // The older generation of a pair yields or advances by itself. If this one stepped down too, none would serve.
-    const { pair, generation } = must(
+    const { pair, generation } = orThrow(
       await link.peer.call<ReplyOf<'FailoverStatus'>>(
         'GET',
         '/admin/failover',
@@ -138,7 +139,7 @@ export class PeerMonitor {
     // Why again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
     if (isPrimary || (state.cursor === 0 && copied > 0))
-      must(await demote(client, TIMEOUT_MS, copied));
+      orThrow(await demote(client, TIMEOUT_MS, copied));
     if (isPrimary) {
       const remedy = `run kvstore mirror status, and see ${manualPage('operate/regions')}`;
       log.event('error', 'this store is demoted, because the other region was promoted', {

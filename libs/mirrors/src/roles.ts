@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
 import {
   type MirrorAction,
@@ -13,15 +13,7 @@ import {
 import { encodeUtf8, revision } from '@kvstore/std';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
-import {
-  caught,
-  isFailure,
-  type MirrorClient,
-  must,
-  ORIGIN,
-  refuse,
-  sharedDefinitions,
-} from './store.ts';
+import { caught, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 import type { Status } from './status.ts';
 import { copiedBy } from './uncopied.ts';
 
@@ -63,7 +55,7 @@ export async function mirrorState(
   options = LINEARIZABLE,
 ): Changed {
   const answer = await client.query({ kind: 'mirror' }, options, timeoutMs);
-  return answer.kind === 'failure' ? answer : answer.result;
+  return isFailure(answer) ? answer : answer.result;
 }
 
 /** From then on the store takes no writes. `copied`: its successor has the revisions up to this one. */
@@ -93,7 +85,7 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
   return caught(async () => {
     const cluster = clusterOf(client);
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
-    const hello = must(
+    const hello = orThrow(
       await peer.call<Partial<MirrorReadResponse>>(
         'GET',
         '/mirror/page',
@@ -112,7 +104,7 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
         'The source asks for credentials that are not stored in it, and this store would serve its keys to all. Set auth_token_file or tls.client_auth here, too.',
       );
     }
-    const { result: state, revision: own } = must(
+    const { result: state, revision: own } = orThrow(
       await client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs),
     );
     const role = edge === undefined ? 'standby' : 'edge';
@@ -148,7 +140,7 @@ export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) 
 
 export async function control(client: Client, action: MirrorAction, timeoutMs: number): Changed {
   const done = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
-  if (done.kind === 'failure') return done;
+  if (isFailure(done)) return done;
   if (done.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
   const { code, detail } = done.outcome;
   const isPassing = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
@@ -168,7 +160,7 @@ async function expectNoDefinitions(client: MirrorClient): Promise<void> {
 /** Whether the peer has every write of this store, which is demoted. */
 async function isCopiedBy(client: MirrorClient, peer: Peer, state: MirrorState, timeoutMs: number) {
   if (state.role !== 'demoted') return false;
-  const other = must(await peerStatus(peer, timeoutMs));
+  const other = orThrow(await peerStatus(peer, timeoutMs));
   return ((await copiedBy(client, other)) ?? -1) >= state.changedRevision;
 }
 

@@ -1,6 +1,6 @@
 /** The calls of mirrors to their own cluster. They throw `FailureException`. */
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import type { FoundDefinition, Query, ResultOf, StoredRecord } from '@kvstore/state-machine';
 import { isLocalDefinition } from '@kvstore/state-machine';
 
@@ -19,7 +19,7 @@ export async function ask<const Asked extends Query>(
   client: Pick<KvClient, 'query'>,
   query: Asked,
 ): Promise<ResultOf<Asked>> {
-  return must(await client.query(query, LINEARIZABLE, TIMEOUT_MS)).result;
+  return orThrow(await client.query(query, LINEARIZABLE, TIMEOUT_MS)).result;
 }
 
 /** Those that a standby shares with its source. */
@@ -37,15 +37,6 @@ export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefi
 /** The log time at which it was written. */
 export function timeOf(record: StoredRecord): number {
   return record.kind === 'value' ? record.updatedAt : record.removedAt;
-}
-
-export function isFailure(answer: object): answer is Failure {
-  return 'kind' in answer && answer.kind === 'failure';
-}
-
-export function must<Answer extends object>(answer: Answer): Exclude<Answer, Failure> {
-  if (isFailure(answer)) throw new FailureException(answer);
-  return answer as Exclude<Answer, Failure>;
 }
 
 export function refuse(detail: string): never {

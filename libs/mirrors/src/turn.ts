@@ -9,7 +9,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { clusterOf } from '@kvstore/sinks';
 import {
@@ -26,16 +26,7 @@ import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';
 import { END, parsePosition, positionText, START, storedPosition } from './position.ts';
-import {
-  ask,
-  isFailure,
-  type MirrorClient,
-  must,
-  NOTHING,
-  ORIGIN,
-  sharedDefinitions,
-  TIMEOUT_MS,
-} from './store.ts';
+import { ask, type MirrorClient, NOTHING, ORIGIN, sharedDefinitions, TIMEOUT_MS } from './store.ts';
 
 export interface TurnParts {
   readonly client: MirrorClient;
@@ -273,7 +264,7 @@ export class Turn {
 
   async #write(items: Uint8Array): Promise<Outcome> {
     const step = { turn: this.#state.turn, step: (this.#step += 1), items };
-    const { outcome } = must(
+    const { outcome } = orThrow(
       await this.#parts.client.write({ kind: 'mirror-apply', ...ORIGIN, ...step }, TIMEOUT_MS),
     );
     if (outcome.kind !== 'rejected') return outcome;

@@ -1,6 +1,7 @@
 /** What a former primary has, and the other region lacks. All functions throw `FailureException`. */
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
 import {
   decodeMirrorItems,
@@ -12,7 +13,7 @@ import type { Peer } from './peer.ts';
 import { isForeign } from './source/fingerprint.ts';
 import { settingItems } from './source/settings.ts';
 import type { Status } from './status.ts';
-import { ask, type MirrorClient, must, refuse, sharedDefinitions, TIMEOUT_MS } from './store.ts';
+import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from './store.ts';
 import { isSuccessor } from './succession.ts';
 
 /** The name of a setting in a message, and a text that is equal if the setting is. */
@@ -20,7 +21,7 @@ export type Setting = readonly [name: string, content: string];
 
 /** The other region has the revisions of this store up to this one. Undefined: that is not known. */
 export async function copiedBy(client: MirrorClient, other: Status): Promise<number | undefined> {
-  const { result, revision } = must(
+  const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
   const { cursor = 0, known_peer: known } = other;
@@ -42,7 +43,7 @@ export async function differingSettings(
   timeoutMs: number,
 ): Promise<string[]> {
   const fields = { mirror: clusterOf(client), acknowledged: 0, level: FEATURE_LEVEL };
-  const { settings, rules = '' } = must(
+  const { settings, rules = '' } = orThrow(
     await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
   );
   if (settings === undefined) refuse('The other region needs an upgrade for that.');

@@ -11,7 +11,7 @@
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
  */
 import { FieldError } from '@kvstore/api';
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
 import type { Trace, TraceFields } from '@kvstore/tracing';
@@ -262,10 +262,6 @@ export class Calls {
       schemas: this.#parts.stores.schemas,
     };
   }
-}
-
-export function isFailure(answer: object): answer is Failure {
-  return 'kind' in answer && answer.kind === 'failure';
 }
 
 function isTraceable(call: Call): call is TraceableCall {

@@ -25,7 +25,7 @@ export { openVerifiers } from './auth/open-verifiers.ts';
 export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
-export { Calls, type Codec, type Endpoint, isFailure, type TraceableCall } from './call.ts';
+export { Calls, type Codec, type Endpoint, type TraceableCall } from './call.ts';
 export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {

@@ -13,7 +13,7 @@
  *   4. At most `AHEAD_MAX` and one page wait to be sent, however long the receiver is down.
  */
 import type { Definitions } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { type DefinitionChangedOutcome, SINK_CLAIM_MS } from '@kvstore/state-machine';
 import type { Cursor } from './cursor.ts';
@@ -92,7 +92,7 @@ export class Delivery {
       }
       const page = await feed.read(cursor);
       if (signal.aborted) return;
-      if ('code' in page) {
+      if (isFailure(page)) {
         if (page.code === 'REVISION_COMPACTED') return;
         if (page.code === 'PERMISSION_DENIED')
           this.#report({ state: 'denied', detail: page.detail });
@@ -174,10 +174,10 @@ export class Delivery {
     change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
   ): Promise<void> {
     this.#writing = this.#writing.then(async () => {
-      const done = this.#version === undefined ? undefined : await change(this.#version);
-      if (done === undefined) return;
-      this.#version = done.kind === 'failure' ? undefined : done.version;
-      if (done.kind === 'failure') this.stop();
+      const saved = this.#version === undefined ? undefined : await change(this.#version);
+      if (saved === undefined) return;
+      this.#version = isFailure(saved) ? undefined : saved.version;
+      if (isFailure(saved)) this.stop();
     });
     return this.#writing;
   }

@@ -4,6 +4,7 @@
  * decides between gateways that claim at once.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import {
@@ -88,7 +89,7 @@ export class Dispatcher {
   async #poll(): Promise<void> {
     const { client } = this.#parts;
     const found = await this.#definitions.list(SINK_KIND, POLL_MS, EVENTUAL);
-    if ('code' in found) return;
+    if (isFailure(found)) return;
     for (const [name, { turn }] of this.#known) {
       if (found.some(({ id }) => id.name === name)) continue;
       if (turn === undefined) this.#known.delete(name);
@@ -96,7 +97,7 @@ export class Dispatcher {
     }
     if (found.length === 0) return;
     const history = await client.query({ kind: 'retention' }, EVENTUAL, POLL_MS);
-    if (history.kind === 'failure') return;
+    if (isFailure(history)) return;
     await Promise.all(found.map((each) => this.#check(each, history.result)));
   }
 
@@ -129,7 +130,7 @@ export class Dispatcher {
     const isSilent = clock.monotonicMs() - known.sinceMs >= SILENT_MS;
     if (known.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
     const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
-    if (claimed.kind === 'failure' || this.#stop.signal.aborted) return;
+    if (isFailure(claimed) || this.#stop.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
     const delivery = new Delivery(
       {

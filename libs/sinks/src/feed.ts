@@ -15,7 +15,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import type { Change, ChangesResult, MirrorState, Query, ResultOf } from '@kvstore/state-machine';
 import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
 import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
@@ -226,8 +226,7 @@ export class Feed {
   }
 
   async #ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
-    const answer = await this.#parts.client.query(query, LINEARIZABLE, TIMEOUT_MS);
-    if (answer.kind === 'failure') throw new FailureException(answer);
+    const answer = orThrow(await this.#parts.client.query(query, LINEARIZABLE, TIMEOUT_MS));
     return answer.result;
   }
 }

@@ -1,6 +1,6 @@
 /** For the model: the real state machine in virtual time, behind clients that are slow, fail, stall and die. */
 import type { FeedSource, KvClient, QueryAnswer } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { failure, isFailure } from '@kvstore/contract';
 import {
   type Change,
   type Command,
@@ -105,7 +105,7 @@ export class SimulatedStore {
         await this.travel(life);
         if (fails()) return { kind: 'failed' };
         if (revision < at.revision) return { kind: 'none', revision };
-        return answer.kind === 'failure'
+        return isFailure(answer)
           ? { kind: 'unreadable' }
           : { kind: 'changes', result: answer.result, revision };
       },

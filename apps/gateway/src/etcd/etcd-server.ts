@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { isFailure } from '@kvstore/contract';
 import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
@@ -84,7 +85,7 @@ export class EtcdServer {
     const notReadable = async () => {
       const query = { kind: 'compaction', namespace: etcd.namespace } as const;
       const answer = await options.client.query(query, keyspace.serializable, PROBE_MS);
-      return answer.kind === 'failure' ? answer.detail : undefined;
+      return isFailure(answer) ? answer.detail : undefined;
     };
     const pages = { metrics: new EtcdMetrics(etcd.leadership, alarm), notReady, notReadable };
     const json = new JsonEdge(routes, pages, bufferedBytesMax);

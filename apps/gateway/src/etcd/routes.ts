@@ -1,12 +1,11 @@
 /** Puts each handler of etcd's API behind the pipeline of calls, for gRPC and JSON alike. */
-import { type Failure, Limits } from '@kvstore/contract';
+import { type Failure, isFailure, Limits } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import {
   type Call,
   type Calls,
   type Codec,
   type Endpoint,
-  isFailure,
   type OperationContext,
   type Service,
 } from '@kvstore/service';

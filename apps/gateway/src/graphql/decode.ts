@@ -6,13 +6,13 @@
  * reason a GET may only read. Throws `FailureException`, which says what to send instead.
  */
 import { FieldError } from '@kvstore/api';
-import { FailureException, refuse } from '@kvstore/contract';
+import { FailureException, orThrow, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
 import { isExactNumber, nearestName, WHOLE_TEXT } from '@kvstore/std';
 import { refuseCoding } from '../http/content-coding.ts';
 import { digestsIn, verifyBody } from '../http/digests.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
-import { orThrow, timeoutOf } from '../http/parameters.ts';
+import { timeoutOf } from '../http/parameters.ts';
 import { parseQuery, type ParameterTable } from '../http/query.ts';
 import { queryOf } from '../http/request-target.ts';
 import { readJson } from '../http/json/read-json.ts';

@@ -1,13 +1,7 @@
 /** The context of one running document. Resolvers use it to call the store. */
 import type { OperationName, ReplyOf } from '@kvstore/api';
-import { failure, FailureException } from '@kvstore/contract';
-import {
-  type Call,
-  type Calls,
-  isFailure,
-  type MessageEndpoint,
-  messageEndpoint,
-} from '@kvstore/service';
+import { failure, FailureException, isFailure } from '@kvstore/contract';
+import { type Call, type Calls, type MessageEndpoint, messageEndpoint } from '@kvstore/service';
 import { requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 

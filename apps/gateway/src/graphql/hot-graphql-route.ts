@@ -2,6 +2,7 @@
  * `/graphql` as a hot route of `HttpApp`, without Nest's controller and Fastify (ADR 12). The page and
  * streams of events are left to the controller.
  */
+import { isFailure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
 import { wantsEvents, wantsPage } from '../http/accept.ts';
@@ -18,7 +19,7 @@ export function withGraphqlRoute(
   async function answer(exchange: HotExchange): Promise<void> {
     try {
       const caller = await calls.authenticate(exchange.credentials);
-      if (caller.kind === 'failure') {
+      if (isFailure(caller)) {
         audit?.refused('graphql', exchange.method, exchange, caller);
         answerProblem(exchange, caller);
         return;

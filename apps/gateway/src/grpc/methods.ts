@@ -8,7 +8,7 @@ import {
   operationOf,
   type ReplyOf,
 } from '@kvstore/api';
-import { type Failure, FailureException } from '@kvstore/contract';
+import { type Failure, orThrow } from '@kvstore/contract';
 import {
   type Calls,
   type DeclaredName,
@@ -95,7 +95,6 @@ async function respondLarge(
   { read }: GetInput,
   { kv, timeoutMs }: OperationContext,
 ): Promise<void> {
-  const value = await kv.valueOf(found, timeoutMs);
-  if (value.kind === 'failure') throw new FailureException(value);
+  const value = orThrow(await kv.valueOf(found, timeoutMs));
   await call.respondParts(encodeFoundBefore(read, found, value.bytes), value);
 }

@@ -1,7 +1,7 @@
 /** `Watch`: each revision is one message, which is encoded once for all watchers of a range. */
 import { decodeMessage, encodeMessage, streamOf } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { StreamCall, StreamHandler } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
@@ -41,8 +41,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
       const caller = await calls.authenticateWatcher(originOfCall(call).credentials);
       if (call.isEnded) return;
       // Other refusals are reported and audited when the watch begins.
-      if (caller.kind === 'failure' && isOutage(caller))
-        new StreamOutput(call).end(caller, undefined);
+      if (isFailure(caller) && isOutage(caller)) new StreamOutput(call).end(caller, undefined);
       else begin(message, call);
     });
   };

@@ -3,7 +3,7 @@
  * is looked up, so a new route is protected by itself.
  */
 import type { IncomingMessage } from 'node:http';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage, type Service } from '@kvstore/service';
 import { wantsPage } from './accept.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
@@ -42,7 +42,7 @@ export async function refusalBeforeRoute(
   const caller = await calls.authenticate(origin.credentials);
   // `/readyz?verbose` names the members, as the status does, and no operation checks it.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
-  const why = caller.kind === 'failure' ? caller : stores.of(caller).client.refusalOfStatus;
+  const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;
   // That route authenticates again, and reports an outage so that an EventSource reconnects.
   if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;

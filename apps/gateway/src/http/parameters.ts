@@ -1,20 +1,11 @@
 /** Typed values of query parameters. Throws `FailureException`, answered as INVALID_ARGUMENT. */
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Consistency } from '@kvstore/cluster-client';
 import { parseDuration } from '@kvstore/config';
 import { DEFAULT_NAMESPACE, inOrder } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 import type { Query } from './query.ts';
-
-export function orThrow<T extends { readonly kind: string }>(value: T | Failure): T {
-  if (isFailure(value)) throw new FailureException(value);
-  return value;
-}
-
-function isFailure(value: { readonly kind: string }): value is Failure {
-  return value.kind === 'failure';
-}
 
 export function namespaceOf(query: Query): string {
   return query.get('namespace') ?? DEFAULT_NAMESPACE;

@@ -1,5 +1,6 @@
 /** Stores in memory behind real gateways, each of which reaches its peer through a proxy. */
 import { LINEARIZABLE, type WriteResult } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import { MetricRegistry } from '@kvstore/metrics';
 import { Follower, type MirrorLink, Peer } from '@kvstore/mirrors';
 import { type Caller, NO_AUTHENTICATION } from '@kvstore/service';
@@ -142,7 +143,7 @@ export class Region {
 
   async ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
     const answer = await this.client.query(query, LINEARIZABLE, 1_000);
-    if (answer.kind === 'failure') throw new Error(answer.detail);
+    if (isFailure(answer)) throw new Error(answer.detail);
     return answer.result;
   }
 

@@ -1,7 +1,7 @@
 import 'reflect-metadata';
 import { operationNames, operationOf, type RequestOf } from '@kvstore/api';
+import { isFailure } from '@kvstore/contract';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { isFailure } from '@kvstore/service';
 import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
 import { openOperations } from '../../test-support/open-operations.ts';
 

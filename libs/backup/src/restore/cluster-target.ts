@@ -1,7 +1,7 @@
 /** A `RestoreTarget` backed by a running cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
-import { ETCD_PORT_NAMESPACE } from '@kvstore/contract';
+import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
 import {
   type Change,
   type Condition,
@@ -182,7 +182,7 @@ export class ClusterTarget implements RestoreTarget {
   definitions(kind: string): Promise<readonly FoundDefinition[]> {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
-      if (!('code' in found)) return found;
+      if (!isFailure(found)) return found;
       if (this.#isBelow(definitionLevel({ kind, namespace: '', name: '' }))) return [];
       throw unavailable(found);
     });
@@ -201,7 +201,7 @@ export class ClusterTarget implements RestoreTarget {
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
     return this.#retrier.until(async () => {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
-      if (done.kind !== 'failure' || done.code === 'CONDITION_FAILED') return undefined;
+      if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
       if (isFinal || this.#isBelow(definitionLevel(id, body))) return done.detail;
       throw unavailable(done);
@@ -211,7 +211,7 @@ export class ClusterTarget implements RestoreTarget {
   sinks(): Promise<readonly DefinitionId[]> {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(SINK_KIND, TIMEOUT_MS);
-      if (!('code' in found)) return found.map(({ id }) => id);
+      if (!isFailure(found)) return found.map(({ id }) => id);
       if (this.#isBelow(SINKS_LEVEL)) return [];
       throw unavailable(found);
     });
@@ -237,10 +237,10 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
       if (found === undefined) return 0;
-      if ('code' in found) throw unavailable(found);
+      if (isFailure(found)) throw unavailable(found);
       const body = restoredSink(found.body);
       const done = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
-      if (done.kind === 'failure') throw unavailable(done);
+      if (isFailure(done)) throw unavailable(done);
       return found.claim?.expiresAt ?? 0;
     });
   }

@@ -5,7 +5,7 @@ import {
   type KvEntry,
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import {
   type Change,
   CHUNK_BYTES_MAX,
@@ -75,7 +75,7 @@ export async function writeIf<Kind extends OutcomeKind>(
 
 async function decide(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
   const done = await client.write(request, TIMEOUT_MS);
-  if (done.kind === 'failure') throw unavailable(done);
+  if (isFailure(done)) throw unavailable(done);
   return done.outcome;
 }
 
@@ -96,7 +96,7 @@ export async function ask<Asked extends Query>(
   query: Asked,
 ): Promise<ResultOf<Asked>> {
   const answer = await client.query(query, LINEARIZABLE, TIMEOUT_MS);
-  if (answer.kind === 'failure') throw unavailable(answer);
+  if (isFailure(answer)) throw unavailable(answer);
   return answer.result;
 }
 
@@ -106,7 +106,7 @@ export async function entryOf(
 ): Promise<KvEntry | undefined> {
   const request = { namespace, key, ...LINEARIZABLE, atRevision: undefined };
   const found = await client.get(request, TIMEOUT_MS);
-  if (found.kind === 'failure') throw unavailable(found);
+  if (isFailure(found)) throw unavailable(found);
   return found.kind === 'found' ? found.entry : undefined;
 }
 
@@ -140,8 +140,8 @@ export async function removeUnleased(
 /** False: the cluster has keys. */
 export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
   const done = await client.advanceRevision(to, TIMEOUT_MS);
-  if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') throw unavailable(done);
-  return done.kind !== 'failure';
+  if (isFailure(done) && done.code !== 'CONDITION_FAILED') throw unavailable(done);
+  return !isFailure(done);
 }
 
 /** The changes of all namespaces that the cluster still has. Undefined: all were dropped, or they exceed a page. */

@@ -1,6 +1,6 @@
 /** Reads keys of a running cluster as they were at a revision, to compare a backup with them. */
 import type { GetRequest, KvClient } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { type KeptValue, keptValue, type LiveKey } from './live-keys.ts';
@@ -26,7 +26,7 @@ function readerOf(client: ClusterReads, how: Omit<GetRequest, 'namespace' | 'key
   return async ({ namespace, key }) => {
     const found = await client.get({ namespace, key, ...how }, TIMEOUT_MS);
     if (found.kind === 'not-found') return undefined;
-    if (found.kind === 'failure') throw unreadable(found, how.atRevision);
+    if (isFailure(found)) throw unreadable(found, how.atRevision);
     return keptValue(found.entry, (chunks) => chunksOf(client, chunks, how));
   };
 }
@@ -38,7 +38,7 @@ async function* chunksOf(
 ): AsyncGenerator<Uint8Array, void> {
   for (let n = 0; n < count; n++) {
     const answer = await client.query({ kind: 'chunk', upload, n }, options, TIMEOUT_MS);
-    if (answer.kind === 'failure') throw unreadable(answer, atRevision);
+    if (isFailure(answer)) throw unreadable(answer, atRevision);
     const { chunk } = answer.result;
     // What is missing makes the value differ.
     if (chunk === undefined) return;

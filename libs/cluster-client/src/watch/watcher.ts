@@ -4,7 +4,7 @@
  *
  * Invariant: it delivers all revisions of the range above the one that `open` named, in order, each once and whole.
  */
-import { errorRow, type Failure } from '@kvstore/contract';
+import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { QueryAnswer } from '../kv-client.ts';
@@ -110,7 +110,7 @@ export class Watcher implements Watch, Listener {
       const query = { kind: 'changes', ...boundsOf(range), at, bytesMax: BYTES_MAX } as const;
       const answer = await this.#hub.read(query, this.#hasDoubts ? timeoutMs : undefined);
       if (this.#state !== 'reading') return;
-      if (answer.kind === 'failure') {
+      if (isFailure(answer)) {
         const mayWait = waitsForStore || this.#delivered !== undefined;
         if (!mayWait || !errorRow(answer.code).retryable) return this.end(answer);
         await this.#hub.pause();

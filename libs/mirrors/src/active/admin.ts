@@ -1,10 +1,11 @@
 /** Adds and removes active-active namespaces. Each function may be called again, and throws `FailureException`. */
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
 import type { ActiveState } from '@kvstore/state-machine';
 import type { Peer } from '../peer.ts';
-import { ask, type MirrorClient, must, refuse } from '../store.ts';
+import { ask, type MirrorClient, refuse } from '../store.ts';
 import { change } from './change.ts';
 import { JOIN_AGAIN, whyStopped } from './document.ts';
 import { emptyAt } from './source.ts';
@@ -24,7 +25,7 @@ export async function addActive(
   if (present !== undefined) return present;
   const own = clusterOf(client);
   const fields = { namespace, cluster: own };
-  const { cluster = '', has_keys: hasKeys } = must(
+  const { cluster = '', has_keys: hasKeys } = orThrow(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
   );
   if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not answer as a KVStore does.');

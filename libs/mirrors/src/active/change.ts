@@ -1,7 +1,7 @@
 /** Sends one action for an active-active namespace to the own cluster. */
-import { failure, FailureException } from '@kvstore/contract';
+import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { type ActiveAction, RejectCode } from '@kvstore/state-machine';
-import { type MirrorClient, must, ORIGIN, refuse, TIMEOUT_MS } from '../store.ts';
+import { type MirrorClient, ORIGIN, refuse, TIMEOUT_MS } from '../store.ts';
 
 /** CONDITION_FAILED only if apply refuses the action itself. */
 export async function change(
@@ -10,7 +10,7 @@ export async function change(
   action: ActiveAction,
 ): Promise<void> {
   const request = { kind: 'active-active', ...ORIGIN, namespace, action } as const;
-  const { outcome } = must(await client.write(request, TIMEOUT_MS));
+  const { outcome } = orThrow(await client.write(request, TIMEOUT_MS));
   if (outcome.kind !== 'rejected') return;
   const detail = `Nothing was changed in the namespace ${namespace}: ${outcome.detail}.`;
   if (outcome.code === RejectCode.activeActive) refuse(detail);

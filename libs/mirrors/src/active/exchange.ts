@@ -8,12 +8,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
 import type { QueryOptions } from '@kvstore/cluster-client';
-import { FailureException } from '@kvstore/contract';
+import { FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
 import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../link.ts';
-import { isFailure, must, refuse } from '../store.ts';
+import { refuse } from '../store.ts';
 import type { TurnParts } from '../turn.ts';
 import { stateOf } from './admin.ts';
 import { change } from './change.ts';
@@ -166,7 +166,7 @@ export class Exchange {
       next,
       more,
       time_ms: time,
-    } = must(
+    } = orThrow(
       await link.peer.call<Partial<ActiveReadResponse>>(
         'GET',
         '/active/page',

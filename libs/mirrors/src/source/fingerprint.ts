@@ -3,9 +3,10 @@
  * a step of an index build. A store that starts from an older copy of its disk uses revisions a second time, and at later
  * times. So it can tell that a mirror has another history, however much was written since.
  */
+import { isFailure, orThrow } from '@kvstore/contract';
 import type { StoredRecord } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
-import { ask, caught, isFailure, type MirrorClient, must, NOTHING, timeOf } from '../store.ts';
+import { ask, caught, type MirrorClient, NOTHING, timeOf } from '../store.ts';
 
 const FIRST_CHANGE = {
   kind: 'changes',
@@ -77,5 +78,5 @@ async function unlessCompacted<Result>(read: () => Promise<Result>): Promise<Res
   const answer = await caught(async () => ({ result: await read() }));
   return isFailure(answer) && answer.code === 'REVISION_COMPACTED'
     ? undefined
-    : must(answer).result;
+    : orThrow(answer).result;
 }

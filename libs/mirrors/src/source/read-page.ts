@@ -11,6 +11,7 @@
 import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { clusterOf, type Sink } from '@kvstore/sinks';
 import {
   definitionLevel,
@@ -22,7 +23,7 @@ import type { Revision } from '@kvstore/std';
 import { historyId, knownPeer } from '../known-peer.ts';
 import { partsOf } from '../parts.ts';
 import { parsePosition, positionText, START } from '../position.ts';
-import { ask, type MirrorClient, must, refuse, sharedDefinitions, TIMEOUT_MS } from '../store.ts';
+import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from '../store.ts';
 import { fingerprintAt, isForeign } from './fingerprint.ts';
 import { hold } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
@@ -43,7 +44,7 @@ export async function readPage(
   range: Range,
   owner: Sink['owner'],
 ): Promise<Page> {
-  const { result: state, revision: present } = must(
+  const { result: state, revision: present } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
   const source = {

@@ -1,9 +1,10 @@
 /** After a planned switch, the sinks that have delivered everything in the old region go on in the new one. */
 import type { Sink } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { cursorAfter, decodeSink, encodeSink, sinkId } from '@kvstore/sinks';
 import { revision, type Revision } from '@kvstore/std';
-import { ask, type MirrorClient, must, NOTHING, ORIGIN, TIMEOUT_MS, timeOf } from '../store.ts';
+import { ask, type MirrorClient, NOTHING, ORIGIN, TIMEOUT_MS, timeOf } from '../store.ts';
 
 const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };
 const PAGE_BYTES = 192 * 1024;
@@ -23,11 +24,11 @@ export async function continueSinks(
   for (const { name, state } of sinks) {
     const answer = await definitions.get(sinkId(name), TIMEOUT_MS);
     if (answer === undefined) continue;
-    const found = must(answer);
+    const found = orThrow(answer);
     const sink = decodeSink(found);
     if (sink.mode !== 'restored') continue;
     const body = encodeSink({ ...sink, cursor, mode: state === 'paused' ? 'paused' : 'active' });
-    must(await definitions.set(found.id, body, found.version, TIMEOUT_MS));
+    orThrow(await definitions.set(found.id, body, found.version, TIMEOUT_MS));
   }
 }
 

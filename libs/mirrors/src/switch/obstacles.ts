@@ -3,14 +3,15 @@
  * public API, so it may be of an earlier release. The asynchronous functions throw `FailureException`.
  */
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
 import { INDEX_KIND, isHoldName } from '@kvstore/state-machine';
 import type { Peer } from '../peer.ts';
 import { phaseOf } from '../source/settings.ts';
-import { type MirrorClient, must, sharedDefinitions, TIMEOUT_MS } from '../store.ts';
+import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../store.ts';
 
 /** A sentence for each index of the primary that is not ready in both regions. */
 export async function unfinishedIndexes(client: MirrorClient, peer: Peer): Promise<string[]> {
-  const { indexes } = must(
+  const { indexes } = orThrow(
     await peer.call<IndexListResponse>('GET', '/admin/indexes', {}, TIMEOUT_MS),
   );
   const ready = new Set(await ownIndexes(client, 'ready'));
@@ -33,7 +34,9 @@ export async function ownIndexes(
 
 /** Without those that need a resync already. */
 export async function sinksAt(peer: Peer): Promise<Sink[]> {
-  const { sinks } = must(await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS));
+  const { sinks } = orThrow(
+    await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),
+  );
   // Only a sink that was paused by a restore or a promotion has a detail.
   const needsResync = ({ state, detail }: Sink) =>
     state === 'lost' || (state === 'paused' && Boolean(detail));

@@ -7,12 +7,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sink } from '@kvstore/api';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
 import { rememberDemotion } from '../known-peer.ts';
 import type { Peer } from '../peer.ts';
 import { peerStatus, promote } from '../roles.ts';
-import { ask, caught, isFailure, type MirrorClient, must, refuse, TIMEOUT_MS } from '../store.ts';
+import { ask, caught, type MirrorClient, refuse, TIMEOUT_MS } from '../store.ts';
 import type { Status } from '../status.ts';
 import { continueSinks } from './continue-sinks.ts';
 import { backlogs, hasDelivered, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
@@ -102,7 +102,7 @@ async function takeOver(
   skipsSinks: boolean,
   endMs: number,
 ) {
-  const demoted = must(
+  const demoted = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
   );
   const { turn = 0 } = demoted;
@@ -119,7 +119,7 @@ async function takeOver(
     return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
   }, endMs);
   if (left !== '') refuse(left);
-  const promoted = must(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
+  const promoted = orThrow(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
   // If this fails, the `PeerMonitor` does it.
   await caught(() => rememberDemotion(client, promoted, demoted));
   // In JSON a time is a text.

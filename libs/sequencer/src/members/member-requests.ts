@@ -18,6 +18,7 @@ import {
   checkMemberRequest,
   type Failure,
   failure,
+  isFailure,
   type MemberHello,
   type MemberList,
   type MemberQuestion,
@@ -121,7 +122,7 @@ export class MemberRequests {
       if (step.kind === 'so') return this.#list();
       // Why after the success above: a removed leader no longer leads once its removal is committed.
       if (!this.#leads) return begun ? { kind: 'unsettled' } : this.#notLeader;
-      if (step.kind === 'failure' && !begun) return step;
+      if (isFailure(step) && !begun) return step;
       if (this.#of.clock.monotonicMs() >= deadlineMs) {
         return begun ? { kind: 'unsettled' } : inTheWay;
       }

@@ -113,9 +113,3 @@ export function cancelReasonOf(why: Failure): string {
 export function raise(why: Failure): never {
   throw new FailureException(why);
 }
-
-export function orRaise<Result extends { readonly kind: string }>(
-  result: Result | Failure,
-): Result {
-  return result.kind === 'failure' ? raise(result as Failure) : (result as Result);
-}

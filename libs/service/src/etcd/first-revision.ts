@@ -4,10 +4,10 @@
  * another namespace. No call is served before the cluster has the feature level of this API.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
-import { ETCD_PORT_NAMESPACE, failure, Limits } from '@kvstore/contract';
+import { ETCD_PORT_NAMESPACE, failure, Limits, orThrow } from '@kvstore/contract';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { KvApi } from '../kv/kv-api.ts';
-import { orRaise, raise } from './errors.ts';
+import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
@@ -41,9 +41,9 @@ export class FirstRevision {
     const { timeoutMsDefault: timeoutMs } = Limits;
     const { namespace } = this.#keyspace;
     // This query waits for the level, or names the processes that lack it.
-    orRaise(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
+    orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // Why linearizable: a storage that replays its log looks like a new store.
-    const { result } = orRaise(
+    const { result } = orThrow(
       await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
     );
     let { revision } = result;

@@ -1,10 +1,10 @@
 /** etcd's service Lease, on the wide leases of the state machine. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { isFailure, orThrow } from '@kvstore/contract';
 import type { LeaseResult, LeasesResult } from '@kvstore/state-machine';
-import { isFailure } from '../call.ts';
 import type { OperationContext } from '../operations/operation.ts';
 import { QueryRun } from '../operations/query-run.ts';
-import { EtcdErrors, orRaise } from './errors.ts';
+import { EtcdErrors } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { NO_BYTES } from './kv/span.ts';
 import type {
@@ -29,12 +29,12 @@ export function serveLeases(registry: EtcdRegistry): void {
     const TTL = Math.max(request.TTL, TTL_SECONDS_MIN);
     const lease = { ttlMs: TTL * 1_000, wide: { id: request.ID } };
     const grant = { kind: 'lease-grant', ...keyspace.writeBy(context), ...lease } as const;
-    const { wide } = orRaise(await context.kv.write(grant, context.timeoutMs));
+    const { wide } = orThrow(await context.kv.write(grant, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0), ID: wide?.id, TTL };
   });
   registry.unary('LeaseRevoke', async ({ ID }, context) => {
     const revoke = { kind: 'lease-revoke', ...keyspace.writeBy(context), lease: ID } as const;
-    const { revision } = orRaise(await context.kv.write(revoke, context.timeoutMs));
+    const { revision } = orThrow(await context.kv.write(revoke, context.timeoutMs));
     return { header: keyspace.header(revision) };
   });
   registry.unary('LeaseTimeToLive', (request, context) =>

@@ -1,11 +1,10 @@
 /** The two methods that `kvstore import --from-etcd` needs beyond etcd's API. Both can be repeated. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, isUnusedStore } from '@kvstore/contract';
+import { failure, isUnusedStore, orThrow } from '@kvstore/contract';
 import { REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { rejection } from '../kv/rejection.ts';
 import type { OperationContext } from '../operations/operation.ts';
-import { orRaise } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';
@@ -33,7 +32,7 @@ export function serveMigration(registry: EtcdRegistry): void {
     if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
     const revision = safe(request.revision + REVISIONS_AHEAD) as Revision;
     const skip = { kind: 'skip-ahead', ...keyspace.writeBy(context), revision, idBase: 0 } as const;
-    const { outcome } = orRaise(await context.client.write(skip, context.timeoutMs));
+    const { outcome } = orThrow(await context.client.write(skip, context.timeoutMs));
     return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
   });
 
@@ -46,7 +45,7 @@ export function serveMigration(registry: EtcdRegistry): void {
       ttlMs: grantedTTL * 1_000,
       remainingMs: TTL * 1_000,
     } as const;
-    const { wide } = orRaise(await context.kv.write(command, context.timeoutMs));
+    const { wide } = orThrow(await context.kv.write(command, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0) };
   });
 }
@@ -58,6 +57,6 @@ async function isInUse(
 ): Promise<boolean> {
   if (!isUnusedStore({ revision, keys: 0 })) return true;
   const sinks = { kind: 'definitions', prefix: [SINK_KIND], resumeAt: undefined } as const;
-  const { result } = orRaise(await client.query(sinks, LINEARIZABLE, timeoutMs));
+  const { result } = orThrow(await client.query(sinks, LINEARIZABLE, timeoutMs));
   return result.definitions.length > 0;
 }

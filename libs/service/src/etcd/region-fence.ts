@@ -6,10 +6,10 @@
  * Its watches get the changes that it copies, and stay open.
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, orThrow } from '@kvstore/contract';
 import type { OperationContext } from '../operations/operation.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
-import { orRaise, raise } from './errors.ts';
+import { raise } from './errors.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
@@ -34,7 +34,7 @@ export function ifCurrent<Result>(
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
   const role = sinks.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
   return Promise.all([read, role]).then(([result, answer]) => {
-    const state = orRaise(answer).result;
+    const state = orThrow(answer).result;
     const refusal = refusalFor(
       mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined),
     );

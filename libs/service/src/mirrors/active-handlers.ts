@@ -1,12 +1,12 @@
 /** Shows and changes the active-active namespaces, and serves the other region. `libs/mirrors` does the work. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { failure, orThrow } from '@kvstore/contract';
 import { activeDocument, addActive, readActivePage, removeActive } from '@kvstore/mirrors';
 import { holdName, isHoldName } from '@kvstore/state-machine';
 import { knownNamespace, refuseField } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
 import { presentQuery } from '../sinks/feed-access.ts';
-import { must, SinkRequest } from '../sinks/sink-request.ts';
+import { SinkRequest } from '../sinks/sink-request.ts';
 import { linkOf } from './mirror-handlers.ts';
 
 const HAS_WITNESS = failure(
@@ -16,7 +16,7 @@ const HAS_WITNESS = failure(
 
 export const list: Handler<'ActiveList'> = async (_request, { client, identity, timeoutMs }) => {
   const all = { kind: 'active', namespace: '', after: undefined } as const;
-  const { states } = must(await client.query(all, LINEARIZABLE, timeoutMs)).result;
+  const { states } = orThrow(await client.query(all, LINEARIZABLE, timeoutMs)).result;
   const warning = identity.mirror?.follower.active.skew.warning;
   return { namespaces: states.map((state) => activeDocument(state, warning)) };
 };
@@ -24,7 +24,7 @@ export const list: Handler<'ActiveList'> = async (_request, { client, identity, 
 export const add: Handler<'ActiveAdd'> = async (request, context) => {
   const { client, sinks, timeoutMs } = context;
   const namespace = knownNamespace(request);
-  must(await client.refusalOfSinks(timeoutMs));
+  orThrow(await client.refusalOfSinks(timeoutMs));
   if (context.identity.failover !== undefined) return HAS_WITNESS;
   const state = await addActive(sinks.client, linkOf(context).peer, namespace, timeoutMs);
   return { active: activeDocument(state) };
@@ -32,7 +32,7 @@ export const add: Handler<'ActiveAdd'> = async (request, context) => {
 
 export const remove: Handler<'ActiveRemove'> = async (request, { client, sinks, timeoutMs }) => {
   const namespace = knownNamespace(request);
-  must(await client.refusalOfSinks(timeoutMs));
+  orThrow(await client.refusalOfSinks(timeoutMs));
   return { existed: await removeActive(sinks.client, namespace) };
 };
 
@@ -42,6 +42,6 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
   const page = await readActivePage(context.sinks.client, { ...request, ...range });
   // The page may have waited, and the rules may have changed meanwhile.
-  must(await context.client.refusalOfQuery(presentQuery(range)));
+  orThrow(await context.client.refusalOfQuery(presentQuery(range)));
   return page;
 };

@@ -1,6 +1,6 @@
 /** Shows and changes the role of the store, and serves its mirrors. `libs/mirrors` does the work. */
 import type { MirrorPlan } from '@kvstore/api';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, orThrow } from '@kvstore/contract';
 import {
   demote,
   differingSettings,
@@ -24,11 +24,11 @@ import { refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
 import { TimeLeft } from '../operations/time-left.ts';
 import { ownerOf, presentQuery } from '../sinks/feed-access.ts';
-import { fail, must, rangeOf, SinkRequest } from '../sinks/sink-request.ts';
+import { fail, rangeOf, SinkRequest } from '../sinks/sink-request.ts';
 
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
-  const state = must(await read());
+  const state = orThrow(await read());
   const hasAsked = await context.identity.mirror?.follower.monitor.beforeStatus(state);
   return answer(hasAsked === true ? await read() : state, context);
 };
@@ -38,9 +38,9 @@ export const followPeer: Handler<'MirrorFollow'> = async (
   context,
 ) => {
   const { client, sinks, restoreAccess, timeoutMs } = context;
-  must(await client.refusalOfSinks(timeoutMs));
+  orThrow(await client.refusalOfSinks(timeoutMs));
   // It replaces all users.
-  must(await client.refusalOfQuery({ kind: 'access' }));
+  orThrow(await client.refusalOfQuery({ kind: 'access' }));
   if (isDryRun) return compare(context);
   const options = { discards, isProtected: restoreAccess.isProtected, timeoutMs };
   return answer(await follow(sinks.client, linkOf(context), options), context);
@@ -49,14 +49,14 @@ export const followPeer: Handler<'MirrorFollow'> = async (
 export const promoteStore: Handler<'MirrorPromote'> = async (request, context) => {
   const { force, incomplete, skip_sinks: skipsSinks } = request;
   const { client, sinks, timeoutMs } = context;
-  must(await client.refusalOfSinks(timeoutMs));
+  orThrow(await client.refusalOfSinks(timeoutMs));
   if (incomplete && !force) refuseField('incomplete needs force');
   if (skipsSinks && force)
     refuseField('skip_sinks has no effect with force, which waits for nothing');
   const { failover } = context.identity;
   const options = { skipsSinks, timeoutMs };
   if (request.dry_run) {
-    const state = must(await mirrorState(client, timeoutMs));
+    const state = orThrow(await mirrorState(client, timeoutMs));
     const plan = force
       ? planForced(sinks.client, state, {
           allowsIncomplete: incomplete,
@@ -70,7 +70,7 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
     return answer(await promote(sinks.client, how, timeoutMs), context);
   }
   const left = new TimeLeft(timeoutMs);
-  const promoted = must(await switchOver(sinks.client, linkOf(context).peer, options));
+  const promoted = orThrow(await switchOver(sinks.client, linkOf(context).peer, options));
   // Why: if this region is lost next, a forced promotion of the other one has to know of this one.
   await failover?.untilPeerYields(left.ms / 2);
   return answer(promoted, context);
@@ -78,7 +78,7 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
 
 export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }, context) => {
   const { client, sinks, timeoutMs } = context;
-  must(await client.refusalOfSinks(timeoutMs));
+  orThrow(await client.refusalOfSinks(timeoutMs));
   const cluster = clusterOf(sinks.client);
   if (meant !== '' && meant !== cluster) {
     fail('CONDITION_FAILED', `Nothing was changed: this is the cluster ${cluster}.`);
@@ -98,13 +98,13 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
         client.refusalOfSinks(timeoutMs))
       : undefined);
   await new SinkRequest(context).present(range);
-  must(await refusal());
+  orThrow(await refusal());
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
   // A fenced primary may have been replaced, so an edge must not count its keys as current.
   const fence = range.namespace === '' ? undefined : context.identity.failover?.refusal;
-  if (fence && must(await mirrorState(sinks.client, timeoutMs)).role === 'primary') return fence;
+  if (fence && orThrow(await mirrorState(sinks.client, timeoutMs)).role === 'primary') return fence;
   const page = await readPage(sinks.client, request, range, ownerOf(client));
-  must(await refusal());
+  orThrow(await refusal());
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
 };
 
@@ -116,7 +116,7 @@ export function linkOf({ identity }: OperationContext): MirrorLink {
 /** The dry run of `MirrorFollow`. */
 async function compare(context: OperationContext) {
   const { client, sinks, timeoutMs } = context;
-  const state = must(await mirrorState(client, timeoutMs));
+  const state = orThrow(await mirrorState(client, timeoutMs));
   if (state.role !== 'demoted') {
     fail(
       'CONDITION_FAILED',
@@ -155,7 +155,7 @@ async function answer(
   { sinks, identity }: OperationContext,
   plan?: MirrorPlan,
 ) {
-  const state = must(found);
+  const state = orThrow(found);
   const held = state.role === 'demoted' ? await heldCursor(sinks.client) : undefined;
   const shown = identity.mirror?.follower.withProblem(state) ?? state;
   const document = mirrorDocument(shown, clusterOf(sinks.client), held);

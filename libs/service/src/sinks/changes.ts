@@ -6,6 +6,7 @@
  */
 import type { RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   clusterOf,
@@ -31,7 +32,7 @@ import { TimeLeft } from '../operations/time-left.ts';
 import { eventOf } from '../watch/shown-revision.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
 import { recordRead } from './last-read.ts';
-import { compacted, fail, must, noSink, rangeOf, SinkRequest } from './sink-request.ts';
+import { compacted, fail, noSink, rangeOf, SinkRequest } from './sink-request.ts';
 import { gapText } from './sink-state.ts';
 
 const LIMIT_MAX = 1_000;
@@ -52,7 +53,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const present = await steps.present(range);
   const ofOwner = sink && refusalOfOwner(sinks.stores, sink);
   const refusal = async () => (await client.refusalOfQuery(presentQuery(range))) ?? ofOwner?.();
-  must(await refusal());
+  orThrow(await refusal());
   let from = after === '' ? undefined : steps.cursor(after, present);
   let run: string | undefined;
   if (sink !== undefined) ({ from, run } = await acknowledge(name, from, steps));
@@ -70,7 +71,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     isInSnapshot(page.next) || (page.next.revision < present && page.isLast !== true);
   for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
     const wasInSnapshot = isInSnapshot(page.next);
-    page = must(await feed.read(page.next, limit || LIMIT_MAX));
+    page = orThrow(await feed.read(page.next, limit || LIMIT_MAX));
     // Only the cursor at the end of a snapshot acknowledges it, so the reader has to get that one.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || sinks.stopping.aborted) break;
@@ -96,11 +97,11 @@ async function withValue(
   const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
   // Why that of the id: in a snapshot, `mod_revision` may be older than the history.
   const atRevision = Number(id.split(':')[1]) as Revision;
-  const found = must(
+  const found = orThrow(
     await sinks.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
   );
   if (found.kind !== 'found') return event;
-  const { value, release } = must(await kv.wholeValueOf(found, timeoutMs));
+  const { value, release } = orThrow(await kv.wholeValueOf(found, timeoutMs));
   release();
   return { ...others, value };
 }
@@ -116,7 +117,7 @@ async function pullSink(
   const denied = await client.refusalOfSinks(steps.leftMs);
   const isReader =
     denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
-  if (!isReader) must(denied);
+  if (!isReader) orThrow(denied);
   if (sink === undefined) return noSink(name);
   const { destination } = sink.settings;
   if (destination !== PULL) refuseField(`sink names one that gateways deliver to ${destination}`);

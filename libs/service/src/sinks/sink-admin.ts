@@ -1,6 +1,7 @@
 /** Adds, shows, pauses, resumes and removes sinks. A gateway that delivers one sees the change in the store. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
 import {
   type Cursor,
   cursorAfter,
@@ -18,7 +19,7 @@ import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
 import { refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
 import { ownerOf } from './feed-access.ts';
-import { compacted, fail, must, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
 import { gapText, sinkDocument } from './sink-state.ts';
 
 /** Each one reads all changes. */
@@ -30,7 +31,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   const id = sinkId(sinkName(request.name));
   const settings = settingsOf(request, context.sinks.destinations);
   const present = await steps.present(settings);
-  const all = must(await steps.stored.list(SINK_KIND, steps.leftMs));
+  const all = orThrow(await steps.stored.list(SINK_KIND, steps.leftMs));
   let found = all.find((each) => each.id.name === id.name);
   if (found === undefined) {
     if (all.length >= SINKS_MAX) {
@@ -59,7 +60,7 @@ export const get: Handler<'SinkGet'> = async ({ name }, context) => {
 export const list: Handler<'SinkList'> = async (_request, context) => {
   const { stores, destinations } = context.sinks;
   const steps = new SinkRequest(context);
-  const all = must(await steps.guarded.list(SINK_KIND, steps.leftMs));
+  const all = orThrow(await steps.guarded.list(SINK_KIND, steps.leftMs));
   const history = await steps.history();
   const sinks = await Promise.all(all.map((found) => sinkDocument(found, history, stores)));
   return { sinks, destinations };
@@ -90,13 +91,13 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
 
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
   const { guarded, leftMs } = new SinkRequest(context);
-  const { existed } = must(await guarded.delete(sinkId(sinkName(name)), undefined, leftMs));
+  const { existed } = orThrow(await guarded.delete(sinkId(sinkName(name)), undefined, leftMs));
   return { existed };
 };
 
 /** Before anything is read, so that a refusal tells nothing about sinks or destinations. */
 async function allowedToChange(context: OperationContext): Promise<SinkRequest> {
-  must(await context.client.refusalOfSinks(context.timeoutMs));
+  orThrow(await context.client.refusalOfSinks(context.timeoutMs));
   return new SinkRequest(context);
 }
 

@@ -1,6 +1,6 @@
 /** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import {
   clusterOf,
   type Cursor,
@@ -46,20 +46,20 @@ export class SinkRequest {
   /** The revision of the store, if the caller may read the range. */
   async present(range: FeedRange): Promise<Revision> {
     const query = presentQuery(range);
-    return must(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
+    return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
   }
 
   async history(): Promise<Retained> {
     const { client } = this.#context.sinks;
-    return must(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
+    return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
   }
 
   cursor(after: string, present: Revision): Cursor {
-    return must(parseCursor(after, clusterOf(this.#context.sinks.client), present));
+    return orThrow(parseCursor(after, clusterOf(this.#context.sinks.client), present));
   }
 
   async find(name: string, by = this.stored): Promise<FoundDefinition | undefined> {
-    return must(await by.get(sinkId(sinkName(name)), this.leftMs));
+    return orThrow(await by.get(sinkId(sinkName(name)), this.leftMs));
   }
 
   /** Stores what `change` makes of the sink, unless that is the same object. */
@@ -76,7 +76,7 @@ export class SinkRequest {
       const body = encodeSink(changed);
       const done = await by.set(found.id, body, found.version, this.leftMs);
       if (done.kind === 'failure' && done.code === 'CONDITION_FAILED') continue;
-      return { ...found, body, version: must(done).version };
+      return { ...found, body, version: orThrow(done).version };
     }
     return fail('UNAVAILABLE', `Nothing was changed: others change the sink ${name} all the time.`);
   }
@@ -104,11 +104,4 @@ export function compacted(detail: string, oldest: Revision): never {
 
 export function fail(code: Failure['code'], detail: string): never {
   throw new FailureException(failure(code, detail));
-}
-
-export function must<Answer extends object | undefined>(answer: Answer): Exclude<Answer, Failure> {
-  if (answer !== undefined && 'kind' in answer && answer.kind === 'failure') {
-    throw new FailureException(answer as Failure);
-  }
-  return answer as Exclude<Answer, Failure>;
 }

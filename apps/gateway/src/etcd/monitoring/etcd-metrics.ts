@@ -1,4 +1,5 @@
 /** The series of etcd that common alerts read, as far as a gateway knows their values. */
+import { isFailure } from '@kvstore/contract';
 import { type MetricFamily, MetricRegistry, type MetricSource } from '@kvstore/metrics';
 import { ETCD_VERSION, type Leadership, type SpaceAlarm } from '@kvstore/service/etcd';
 
@@ -32,7 +33,7 @@ export class EtcdMetrics implements MetricSource {
       server_version: ETCD_VERSION,
     });
     const quota = await this.#alarm.quota();
-    if (quota !== undefined && !('code' in quota) && quota.limits.bytes !== undefined) {
+    if (quota !== undefined && !isFailure(quota) && quota.limits.bytes !== undefined) {
       metrics.gauge(
         'etcd_server_quota_backend_bytes',
         'The quota of the namespace.',

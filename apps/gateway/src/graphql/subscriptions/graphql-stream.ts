@@ -3,7 +3,7 @@
  * of `graphql-sse`. A stream that ends without the event `complete` makes its clients reconnect.
  */
 import { finished } from 'node:stream/promises';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage } from '@kvstore/service';
 import type { HttpCall } from '../../http/http-call.ts';
 import { EventResponse } from '../../http/watch/event-response.ts';
@@ -35,7 +35,7 @@ export class GraphqlStream implements Subscriber {
     // A comment sends the head now: the watch may have to wait for the store.
     this.#response.write(':\n\n');
     if (this.sender.hasLeft() || this.sender.method === 'HEAD') return this.#response.end();
-    if (caller.kind === 'failure' && isOutage(caller)) return this.askToReconnect(caller);
+    if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
     this.sender.reply.raw
       .on('drain', () => this.outbox.flush())
       .on('close', () => subscription.close());

@@ -12,7 +12,7 @@ import {
   operationOf,
   type Route,
 } from '@kvstore/api';
-import { FailureException, refuse } from '@kvstore/contract';
+import { FailureException, orThrow, refuse } from '@kvstore/contract';
 import type { HttpRequest } from '@kvstore/nest-kit';
 import { checkIdempotencyKey } from '@kvstore/service';
 import type { Condition } from '@kvstore/state-machine';
@@ -22,7 +22,7 @@ import { refuseCoding } from '../content-coding.ts';
 import { digestsIn, verifyBody, verifyBodyBy } from '../digests.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HotExchange, KeyFields } from '../keys/key-exchange.ts';
-import { integerOf, orThrow, timeoutOf } from '../parameters.ts';
+import { integerOf, timeoutOf } from '../parameters.ts';
 import { parseQuery, type Query } from '../query.ts';
 import { parseKeyTarget, queryOf } from '../request-target.ts';
 import { leaseBody } from './lease-body.ts';

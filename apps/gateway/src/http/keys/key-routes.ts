@@ -3,7 +3,7 @@
  * `KeysController` passes the exchanges that came through Nest, `Gateway` those of the hot routes.
  */
 import type { GetRequest, KvEntry, PutRequest } from '@kvstore/cluster-client';
-import { failure, FailureException, refuse } from '@kvstore/contract';
+import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
   type Calls,
   DEFAULT_CONTENT_TYPE,
@@ -39,7 +39,6 @@ import {
   durationOf,
   integerOf,
   namespaceOf,
-  orThrow,
   revisionOf,
   tagsOf,
   timeoutOf,
@@ -121,7 +120,7 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
       put.value = value;
       return put;
     }
-    if ('code' in value) throw new FailureException(value);
+    if (isFailure(value)) throw new FailureException(value);
     const parts = digests === undefined ? value.parts : verifiedParts(value.parts, digests);
     return { ...put, value: { ...value, parts } };
   };

@@ -2,7 +2,7 @@
 import { isOutage, isStoreId, Service, type WatchCall } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
-import { type Failure, FailureException, refuse } from '@kvstore/contract';
+import { type Failure, FailureException, isFailure, refuse } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { isCount } from '@kvstore/std';
 import { HttpCall } from '../http-call.ts';
@@ -44,7 +44,7 @@ export class WatchController {
     const { calls, watches } = this.#service;
     const caller = await calls.authenticateWatcher(call.credentials);
     if (reply.raw.destroyed) return;
-    if (caller.kind === 'failure' && isOutage(caller)) opened.resolve(caller);
+    if (isFailure(caller) && isOutage(caller)) opened.resolve(caller);
     else {
       const watching = watches.watch('sse', call, wanted, output, call.timeoutMs);
       reply.raw

@@ -6,12 +6,12 @@
  *   1. `acquire` succeeds only after it has read, at one revision, its own key and no older one.
  *   2. A call that fails removes its key only if no later call has written it.
  */
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
 import { isRemoval } from '../../kv/key-change.ts';
 import type { OperationContext } from '../../operations/operation.ts';
-import { orRaise, raise } from '../errors.ts';
+import { raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import * as m from '../messages.ts';
@@ -114,7 +114,7 @@ export class Queue {
   async #grant(): Promise<bigint> {
     const { kv, timeoutMs } = this.#context;
     const write = { ...this.#keyspace.writeBy(this.#context), ttlMs: TTL_MS, wide: { id: 0n } };
-    const { lease, wide } = orRaise(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));
+    const { lease, wide } = orThrow(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));
     return wide?.id ?? BigInt(lease);
   }
 

@@ -1,7 +1,8 @@
 /** The revisions at which the namespace can be read. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import type { OperationContext } from '../../operations/operation.ts';
-import { EtcdErrors, orRaise, raise } from '../errors.ts';
+import { EtcdErrors, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { History } from '../watch/watch-source.ts';
 
@@ -11,7 +12,7 @@ export async function historyOf(
   { client, timeoutMs }: OperationContext,
   options = LINEARIZABLE,
 ): Promise<History> {
-  const answer = orRaise(await client.query({ kind: 'compaction', namespace }, options, timeoutMs));
+  const answer = orThrow(await client.query({ kind: 'compaction', namespace }, options, timeoutMs));
   return { kind: 'history', present: answer.revision, oldest: answer.result.oldest };
 }
 

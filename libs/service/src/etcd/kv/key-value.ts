@@ -1,8 +1,8 @@
 /** A stored record as etcd's `KeyValue`. */
 import type { KvEntry } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
 import { wideLeaseId } from '@kvstore/state-machine';
 import type { OperationContext } from '../../operations/operation.ts';
-import { orRaise } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
 
 type Stored = Pick<KvEntry, 'createRevision' | 'modRevision' | 'version' | 'value'> &
@@ -25,7 +25,7 @@ export async function wholeValue(
   entry: KvEntry,
   { kv, timeoutMs }: OperationContext,
 ): Promise<Uint8Array> {
-  const { value, release } = orRaise(await kv.values.whole(entry, timeoutMs));
+  const { value, release } = orThrow(await kv.values.whole(entry, timeoutMs));
   release();
   return value;
 }

@@ -1,13 +1,13 @@
 /** etcd's service KV. Its methods throw `FailureException`. */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
-import { FailureException, Limits } from '@kvstore/contract';
+import { FailureException, Limits, orThrow } from '@kvstore/contract';
 import type { Branch } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { TransactionRequest } from '../../kv/check-write.ts';
 import { checkKey, DEFAULT_CONTENT_TYPE } from '../../kv/kv-input.ts';
 import type { OperationContext } from '../../operations/operation.ts';
 import { appliedUnread } from '../../operations/transaction-results.ts';
-import { EtcdErrors, orRaise, raise } from '../errors.ts';
+import { EtcdErrors, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type * as m from '../messages.ts';
 import { ifCurrent } from '../region-fence.ts';
@@ -63,7 +63,7 @@ export class KvService {
       return { ...responses?.[0]?.response_put, header };
     }
     const put = plainPut(this.#keyspace.namespace, context.principal, request.key, request.value);
-    const { revision } = orRaise(await context.kv.write(put, context.timeoutMs));
+    const { revision } = orThrow(await context.kv.write(put, context.timeoutMs));
     return { header: this.#keyspace.header(revision) };
   }
 
@@ -87,7 +87,7 @@ export class KvService {
     const command: TransactionRequest = flat
       ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flat }
       : { kind: 'nested-transaction', namespace, principal, idempotencyKey: undefined, ...root };
-    const outcome = orRaise(await kv.transact(command, timeoutMs));
+    const outcome = orThrow(await kv.transact(command, timeoutMs));
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     const { before, revision } = decision;
     const reads = this.#reads(context, LINEARIZABLE);
@@ -108,7 +108,7 @@ export class KvService {
     if (request.revision < 0) raise(EtcdErrors.compacted);
     const revision = safe(request.revision) as Revision;
     const mark = { kind: 'mark-compacted', ...this.#keyspace.writeBy(context), revision } as const;
-    const marked = orRaise(await context.kv.write(mark, context.timeoutMs));
+    const marked = orThrow(await context.kv.write(mark, context.timeoutMs));
     return { header: this.#keyspace.header(marked.revision) };
   }
 

@@ -6,7 +6,7 @@
  * read. A large range holds one page at a time.
  */
 import { followUp, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import {
   RangeItems,
   type RangeQuery,
@@ -18,7 +18,7 @@ import { assert, type Revision } from '@kvstore/std';
 import type { OperationContext } from '../../operations/operation.ts';
 import { TimeLeft } from '../../operations/time-left.ts';
 import { sizeOf } from '../../values/value-parts.ts';
-import { EtcdErrors, orRaise, raise } from '../errors.ts';
+import { EtcdErrors, raise } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
 import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';
 import { keyValueOf, wholeValue } from './key-value.ts';
@@ -190,7 +190,7 @@ export class Reads {
       atRevision: at?.revision,
       isFollowUp,
     };
-    const found = orRaise(await this.#context.client.get(get, this.#leftMs));
+    const found = orThrow(await this.#context.client.get(get, this.#leftMs));
     if (at === undefined) this.revision = found.revision;
     if (found.kind === 'not-found' || (found.entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0))
       return { rows: [], count: 0 };
@@ -221,7 +221,7 @@ export class Reads {
         resumeAt: undefined,
         countsRest: true,
       };
-      const { result: page } = orRaise(
+      const { result: page } = orThrow(
         await this.#context.client.query(query, this.#options, this.#leftMs),
       );
       if (at === undefined) this.follow(page.at.revision);
