@@ -18,8 +18,8 @@ import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import { copyAddons } from '../apps/supervisor/src/kept-build/copy-build.ts';
 import { bundleOptions, MODULES } from './bundle-options.mjs';
-import { indexFiles } from './direct-imports.mjs';
 import { pagePackages, writePageFiles } from './page-files.mjs';
+import { indexFiles } from './transform/direct-imports.ts';
 
 // esbuild is a Go program: with fewer garbage collections it needs less time and more memory.
 process.env['GOGC'] ??= '400';
@@ -38,9 +38,7 @@ const OTHER_INPUTS = [
   'tsconfig.base.json',
   'scripts/build-package.mjs',
   'scripts/bundle-options.mjs',
-  'scripts/direct-imports.mjs',
   'scripts/page-files.mjs',
-  'scripts/private-names.mjs',
 ];
 /** The folder of the package that a module belongs to. */
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
@@ -74,6 +72,7 @@ export async function buildPackage(root) {
     return [
       ...read.filter((path) => !/^(builtin|empty):|node_modules\//.test(path)),
       ...indexFiles(root),
+      ...filesAt(root, 'scripts/transform'),
       ...OTHER_INPUTS,
     ];
   } finally {

@@ -12,8 +12,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';
-import { directImports } from './direct-imports.mjs';
-import { HOT_LIBRARIES, withoutPrivateNames } from './private-names.mjs';
+import { sourceTransform } from './transform/source-transform.ts';
 
 /** What `node_modules` is called in the package: npm packs no folder of that name. */
 export const MODULES = 'modules';
@@ -124,16 +123,19 @@ const adaptModules = (root) => ({
   name: 'adapt-modules',
   setup(bundler) {
     const polyfill = join(root, 'node_modules/reflect-metadata/Reflect.js');
-    const withDirectImports = directImports(root);
+    const transformSource = sourceTransform(root);
     bundler.onLoad({ filter: /\.[cm]?[jt]s$/ }, async ({ path }) => {
       // An entry point is a file of the package, and has a true path.
       if (/apps\/[^/]+\/src\/main\.ts$/.test(path) || path === polyfill) return undefined;
       const source = readFileSync(path, 'utf8');
+      if (!relative(root, path).includes('node_modules')) {
+        return { contents: transformSource(relative(root, path), source), loader: 'default' };
+      }
       const place = relative(root, path)
         .replace(/^node_modules/, MODULES)
         .replace(/\.ts$/, '.js');
       const [file, folder] = [place, dirname(place)].map((each) => JSON.stringify(each));
-      let contents = withDirectImports(source).replaceAll('import.meta.url', `kvUrl(${file})`);
+      let contents = source.replaceAll('import.meta.url', `kvUrl(${file})`);
       if (/\b__(dirname|filename)\b/.test(source)) {
         contents = `var __filename = kvPath(${file}), __dirname = kvPath(${folder});${contents}`;
       }
@@ -142,8 +144,7 @@ const adaptModules = (root) => ({
         const isEsModule = /^(import|export) /m.test(source);
         contents = `${isEsModule ? `import ${name}` : `require(${name})`};${contents}`;
       }
-      if (HOT_LIBRARIES.test(place)) contents = withoutPrivateNames(contents);
-      if (path.includes('node_modules') && NEEDS_NAMES.test(source)) {
+      if (NEEDS_NAMES.test(source)) {
         contents = (await transform(contents, { keepNames: true })).code;
       }
       if (contents === source) return undefined;

@@ -1,8 +1,6 @@
 /** What the chunks of `npm run bundle` promise (ADR 19). */
-import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { transform } from 'esbuild';
-import { HOT_LIBRARIES, PRIVATE_NAME } from './private-names.mjs';
 
 const folder = join(import.meta.dirname, '../dist/package/modules/kvstore');
 const chunks = new Map(
@@ -60,25 +58,4 @@ test.each([
 ])('%s (%s) imports of the large packages only %j', (app, entry, expected) => {
   const loaded = loadedBy(app, entry);
   expect(LARGE.filter((name) => loaded.includes(name))).toEqual(expected);
-});
-
-test('the rewrite of private names changes no string or pattern', async () => {
-  /** That target has no private names, and comments are dropped: what still matches is in a literal. */
-  const hasMatchInLiteral = async (source: string): Promise<boolean> => {
-    const { code } = await transform(source, {
-      loader: 'ts',
-      target: 'es2021',
-      minifyWhitespace: true,
-    });
-    return code.search(PRIVATE_NAME) !== -1;
-  };
-  expect(await hasMatchInLiteral('class A { #b = 1; c() { return this.#b; } }')).toBe(false);
-  expect(await hasMatchInLiteral('export const link = "page.#top";')).toBe(true);
-  const cwd = join(import.meta.dirname, '..');
-  for (const path of globSync('libs/*/src/**/*.ts', { cwd })) {
-    if (!HOT_LIBRARIES.test(path) || path.includes('.test')) continue;
-    const source = readFileSync(join(cwd, path), 'utf8');
-    if (source.search(PRIVATE_NAME) === -1) continue;
-    expect([path, await hasMatchInLiteral(source)]).toEqual([path, false]);
-  }
 });

@@ -1,2 +1,0 @@
-export const HOT_LIBRARIES: RegExp;
-export const PRIVATE_NAME: RegExp;

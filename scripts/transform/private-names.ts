@@ -1,0 +1,36 @@
+/**
+ * Turns `#name` into the property `$name`. Why: Maglev, which compiles most of a request's code, writes private fields through
+ * a generic inline cache and calls private getters through the runtime.
+ */
+import {
+  type BinaryExpression,
+  type Class,
+  type PrivateInExpression,
+  type Program,
+  Visitor,
+} from 'oxc-parser';
+import type { Edit } from './edits.ts';
+
+/** Libraries that run for every request. They log none of their objects. */
+export const HOT_LIBRARIES =
+  /^libs\/(std|raft|lsm|state-machine|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
+
+/** A module stays as it is if it has a subclass, whose names could collide with those of its base, or a `#name in object`. */
+export function privateNamesAsProperties(program: Program): Edit[] {
+  const edits: Edit[] = [];
+  let needsPrivateNames = false;
+  const checkClass = ({ superClass }: Class): void => {
+    if (superClass !== null) needsPrivateNames = true;
+  };
+  new Visitor({
+    ClassDeclaration: checkClass,
+    ClassExpression: checkClass,
+    BinaryExpression({ left }: BinaryExpression | PrivateInExpression) {
+      if (left.type === 'PrivateIdentifier') needsPrivateNames = true;
+    },
+    PrivateIdentifier({ start, end, name }) {
+      edits.push({ start, end, text: `$${name}` });
+    },
+  }).visit(program);
+  return needsPrivateNames ? [] : edits;
+}
