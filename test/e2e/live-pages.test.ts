@@ -1,9 +1,11 @@
-/** `examples/feature-flags` and the programs of `docs/build/live-data.md`, in a browser and against a real node. */
+/** `examples/feature-flags`, the tutorial and the programs of `docs/build/live-data.md`, in a browser and against a real node. */
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { build } from 'esbuild';
@@ -99,6 +101,23 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await until('document.title', 'flags/b=off');
     },
   );
+
+  test('the page of the tutorial shows the key of its commands, and posts a message', async () => {
+    const page = 'docs/start/tutorial.md';
+    const commands = codeOf(page, 'Write a key', 'sh').replaceAll(':8080', `:${detour.port}`);
+    const { stdout } = await promisify(execFile)('sh', ['-ec', commands]);
+    expect(stdout).toMatch(/\nHello\n$/);
+
+    const board = `document.querySelector('pre').textContent`;
+    await open(codeOf(page, 'Build the page', 'html'), '');
+    await until(board, 'board/ada: Hello');
+    await browser.click('document.forms[0].author');
+    await browser.type('grace');
+    await browser.click('document.forms[0].message');
+    await browser.type('Hi');
+    await browser.press('Enter');
+    await until(board, 'board/ada: Hello\nboard/grace: Hi');
+  });
 
   test('the example shows, adds, switches and removes flags, and reports an outage', async () => {
     const element = (id: string): string => `document.getElementById('${id}')`;

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../support/node-process.ts';
-import { brokenLinks, matchesInCode, namedPages } from './manual.ts';
+import { brokenLinks, linksOf, matchesInCode, namedPages } from './manual.ts';
 
 const ALWAYS_PACKED = ['README.md', 'LICENSE', 'package.json'];
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -16,6 +16,33 @@ const files = [...ALWAYS_PACKED, ...globSync(patterns, { cwd: root })];
 test('every relative link of a packed page leads to one of the "files" of package.json', () => {
   expect(brokenLinks(root, files)).toEqual([]);
 });
+
+test('the index links to every page', () => {
+  const linked = linksOf(root, 'docs/index.md').map(({ path }) => path);
+  const pages = files.filter((file) => /^docs\/(?!decisions\/|index\.md).*\.md$/.test(file));
+  expect(pages.filter((page) => !linked.includes(page))).toEqual([]);
+});
+
+test.each([
+  'docs/start/tutorial.md',
+  'docs/build/live-data.md',
+  'docs/operate/setup.md',
+  'docs/operate/recovery.md#when-a-disk-is-lost',
+  'docs/operate/backups.md#restore',
+])('the README links to %s', (task) => {
+  expect(linksOf(root, 'README.md').map(({ link }) => link)).toContain(task);
+});
+
+test.each(['docs/start/tutorial.md', 'docs/operate/setup.md'])(
+  'the Compose commands of %s name services that exist',
+  (page) => {
+    const text = readFileSync(join(root, page), 'utf8');
+    const services = text.match(/(?<=^docker compose .*)\b[a-z]+-\d\b/gm) ?? [];
+    const compose = readFileSync(join(root, 'docker-compose.yml'), 'utf8');
+    expect(services).not.toEqual([]);
+    expect(services.filter((name) => !compose.includes(`\n  ${name}:`))).toEqual([]);
+  },
+);
 
 test('every page that a message names is packed', () => {
   const pages = namedPages();

@@ -3,18 +3,46 @@ import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../support/node-process.ts';
 
-/** Returns the relative links that lead to no file or folder of the package. */
+/** Returns the relative links that lead to no file, folder or heading of the package. */
 export function brokenLinks(folder: string, files: readonly string[]): readonly string[] {
   const isShipped = (path: string): boolean =>
     files.some((file) => file === path || file.startsWith(join(path, '/')));
   return files
     .filter((file) => file.endsWith('.md'))
-    .flatMap((page) => {
-      const prose = readFileSync(join(folder, page), 'utf8').replaceAll(/^```[^]*?^```/gm, '');
-      return (prose.match(/(?<=\]\()(?!\w+:)[^)#\s]+/g) ?? [])
-        .filter((link) => !isShipped(join(dirname(page), link)))
-        .map((link) => `${page}: ${link}`);
-    });
+    .flatMap((page) =>
+      linksOf(folder, page)
+        .filter(({ path, anchor }) => !isShipped(path) || !hasAnchor(join(folder, path), anchor))
+        .map(({ link }) => `${page}: ${link}`),
+    );
+}
+
+interface Link {
+  readonly link: string;
+  /** The target, relative to the package. */
+  readonly path: string;
+  readonly anchor: string | undefined;
+}
+
+/** Returns the relative links of a page. */
+export function linksOf(folder: string, page: string): readonly Link[] {
+  const links = proseOf(join(folder, page)).match(/(?<=\]\()(?!\w+:)[^)\s]+/g) ?? [];
+  return links.map((link) => {
+    const [file, anchor] = link.split('#');
+    return { link, path: file ? join(dirname(page), file) : page, anchor };
+  });
+}
+
+function hasAnchor(file: string, anchor: string | undefined): boolean {
+  if (anchor === undefined) return true;
+  const headings =
+    proseOf(file)
+      .toLowerCase()
+      .match(/(?<=^#+ ).*/gm) ?? [];
+  return headings.some((text) => text.replaceAll(/[^\w -]/g, '').replaceAll(' ', '-') === anchor);
+}
+
+function proseOf(file: string): string {
+  return readFileSync(file, 'utf8').replaceAll(/^```[^]*?^```/gm, '');
 }
 
 /** Returns the pages that messages, alerts and deployment files name. */
