@@ -6,7 +6,7 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';
-import type { Clock } from '@kvstore/std';
+import { type Clock, Semaphore } from '@kvstore/std';
 
 export interface GuardedChecksOptions {
   readonly atOnce: number;
@@ -20,16 +20,14 @@ const NAMES_MAX = 10_000;
 const NAME_LENGTH_MAX = 255;
 
 export class GuardedChecks {
-  readonly #atOnce: number;
+  readonly #running: Semaphore;
   readonly #clock: Clock;
-  readonly #waiting: (() => void)[] = [];
-  #running = 0;
   readonly #inFlight = new Map<string, Promise<unknown>>();
   /** When the checks of a username began that were wrong or are in progress. The name that was asked for last is the last. */
   readonly #wrong = new Map<string, readonly number[]>();
 
   constructor({ atOnce, clock = systemClock }: GuardedChecksOptions) {
-    this.#atOnce = atOnce;
+    this.#running = new Semaphore(atOnce);
     this.#clock = clock;
   }
 
@@ -66,7 +64,7 @@ export class GuardedChecks {
         retryAfterMs,
       });
     }
-    if (this.#running === this.#atOnce && this.#waiting.length >= WAITING_MAX) {
+    if (this.#running.waiting >= WAITING_MAX) {
       return failure('OVERLOADED', 'too many passwords wait to be checked', {
         retryAfterMs: 1_000,
       });
@@ -74,24 +72,11 @@ export class GuardedChecks {
     this.#remember(name, [...wrong, nowMs], nowMs);
     let isWrong = false;
     try {
-      const answer = await this.#inTurn(ask);
+      const answer = await this.#running.run(ask);
       isWrong = answer === false;
       return answer;
     } finally {
       if (!isWrong) this.#forget(name, nowMs);
-    }
-  }
-
-  async #inTurn<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-    if (this.#running < this.#atOnce) this.#running += 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return await ask();
-    } finally {
-      // The next one takes over the place.
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running -= 1;
-      else next();
     }
   }
 

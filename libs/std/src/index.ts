@@ -26,6 +26,7 @@ export { asDiskError, DiskError, systemCodeOf } from './disk-error.ts';
 export type { DiskErrorCode } from './disk-error.ts';
 export { editDistance, nearestName } from './edit-distance.ts';
 export { nearestCommand } from './nearest-command.ts';
+export { Semaphore } from './semaphore.ts';
 export { sizeText } from './size-text.ts';
 export {
   chain,

@@ -1,7 +1,8 @@
 /** The context of one running document. Resolvers use it to call the store. */
 import type { OperationName, ReplyOf } from '@kvstore/api';
-import { failure, FailureException, isFailure } from '@kvstore/contract';
+import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { type Call, type Calls, type MessageEndpoint, messageEndpoint } from '@kvstore/service';
+import { Semaphore } from '@kvstore/std';
 import { requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 
@@ -32,8 +33,7 @@ export class GraphqlContext {
   readonly #room = new ValueRoom();
   readonly #held: (() => void)[] = [];
   #isSent = false;
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #running = new Semaphore(RUNNING_MAX);
 
   constructor(endpoints: Endpoints, document: Call, deadlineMs: number) {
     this.#endpoints = endpoints;
@@ -49,30 +49,25 @@ export class GraphqlContext {
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
     const request = requestOf(name, args);
-    while (this.#running >= RUNNING_MAX) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
-    this.#running++;
-    const { credentials, requestId, socket, forwardedFor } = this.#document;
-    const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
-    const answer = await this.#endpoints.of(name)({
-      credentials,
-      requestId,
-      socket,
-      forwardedFor,
-      arrivedMs,
-      timeoutMs,
-      hasLeft: () => this.#document.hasLeft(),
-      holdValue: needsValue ? (release) => this.#hold(release) : undefined,
-      request() {
-        if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', LATE));
-        return request;
-      },
+    const answer = await this.#running.run(() => {
+      const { credentials, requestId, socket, forwardedFor } = this.#document;
+      const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
+      return this.#endpoints.of(name)({
+        credentials,
+        requestId,
+        socket,
+        forwardedFor,
+        arrivedMs,
+        timeoutMs,
+        hasLeft: () => this.#document.hasLeft(),
+        holdValue: needsValue ? (release) => this.#hold(release) : undefined,
+        request() {
+          if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', LATE));
+          return request;
+        },
+      });
     });
-    this.#running--;
-    this.#waiting.shift()?.();
-    if (isFailure(answer)) throw new FailureException(answer);
-    return answer;
+    return orThrow(answer);
   }
 
   get holdsValues(): boolean {

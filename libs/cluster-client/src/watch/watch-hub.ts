@@ -10,7 +10,14 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change, ChangesQuery } from '@kvstore/state-machine';
-import type { Clock, Random, Revision, Timer, Timers } from '@kvstore/std';
+import {
+  type Clock,
+  type Random,
+  type Revision,
+  Semaphore,
+  type Timer,
+  type Timers,
+} from '@kvstore/std';
 import type { QueryAnswer } from '../kv-client.ts';
 import { Audience, type Listener } from './audience.ts';
 import type { ChangeSource } from './change-source.ts';
@@ -52,8 +59,7 @@ export class WatchHub {
   readonly #options: WatchHubOptions;
   readonly #audience = new Audience();
   readonly #watchers = new Set<Watcher>();
-  readonly #waitingReaders: (() => void)[] = [];
-  #readers = 0;
+  readonly #readers = new Semaphore(READERS_MAX);
   #delivered = 0 as Revision;
   #turnBeganMs = 0;
   #isFollowing = false;
@@ -115,28 +121,18 @@ export class WatchHub {
   }
 
   /** One read of a watcher for itself. `timeoutMs`: of its first one, which is linearizable. */
-  async read(
-    query: ChangesQuery,
-    timeoutMs: number | undefined,
-  ): Promise<QueryAnswer<ChangesQuery>> {
-    if (this.#readers >= READERS_MAX) {
-      await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
-    }
-    this.#readers += 1;
-    try {
+  read(query: ChangesQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>> {
+    return this.#readers.run(() => {
       const { source } = this.#options;
       if (timeoutMs !== undefined) {
         const options = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
-        return await source.query(query, options, timeoutMs);
+        return source.query(query, options, timeoutMs);
       }
       // So that it can join afterwards.
       const minRevision = this.#isFollowing ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
-      return await source.query(query, options, READ_TIMEOUT_MS);
-    } finally {
-      this.#readers -= 1;
-      this.#waitingReaders.shift()?.();
-    }
+      return source.query(query, options, READ_TIMEOUT_MS);
+    });
   }
 
   /** By default as after a failure: longer and at random, so that thousands of watchers do not come back at once. */
