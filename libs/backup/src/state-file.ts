@@ -1,6 +1,7 @@
 /** Small JSON files in the data directory of the service. They are hints: backups go on without them. */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { replaceFile } from '@kvstore/files';
 import type { z } from 'zod';
 
 /** Undefined: there is none, or it is damaged. */
@@ -18,8 +19,7 @@ export async function readStateFile<Note>(
 export async function writeStateFile(path: string, note: object): Promise<void> {
   try {
     await mkdir(dirname(path), { recursive: true });
-    await writeFile(`${path}.new`, JSON.stringify(note), { flush: true });
-    await rename(`${path}.new`, path);
+    await replaceFile(path, JSON.stringify(note));
   } catch {
     // Why ignored: a full or failing data disk is when backups are needed most.
   }

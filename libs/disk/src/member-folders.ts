@@ -7,8 +7,9 @@
  * Invariant: there is one copy at every moment, which either the one or the other serves. One rename moves it; what
  * comes before changes nothing for the node alone, so a move that was cut off is made again.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
 import { NodeDisk } from './node-disk.ts';
 
 const IDENTITY = 'identity.json';
@@ -19,8 +20,7 @@ export async function prepareMember(alone: string): Promise<void> {
   const identity = readFileSync(join(alone, IDENTITY));
   for (const part of PARTS) {
     const path = join(alone, part, IDENTITY);
-    writeFileSync(`${path}.new`, identity, { mode: 0o600, flush: true });
-    renameSync(`${path}.new`, path);
+    replaceFileSync(path, identity, { mode: 0o600 });
     await new NodeDisk(join(alone, part)).syncDirectory('');
   }
 }

@@ -3,7 +3,8 @@
  * crash. Its first line is the name under which the data is set aside, its second one the reason.
  * It is replaced as a whole by a rename.
  */
-import { open, readFile, rename, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
+import { replaceFile } from '@kvstore/files';
 
 export interface Fence {
   readonly aside: string;
@@ -29,14 +30,7 @@ export async function readFence(path: string): Promise<Fence | undefined> {
 
 /** Durable when the directory has been synced, too. */
 export async function writeFence(path: string, { aside, why }: Fence): Promise<void> {
-  const written = `${path}.new`;
-  await rm(written, { force: true });
-  const file = await open(written, 'wx', 0o600);
-  try {
-    await file.writeFile(`${aside}\n${why}\n`);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(written, path);
+  const temporary = `${path}.new`;
+  await rm(temporary, { force: true });
+  await replaceFile(path, `${aside}\n${why}\n`, { mode: 0o600, temporary });
 }

@@ -8,8 +8,9 @@
  *   10.0.0.1/                      what belongs into /etc/kvstore of that machine
  */
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
 import { Authority } from '@kvstore/tls/authority';
 import { asksForHelp, type Options, readArguments, UsageError } from '@kvstore/config';
 import { isSubjectToken } from '@kvstore/contract';
@@ -219,9 +220,7 @@ function contentOf(path: string): string | undefined {
 function replace(path: string, content: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.new`, content, { mode: 0o600, flush: true });
-    chmodSync(`${path}.new`, 0o600);
-    renameSync(`${path}.new`, path);
+    replaceFileSync(path, content, { mode: 0o600 });
   } catch (error) {
     throw unusable(path, error);
   }

@@ -6,7 +6,8 @@
  * Nothing but projections depends on it. A file that cannot be read is logged, and the history
  * starts over.
  */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
+import { replaceFile } from '@kvstore/files';
 import { errorCode } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 
@@ -66,9 +67,7 @@ export class UsageHistory {
       disk_bytes: diskBytes,
       peak_rate: peakRate,
     }));
-    const next = `${this.#path}.new`;
-    await writeFile(next, `${JSON.stringify({ format: FORMAT, days })}\n`, { flush: true });
-    await rename(next, this.#path);
+    await replaceFile(this.#path, `${JSON.stringify({ format: FORMAT, days })}\n`);
   }
 }
 

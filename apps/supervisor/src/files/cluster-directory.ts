@@ -13,8 +13,9 @@
  * Secrets are generated once. A process that has none of the files is a new one.
  */
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
 import { decodeLine } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 
@@ -77,8 +78,7 @@ export class ClusterDirectory {
       chmodSync(path, 0o600);
       return;
     }
-    writeFileSync(`${path}.new`, content, { mode: 0o600, flush: true });
-    renameSync(`${path}.new`, path);
+    replaceFileSync(path, content, { mode: 0o600 });
   }
 
   #secret(path: string): string {

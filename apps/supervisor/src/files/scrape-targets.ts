@@ -3,8 +3,9 @@
  * Prometheus, which reads it again when it changes. Series are labelled with the names of processes
  * and nodes, because ports may change when the cluster restarts.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
 import type { ClusterPlan, ProcessPlan } from '../cluster/topology.ts';
 
 const ADDRESS = /^http:\/\/(.+)\/metrics$/;
@@ -15,8 +16,7 @@ export function writeScrapeTargets(plan: ClusterPlan): void {
   const groups = plan.processes.flatMap((each) => group(each, plan.cluster));
   const text = `${JSON.stringify(groups, undefined, 2)}\n`;
   if (contentOf(path) === text) return;
-  writeFileSync(`${path}.new`, text);
-  renameSync(`${path}.new`, path);
+  replaceFileSync(path, text, { flush: false });
 }
 
 function group({ name, app, node, metrics }: ProcessPlan, cluster: string): readonly object[] {

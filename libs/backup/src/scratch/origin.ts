@@ -5,6 +5,7 @@
  * Invariant: if the file exists, the store has that snapshot, and perhaps entries after it. So it
  * is removed before an installation, and written after it.
  */
+import { AtomicFile } from '@kvstore/files';
 import { type Disk, DiskError, type LogTimeMs, type Revision } from '@kvstore/std';
 
 /** The state that the snapshot holds. */
@@ -16,7 +17,6 @@ export interface Origin {
 }
 
 const FILE = 'origin.json';
-const UNFINISHED = 'origin.json.new';
 const ROOT = '';
 
 export async function readOrigin(disk: Disk): Promise<Origin | undefined> {
@@ -42,15 +42,7 @@ function parse(bytes: Uint8Array): Origin | undefined {
 }
 
 export async function writeOrigin(disk: Disk, origin: Origin): Promise<void> {
-  await remove(disk, UNFINISHED);
-  const file = await disk.create(UNFINISHED);
-  try {
-    await file.writeDurably(0, Buffer.from(JSON.stringify(origin)));
-  } finally {
-    await file.close();
-  }
-  await disk.rename(UNFINISHED, FILE);
-  await disk.syncDirectory(ROOT);
+  await new AtomicFile(disk, FILE).write(Buffer.from(JSON.stringify(origin)));
 }
 
 export async function removeOrigin(disk: Disk): Promise<void> {

@@ -6,8 +6,9 @@
  * be read counts as empty.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { replaceFileSync } from '@kvstore/files';
 import { fieldOf } from './request-json.ts';
 
 /** Times are Unix times by the clock of this machine. */
@@ -91,8 +92,7 @@ export class SecretIdNote {
 function replaced(path: string, text: string): boolean {
   const temporary = `${path}.${randomUUID()}`;
   try {
-    writeFileSync(temporary, text, { mode: 0o600 });
-    renameSync(temporary, path);
+    replaceFileSync(path, text, { mode: 0o600, flush: false, temporary });
     return true;
   } catch {
     remove(temporary);

@@ -25,6 +25,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { clusterTagOf, type FrameSecret, type MemberHello } from '@kvstore/contract';
+import { AtomicFile } from '@kvstore/files';
 import {
   crc32c,
   type Disk,
@@ -37,7 +38,6 @@ import {
 } from '@kvstore/std';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import { AtomicFile } from './atomic-file.ts';
 import { decodeIdentity, type StoredIdentity } from './stored-identity.ts';
 
 export interface NodeIdentity {

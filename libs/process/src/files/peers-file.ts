@@ -6,6 +6,7 @@
  * It is only a hint: if it is missing or damaged, the node starts from its configuration.
  */
 import type { LinkEndpoint, MeshPeers } from '@kvstore/bus';
+import { AtomicFile } from '@kvstore/files';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import {
   DecodeError,
@@ -17,7 +18,6 @@ import {
   isNodeId,
   parseHostPort,
 } from '@kvstore/std';
-import { AtomicFile } from './atomic-file.ts';
 
 const NAME = 'peers.json';
 const BYTES_MAX = 64 * 1024;

@@ -3,9 +3,10 @@
  * All files are readable by their owner alone.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DAY_MS, type KeyPair, newAuthority, newCertificate, type Subject } from './certificate.ts';
 
@@ -118,15 +119,8 @@ function contentOf(path: string): string | undefined {
 
 function save(folder: string, file: string, { cert, key }: KeyPair): void {
   const { certFile, keyFile } = filesIn(folder, file);
-  for (const [path, content] of [
-    [keyFile, key],
-    [certFile, cert],
-  ] as const) {
-    writeFileSync(`${path}.new`, content, { mode: 0o600, flush: true });
-    // Why: it may be there since a start that was cut off.
-    chmodSync(`${path}.new`, 0o600);
-    renameSync(`${path}.new`, path);
-  }
+  replaceFileSync(keyFile, key, { mode: 0o600 });
+  replaceFileSync(certFile, cert, { mode: 0o600 });
 }
 
 function unusable(what: string, folder: string): StartError {
