@@ -458,7 +458,10 @@ const commands: readonly Encodable[] = [
   ...(
     [
       {
-        ...({ kind: 'follow', role: 'edge', source: 'a', sourceLineage: 1 } as const),
+        kind: 'follow',
+        role: 'edge',
+        source: 'a',
+        sourceLineage: 1,
         namespace: 'shop',
         prefix: bytes('p'),
         base: revision(9),

@@ -83,14 +83,12 @@ const refused = (detail: string): object => ({
 
 test.each([
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'].map((alg) => [alg, rsa] as const),
-  ...([
-    ['ES256', p256],
-    ['ES384', p384],
-    ['ES512', p521],
-    ['EdDSA', ed],
-    ['Ed25519', ed],
-  ] as const),
-])('a token that is signed with %s proves its user', async (alg, key) => {
+  ['ES256', p256],
+  ['ES384', p384],
+  ['ES512', p521],
+  ['EdDSA', ed],
+  ['Ed25519', ed],
+] as const)('a token that is signed with %s proves its user', async (alg, key) => {
   const verifier = await open();
   expect(await verifier.verify(await signed(key, alg))).toEqual(ANN);
   expect(await verifier.verify(await signed(key, alg, {}, {}))).toEqual(ANN);

@@ -90,7 +90,9 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
       <Form stacked onSubmit={save}>
         {editable.kind === 'text' ? (
           <ValueField
-            {...{ module, text, language }}
+            module={module}
+            text={text}
+            language={language}
             error={entry || text ? invalid : undefined}
             violation={entry || text ? violation : undefined}
             notes={[hasSchema && 'has a schema', editable.isOneLine && 'stored on one line']}

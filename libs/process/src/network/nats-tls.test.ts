@@ -79,9 +79,11 @@ test('a process that cannot speak with a nats-server for want of TLS says which 
   const server = await NatsServer.start({ config });
   const options = {
     config: { ...none, natsUrl: [server.url], cluster: 'dev' } as unknown as Config,
-    ...({ group: 'g0', role: 'storage', name: 'node-1' } as const),
+    group: 'g0',
+    role: 'storage',
+    name: 'node-1',
     ...parts(),
-  };
+  } as const;
   await expect(connectLanes(options)).rejects.toMatchObject({
     code: 'NATS_TLS',
     remedy: expect.stringContaining('nats_tls.ca_file') as string,

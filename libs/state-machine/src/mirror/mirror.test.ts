@@ -16,12 +16,15 @@ import { MIRROR_CLAIM_MS, type MirrorState } from './mirror-table.ts';
 const BASE = revision(2 ** 44);
 const NOTHING = new Uint8Array(0);
 const FOLLOW = {
-  ...({ kind: 'follow', role: 'standby', source: 'a', sourceLineage: 0 } as const),
+  kind: 'follow',
+  role: 'standby',
+  source: 'a',
+  sourceLineage: 0,
   namespace: '',
   prefix: NOTHING,
   base: BASE,
   discards: false,
-};
+} as const;
 const FORCE = { kind: 'promote', how: { kind: 'forced' } } as const;
 const REFUSED = { code: RejectCode.conditionFailed };
 const INVALID = { code: RejectCode.invalidArgument };

@@ -11,12 +11,24 @@ const TIMES = ['created_at', 'updated_at'] as const;
 
 /** Of `export`, then what `-o json` adds in `get`, `ls`, `history` and `watch`. */
 export const OWN_FIELDS = [
-  ...(['key', 'value', 'encoding', 'content_type', 'content_encoding'] as const),
-  ...(['tags', 'ttl_seconds', 'expires_at', 'namespace', 'lease', 'checksum'] as const),
-  ...(['omitted_bytes', 'removed', 'type', 'status'] as const),
+  'key',
+  'value',
+  'encoding',
+  'content_type',
+  'content_encoding',
+  'tags',
+  'ttl_seconds',
+  'expires_at',
+  'namespace',
+  'lease',
+  'checksum',
+  'omitted_bytes',
+  'removed',
+  'type',
+  'status',
   ...COUNTERS,
   ...TIMES,
-];
+] as const;
 type OwnFields = Fields<(typeof OWN_FIELDS)[number]>;
 
 export function ownRecord(members: Iterable<Member>, place: string): Imported {
@@ -117,9 +129,14 @@ function timeOf(fields: OwnFields, name: 'expires_at' | (typeof TIMES)[number]) 
 /** Of `consul kv export`, and in capitals of Consul's HTTP API. */
 const CONSUL_INDEXES = ['createindex', 'modifyindex', 'lockindex'] as const;
 const CONSUL_FIELDS = [
-  ...(['key', 'value', 'flags', 'namespace', 'partition', 'session'] as const),
+  'key',
+  'value',
+  'flags',
+  'namespace',
+  'partition',
+  'session',
   ...CONSUL_INDEXES,
-];
+] as const;
 
 export function consulRecord(members: readonly Member[], place: string): Imported {
   const lowered = members.map(([name, source]): Member => [name.toLowerCase(), source]);

@@ -15,13 +15,29 @@ const ENDING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQU
 /** From the terminal they suspend this process, too: a shell waits for that. */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
 /** All but those that cannot be caught, and those that concern this process: its children, pipes and faults. */
-const FORWARDED: readonly NodeJS.Signals[] = [
-  ...ENDING,
-  ...SUSPENDING,
-  ...(['SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGPROF', 'SIGABRT', 'SIGCONT'] as const),
-  ...(['SIGWINCH', 'SIGURG', 'SIGIO', 'SIGPWR', 'SIGXCPU', 'SIGXFSZ', 'SIGSTKFLT'] as const),
-  ...(['SIGSYS', 'SIGTRAP', 'SIGINFO'] as const),
-].filter((signal) => signal in constants.signals);
+const FORWARDED: readonly NodeJS.Signals[] = (
+  [
+    ...ENDING,
+    ...SUSPENDING,
+    'SIGUSR1',
+    'SIGUSR2',
+    'SIGALRM',
+    'SIGVTALRM',
+    'SIGPROF',
+    'SIGABRT',
+    'SIGCONT',
+    'SIGWINCH',
+    'SIGURG',
+    'SIGIO',
+    'SIGPWR',
+    'SIGXCPU',
+    'SIGXFSZ',
+    'SIGSTKFLT',
+    'SIGSYS',
+    'SIGTRAP',
+    'SIGINFO',
+  ] as const
+).filter((signal) => signal in constants.signals);
 
 export interface Ended {
   readonly exitCode: number;

@@ -22,8 +22,15 @@ export interface ValueOperation {
 /** Tells client generators that the body is binary. */
 const BYTES: Schema = { type: 'string', format: 'binary' };
 const KEY_HEADERS: readonly AnswerHeader[] = [
-  ...(['ETag', 'KV-Revision', 'Last-Modified', 'KV-Version', 'KV-Create-Revision'] as const),
-  ...(['KV-Mod-Revision', 'KV-Created-At', 'KV-Expires-At', 'KV-Tags-Omitted'] as const),
+  'ETag',
+  'KV-Revision',
+  'Last-Modified',
+  'KV-Version',
+  'KV-Create-Revision',
+  'KV-Mod-Revision',
+  'KV-Created-At',
+  'KV-Expires-At',
+  'KV-Tags-Omitted',
   'KV-Checksum',
 ];
 
