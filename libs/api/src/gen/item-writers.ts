@@ -42,12 +42,6 @@ export const itemWriters = {
     if (from.lease != null) to.entryInt(16, from.lease);
     if (from.key_base64 != null) to.entryText(17, from.key_base64);
   },
-  HotKey(to: ProtoWriter, from: Draft<messages.HotKey>): void {
-    if (from.namespace) to.entryText(1, from.namespace);
-    if (from.key) to.entryText(2, from.key);
-    if (from.reads) to.entryInt(3, from.reads);
-    if (from.writes) to.entryInt(4, from.writes);
-  },
   BatchPutResult(to: ProtoWriter, from: Draft<messages.BatchPutResult>): void {
     if (from.key) to.entryText(1, from.key);
     if (from.status) to.entryText(2, from.status);
@@ -95,6 +89,12 @@ export const itemWriters = {
     if (from.existed != null) to.entryBool(4, from.existed);
     if (from.number != null) to.entryInt(5, from.number);
     if (from.entry) to.entryMessage(6, itemWriters.Entry, from.entry);
+  },
+  HotKey(to: ProtoWriter, from: Draft<messages.HotKey>): void {
+    if (from.namespace) to.entryText(1, from.namespace);
+    if (from.key) to.entryText(2, from.key);
+    if (from.reads) to.entryInt(3, from.reads);
+    if (from.writes) to.entryInt(4, from.writes);
   },
   SchemaViolation(to: ProtoWriter, from: Draft<messages.SchemaViolation>): void {
     if (from.key) to.entryText(1, from.key);

@@ -2,14 +2,14 @@
 
 export type Consistency = 'CONSISTENCY_UNSPECIFIED' | 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL';
 
-/** What becomes of the samples in a bucket. */
-export type SeriesAggregate = 'SERIES_AGGREGATE_UNSPECIFIED' | 'AVG' | 'MIN' | 'MAX' | 'SUM' | 'COUNT' | 'FIRST' | 'LAST';
-
 export type OperationType = 'OPERATION_TYPE_UNSPECIFIED' | 'PUT' | 'DELETE' | 'GET' | 'ADD';
 
 export type CompareTarget = 'COMPARE_TARGET_UNSPECIFIED' | 'VERSION' | 'CREATE_REVISION' | 'MOD_REVISION' | 'VALUE' | 'EXISTS';
 
 export type CompareOp = 'COMPARE_OP_UNSPECIFIED' | 'EQUAL' | 'NOT_EQUAL' | 'LESS' | 'GREATER';
+
+/** What becomes of the samples in a bucket. */
+export type SeriesAggregate = 'SERIES_AGGREGATE_UNSPECIFIED' | 'AVG' | 'MIN' | 'MAX' | 'SUM' | 'COUNT' | 'FIRST' | 'LAST';
 
 /** All that are set must hold, or the call fails with CONDITION_FAILED. */
 export interface Conditions {
@@ -97,6 +97,70 @@ export interface DeleteResponse {
   readonly existed: boolean;
 }
 
+export interface PatchRequest {
+  readonly namespace: string;
+  readonly key: string;
+  /**
+   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
+   * value and the result have at most 320 KiB each.
+   */
+  readonly patch: string;
+  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
+  readonly ttl_seconds: number | undefined;
+  readonly conditions: Conditions | undefined;
+  readonly idempotency_key: string;
+}
+
+export interface PatchResponse {
+  readonly namespace: string;
+  readonly key: string;
+  readonly version: number;
+  readonly revision: number;
+  readonly create_revision: number;
+  readonly created_at: number | undefined;
+  readonly updated_at: number | undefined;
+  readonly expires_at: number | undefined;
+}
+
+export interface SetTtlRequest {
+  readonly namespace: string;
+  readonly key: string;
+  /** From now on; 0: the key does not expire. */
+  readonly ttl_seconds: number;
+  readonly conditions: Conditions | undefined;
+  readonly idempotency_key: string;
+}
+
+export interface SetTtlResponse {
+  readonly namespace: string;
+  readonly key: string;
+  readonly version: number;
+  readonly revision: number;
+  readonly create_revision: number;
+  readonly created_at: number | undefined;
+  readonly updated_at: number | undefined;
+  readonly expires_at: number | undefined;
+}
+
+/** One of prefix, start and end is needed. */
+export interface DeleteRangeRequest {
+  readonly namespace: string;
+  /** Keys that begin with it. */
+  readonly prefix: string;
+  /** Of these, those from it on. */
+  readonly start: string;
+  /** Of these, those before it. */
+  readonly end: string;
+  readonly idempotency_key: string;
+}
+
+export interface DeleteRangeResponse {
+  readonly deleted: number;
+  readonly revision: number;
+  /** Above 1: others may have seen the keys go one part after the other. */
+  readonly steps: number;
+}
+
 /** A key with its value and metadata. */
 export interface Entry {
   readonly namespace: string;
@@ -166,6 +230,102 @@ export interface ListResponse {
   readonly count: number | undefined;
   /** Common prefixes, each up to and with its delimiter. */
   readonly prefixes: readonly string[];
+}
+
+export interface NamespacesRequest {
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+export interface Namespace {
+  readonly name: string;
+  readonly keys: number;
+  /** Of keys and their values. */
+  readonly bytes: number;
+}
+
+export interface NamespacesResponse {
+  readonly namespaces: readonly Namespace[];
+  /** What was read. */
+  readonly revision: number;
+}
+
+export interface HistoryRequest {
+  readonly namespace: string;
+  readonly key: string;
+  /** Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  readonly limit: number;
+  /** next_cursor of the page before. */
+  readonly cursor: string;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+export interface HistoryResponse {
+  readonly entries: readonly Entry[];
+  /** Unset: this was the last page. */
+  readonly next_cursor: string | undefined;
+  /** History is kept from this revision on: of what was written before, only the version that was current then is left. */
+  readonly oldest: number;
+  /** Of the store, when it was read. */
+  readonly revision: number;
+}
+
+/** What is older than the age, or has more revisions after it than these, is not kept. */
+export interface HistoryStatus {
+  /** The oldest revision that can be read. */
+  readonly oldest: number;
+  /** When it was written; unset while nothing was dropped. */
+  readonly oldest_at: number | undefined;
+  /** 0: forever. */
+  readonly age_seconds: number;
+  /** 0: unlimited. */
+  readonly revisions: number;
+}
+
+export type RetentionRequest = Readonly<Record<never, never>>;
+
+export interface RetentionResponse {
+  /** What was current within this time can be read; 0: forever. */
+  readonly age_seconds: number;
+  /** At most so many revisions before the present one are kept; 0: unlimited. The last two minutes always are. */
+  readonly revisions: number;
+  /** The oldest revision that can be read. */
+  readonly oldest: number;
+  /** When it was written; unset while nothing was dropped. */
+  readonly oldest_at: number | undefined;
+  /** Of the store. */
+  readonly revision: number;
+}
+
+export interface SetRetentionRequest {
+  /** At least 120, or 0: forever. */
+  readonly age_seconds: number;
+  /** 0: unlimited. */
+  readonly revisions: number;
+}
+
+export interface SetRetentionResponse {
+  readonly age_seconds: number;
+  readonly revisions: number;
+  readonly oldest: number;
+  readonly oldest_at: number | undefined;
+  readonly revision: number;
+}
+
+export interface CompactRequest {
+  /** The oldest one that shall be left. */
+  readonly revision: number;
+}
+
+export interface CompactResponse {
+  /** The oldest revision that can be read now. */
+  readonly oldest: number;
+  readonly oldest_at: number | undefined;
+  /** Of the store. */
+  readonly revision: number;
 }
 
 /** One of key, prefix, and a range of start and end; none of them: every key. */
@@ -269,474 +429,6 @@ export interface ChangesResponse {
   readonly next: string;
   /** More changes may be there already. */
   readonly more: boolean;
-}
-
-export interface Index {
-  readonly namespace: string;
-  readonly name: string;
-  /** Empty: all keys of the namespace. */
-  readonly prefix: string;
-  readonly fields: readonly string[];
-  readonly unique: boolean;
-  /** "building", "ready" or "failed". */
-  readonly state: string;
-  /** How many keys it has. A key that lacks one of the fields is not among them. */
-  readonly keys: number;
-  /** When ready: the first revision at which it can be read. */
-  readonly ready_revision: number | undefined;
-  /** When failed: at which keys and why. */
-  readonly detail: string | undefined;
-  /**
-   * When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
-   * also if it was built below feature level 22.
-   */
-  readonly left_out_keys: number | undefined;
-  /** Set if it leaves out all keys with its prefix, which suggests a misspelt field. */
-  readonly warning: string | undefined;
-}
-
-export interface IndexAddRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  readonly name: string;
-  /** It covers the keys that begin with it; empty: all. */
-  readonly prefix: string;
-  /**
-   * One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
-   * "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
-   */
-  readonly fields: readonly string[];
-  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
-  readonly unique: boolean;
-}
-
-export interface IndexAddResponse {
-  readonly index: Index | undefined;
-}
-
-export interface IndexQueryRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  readonly name: string;
-  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
-  readonly eq: readonly string[];
-  /** Keys whose next field has at least this value; empty: no bound. */
-  readonly from: string;
-  /** Keys whose next field is below this value; empty: no bound. */
-  readonly to: string;
-  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
-  readonly limit: number;
-  /** next_cursor of the page before, with the same request otherwise. */
-  readonly cursor: string;
-  /** From the highest value to the lowest one. */
-  readonly reverse: boolean;
-  /** Entries have no more than key, version and mod_revision. */
-  readonly keys_only: boolean;
-  /** Read the past; 0: the present. */
-  readonly revision: number;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-  /** Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index. */
-  readonly prefix: string;
-  /** Answer with the number of all matching keys, and no entries. */
-  readonly count_only: boolean;
-}
-
-export interface IndexQueryResponse {
-  readonly entries: readonly Entry[];
-  /** Unset: this was the last page. */
-  readonly next_cursor: string | undefined;
-  /** What was read. */
-  readonly revision: number;
-  /** With count_only: how many keys match. */
-  readonly count: number | undefined;
-}
-
-export interface TraverseRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  /** Its first field is the node that an edge leaves. */
-  readonly index: string;
-  /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
-  readonly start: readonly string[];
-  /**
-   * The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
-   * "each:/to" follows all elements of an array.
-   */
-  readonly follow: string;
-  /** The most edges between a start and a node, at most 5; 0: 5. */
-  readonly depth: number;
-  /** The most nodes in the answer, at most 10,000; 0: 10,000. */
-  readonly limit: number;
-  /** Only edges with these values in the further fields of the index. None: all edges. */
-  readonly eq: readonly string[];
-  /** Read the past; 0: the present. */
-  readonly revision: number;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-  /** Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index. */
-  readonly prefix: string;
-}
-
-export interface GraphNode {
-  readonly id: string;
-  /** Number of edges on a shortest path from a start. */
-  readonly depth: number;
-  /** The node before it on that path. Unset for a start. */
-  readonly parent: string | undefined;
-  /** The key of the edge from the parent. Unset for a start. */
-  readonly edge: string | undefined;
-}
-
-export interface TraverseResponse {
-  /** Each once, by depth. The starts come first. */
-  readonly nodes: readonly GraphNode[];
-  /** More nodes can be reached, or may be. */
-  readonly truncated: boolean;
-  /** "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated. */
-  readonly truncated_by: string | undefined;
-  /** Number of edges that were looked at. */
-  readonly edges: number;
-  /** Those of them that have no node in the field `follow`. */
-  readonly skipped_edges: number;
-  /** Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out. */
-  readonly warning: string | undefined;
-  /** What was read. */
-  readonly revision: number;
-  /**
-   * How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
-   * `prefix` selects a part of the index, or if that was built below feature level 22.
-   */
-  readonly left_out_keys: number | undefined;
-}
-
-export interface IndexGetRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  readonly name: string;
-}
-
-export interface IndexGetResponse {
-  readonly index: Index | undefined;
-}
-
-export type IndexListRequest = Readonly<Record<never, never>>;
-
-export interface IndexListResponse {
-  /** By namespace and name. */
-  readonly indexes: readonly Index[];
-}
-
-export interface IndexRemoveRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  readonly name: string;
-}
-
-export interface IndexRemoveResponse {
-  readonly existed: boolean;
-}
-
-export interface HistoryRequest {
-  readonly namespace: string;
-  readonly key: string;
-  /** Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
-  readonly limit: number;
-  /** next_cursor of the page before. */
-  readonly cursor: string;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-}
-
-export interface HistoryResponse {
-  readonly entries: readonly Entry[];
-  /** Unset: this was the last page. */
-  readonly next_cursor: string | undefined;
-  /** History is kept from this revision on: of what was written before, only the version that was current then is left. */
-  readonly oldest: number;
-  /** Of the store, when it was read. */
-  readonly revision: number;
-}
-
-export interface UsageRequest {
-  readonly namespace: string;
-  /** Keys that begin with it; empty: all. */
-  readonly prefix: string;
-  /** A folder ends with the first one after `prefix`; empty: each key is a group. */
-  readonly delimiter: string;
-  /** Of groups, at most 1,000; 0: 100. */
-  readonly limit: number;
-  /** Read the past; 0: the present. */
-  readonly revision: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
-  readonly paged: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
-  readonly cursor: string;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-}
-
-/** A folder, or a key that is in none. */
-export interface UsageGroup {
-  /** The key, or what the keys of the folder begin with. */
-  readonly name: string;
-  readonly folder: boolean;
-  readonly keys: number;
-  readonly bytes: number;
-}
-
-export interface UsageResponse {
-  /** Of all groups, also those beyond the limit. */
-  readonly keys: number;
-  /** Of keys and values, as a quota counts them. */
-  readonly bytes: number;
-  /** The largest first. */
-  readonly groups: readonly UsageGroup[];
-  readonly revision: number;
-  /** Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up. */
-  readonly next_cursor: string | undefined;
-}
-
-export interface AggregateRequest {
-  readonly namespace: string;
-  /** Keys that begin with it; empty: all. */
-  readonly prefix: string;
-  /** A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts. */
-  readonly field: string;
-  /** A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups. */
-  readonly group_by: string;
-  /** Read the past; 0: the present. */
-  readonly revision: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
-  readonly paged: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
-  readonly cursor: string;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-}
-
-export interface AggregateGroup {
-  /** What its values have at group_by, as JSON: a string has its quotes. */
-  readonly group: string;
-  readonly count: number;
-  readonly sum: number | undefined;
-  readonly min: number | undefined;
-  readonly max: number | undefined;
-}
-
-export interface SkippedKeys {
-  /** not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group. */
-  readonly reason: string;
-  readonly keys: number;
-  readonly first_key: string;
-}
-
-export interface AggregateResponse {
-  /** The values that were counted. Without a number, sum, min and max are unset. */
-  readonly count: number;
-  readonly sum: number | undefined;
-  readonly min: number | undefined;
-  readonly max: number | undefined;
-  readonly groups: readonly AggregateGroup[];
-  /** The keys that are not in the figures. */
-  readonly skipped: readonly SkippedKeys[];
-  readonly revision: number;
-  /** Of a paged scan that is not complete. The figures are those of this page. */
-  readonly next_cursor: string | undefined;
-}
-
-export interface HotKeysRequest {
-  /** Empty: all namespaces. */
-  readonly only_namespace: string;
-  /** At most 100; 0: 20. */
-  readonly limit: number;
-}
-
-/** Under load, the numbers are estimates from samples. */
-export interface HotKey {
-  readonly namespace: string;
-  readonly key: string;
-  readonly reads: number;
-  readonly writes: number;
-}
-
-export interface HotKeysResponse {
-  /** The requests of other gateways are not counted. */
-  readonly gateway: string;
-  /** The time that the figures cover. */
-  readonly seconds: number;
-  /** The hottest first. Only keys that the caller may list. */
-  readonly keys: readonly HotKey[];
-}
-
-export interface SampleInput {
-  /** Milliseconds since 1970; 0 is refused. */
-  readonly time_ms: number;
-  readonly value: number;
-  /** It is stored beside earlier samples with the same time; false: it replaces them. */
-  readonly keep_others: boolean;
-}
-
-export interface SeriesAppendRequest {
-  readonly namespace: string;
-  /** 1 to 256 bytes. The first append creates the series. */
-  readonly name: string;
-  /** In any order. A sample replaces an earlier one with the same time. */
-  readonly samples: readonly SampleInput[];
-  /** How long these samples are kept, from now on; 0: they do not expire. */
-  readonly retention_seconds: number;
-  readonly idempotency_key: string;
-}
-
-export interface SeriesAppendResponse {
-  readonly revision: number;
-  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
-  readonly kept_others: boolean | undefined;
-}
-
-/** One of from and to is needed. */
-export interface SeriesDeleteRequest {
-  readonly namespace: string;
-  readonly name: string;
-  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
-  readonly from: string;
-  /** The same, and excluded; empty: up to the last sample. */
-  readonly to: string;
-}
-
-export interface SeriesDeleteResponse {
-  /** The number of stored samples, including those that later appends had replaced. */
-  readonly deleted: number;
-  readonly revision: number;
-}
-
-export interface SeriesGetRequest {
-  readonly namespace: string;
-  /** A series that does not exist has no samples. */
-  readonly name: string;
-  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
-  readonly from: string;
-  /** The same, and excluded; empty: up to the last sample. */
-  readonly to: string;
-  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
-  readonly step: string;
-  /** It needs a step. Without it: avg. */
-  readonly aggregate: SeriesAggregate;
-  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
-  readonly limit: number;
-  /** next_cursor of the page before, with the same request otherwise. */
-  readonly cursor: string;
-  /** Read the past; 0: the present. */
-  readonly revision: number;
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-  /** Newest first; false: oldest first. */
-  readonly reverse: boolean;
-}
-
-export interface Sample {
-  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
-  readonly time_ms: number;
-  readonly value: number;
-}
-
-export interface SeriesGetResponse {
-  /** In order of time. Buckets without a sample are left out. */
-  readonly samples: readonly Sample[];
-  readonly revision: number;
-  /** Unset on the last page. */
-  readonly next_cursor: string | undefined;
-  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
-  readonly reversed: boolean | undefined;
-}
-
-export interface NamespacesRequest {
-  readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
-  readonly min_revision: number;
-}
-
-export interface Namespace {
-  readonly name: string;
-  readonly keys: number;
-  /** Of keys and their values. */
-  readonly bytes: number;
-}
-
-export interface NamespacesResponse {
-  readonly namespaces: readonly Namespace[];
-  /** What was read. */
-  readonly revision: number;
-}
-
-export interface PatchRequest {
-  readonly namespace: string;
-  readonly key: string;
-  /**
-   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
-   * value and the result have at most 320 KiB each.
-   */
-  readonly patch: string;
-  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
-  readonly ttl_seconds: number | undefined;
-  readonly conditions: Conditions | undefined;
-  readonly idempotency_key: string;
-}
-
-export interface PatchResponse {
-  readonly namespace: string;
-  readonly key: string;
-  readonly version: number;
-  readonly revision: number;
-  readonly create_revision: number;
-  readonly created_at: number | undefined;
-  readonly updated_at: number | undefined;
-  readonly expires_at: number | undefined;
-}
-
-export interface SetTtlRequest {
-  readonly namespace: string;
-  readonly key: string;
-  /** From now on; 0: the key does not expire. */
-  readonly ttl_seconds: number;
-  readonly conditions: Conditions | undefined;
-  readonly idempotency_key: string;
-}
-
-export interface SetTtlResponse {
-  readonly namespace: string;
-  readonly key: string;
-  readonly version: number;
-  readonly revision: number;
-  readonly create_revision: number;
-  readonly created_at: number | undefined;
-  readonly updated_at: number | undefined;
-  readonly expires_at: number | undefined;
-}
-
-/** One of prefix, start and end is needed. */
-export interface DeleteRangeRequest {
-  readonly namespace: string;
-  /** Keys that begin with it. */
-  readonly prefix: string;
-  /** Of these, those from it on. */
-  readonly start: string;
-  /** Of these, those before it. */
-  readonly end: string;
-  readonly idempotency_key: string;
-}
-
-export interface DeleteRangeResponse {
-  readonly deleted: number;
-  readonly revision: number;
-  /** Above 1: others may have seen the keys go one part after the other. */
-  readonly steps: number;
 }
 
 export interface BatchPutEntry {
@@ -1011,262 +703,367 @@ export interface LockReleaseResponse {
   readonly existed: boolean;
 }
 
-export type StatusRequest = Readonly<Record<never, never>>;
-
-export interface LogStatus {
-  readonly first_index: number;
-  readonly last_index: number;
-  readonly bytes: number;
-}
-
-export interface StorageStatus {
-  readonly applied_index: number;
-  readonly durable_index: number;
-  readonly healthy: boolean;
-  readonly keys: number;
-  readonly bytes: number;
-  /** Chain of the log up to applied_index: equal wherever the index is. */
-  readonly chain: number;
-}
-
-export interface MemberStatus {
-  readonly node: string;
-  readonly role: string;
-  readonly raft_state: string | undefined;
-  readonly match_index: number | undefined;
-  readonly healthy: boolean;
-  readonly log: LogStatus | undefined;
-  readonly storage: StorageStatus | undefined;
-  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
-  readonly address: string | undefined;
-}
-
-export interface GroupStatus {
-  readonly group: string;
-  readonly term: number | undefined;
-  readonly leader: string | undefined;
-  readonly commit_index: number | undefined;
-  readonly members: readonly MemberStatus[];
-}
-
-export interface GatewayStatus {
-  readonly name: string;
-  readonly healthy: boolean;
-}
-
-export interface NatsStatus {
-  readonly version: string;
-  readonly jetstream: boolean;
-  readonly connected: boolean;
-}
-
-/** What is older than the age, or has more revisions after it than these, is not kept. */
-export interface HistoryStatus {
-  /** The oldest revision that can be read. */
-  readonly oldest: number;
-  /** When it was written; unset while nothing was dropped. */
-  readonly oldest_at: number | undefined;
-  /** 0: forever. */
-  readonly age_seconds: number;
-  /** 0: unlimited. */
-  readonly revisions: number;
-}
-
-/** One resource of a node: how much of it is used, and how much will be. */
-export interface Capacity {
-  readonly node: string;
-  /** "storage", in bytes of its disk, or "requests", in a second. */
-  readonly resource: string;
-  /** "ok", "warning" or "critical": the highest threshold that is reached. */
-  readonly level: string;
-  readonly used: number;
-  readonly limit: number;
-  readonly used_percent: number;
-  readonly warning_percent: number;
-  readonly critical_percent: number;
-  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
-  readonly growth: string | undefined;
-  /** How far the projection goes. */
-  readonly horizon_days: number;
-  /** What is used then; unset while growth is not known. */
-  readonly projected: number | undefined;
-  /** Unset if that is not known, or after the horizon. */
-  readonly warning_in_days: number | undefined;
-  readonly critical_in_days: number | undefined;
-}
-
-export interface BackupStatus {
-  /** Whether a backup service runs. */
-  readonly running: boolean;
-  readonly node: string | undefined;
-  /** Nodes that take over when it is removed or lost. */
-  readonly standby: readonly string[];
-}
-
-export interface Quota {
+export interface Index {
   readonly namespace: string;
-  /** Unset: unlimited. */
-  readonly keys: number | undefined;
-  /** Of keys and values. Unset: unlimited. */
-  readonly bytes: number | undefined;
-  readonly used_keys: number;
-  readonly used_bytes: number;
-  /** What large values that are still arriving will add. It counts against `bytes`, too. */
-  readonly upload_bytes: number;
-  /** Of the tighter limit. Above 100 if the quota is below the usage. */
-  readonly used_percent: number;
-  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
-  readonly counting: boolean;
-  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  readonly name: string;
+  /** Empty: all keys of the namespace. */
+  readonly prefix: string;
+  readonly fields: readonly string[];
+  readonly unique: boolean;
+  /** "building", "ready" or "failed". */
+  readonly state: string;
+  /** How many keys it has. A key that lacks one of the fields is not among them. */
+  readonly keys: number;
+  /** When ready: the first revision at which it can be read. */
+  readonly ready_revision: number | undefined;
+  /** When failed: at which keys and why. */
+  readonly detail: string | undefined;
+  /**
+   * When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
+   * also if it was built below feature level 22.
+   */
+  readonly left_out_keys: number | undefined;
+  /** Set if it leaves out all keys with its prefix, which suggests a misspelt field. */
   readonly warning: string | undefined;
 }
 
-export interface KnownPeer {
-  readonly cluster: string;
-  readonly lineage: number;
-  readonly turn: number;
-  /** Identifies a revision that was copied from it. Empty: none. */
-  readonly fingerprint: string;
-}
-
-/** What a change of the role would do now. Each item is a sentence. */
-export interface MirrorPlan {
-  readonly waits_for: readonly string[];
-  readonly would_lose: readonly string[];
-}
-
-export interface Mirror {
-  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
-  readonly role: string;
-  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
-  readonly state: string | undefined;
-  /** What an operator should know, and what to do. */
-  readonly detail: string | undefined;
-  /** Revisions of the source that it has heard of and not copied. */
-  readonly lag: number | undefined;
-  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
-  readonly age_ms: number | undefined;
-  /** A copy of all keys is under way: it has no state that its source had. */
-  readonly is_incomplete: boolean | undefined;
-  /** The cluster that it follows, or followed until its promotion. */
-  readonly source: string | undefined;
-  /** Every revision of the source up to this one is copied. */
-  readonly cursor: number | undefined;
-  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
-  readonly lost_from: number | undefined;
-  /** The range of an edge. */
-  readonly only_namespace: string | undefined;
-  readonly prefix: string | undefined;
-  /** The gateway that copies. */
-  readonly gateway: string | undefined;
-  /** When it took its role. */
-  readonly changed_at: number | undefined;
-  /** The first 13 digits of this cluster's id. */
-  readonly cluster: string;
-  /** Rises when this store starts over, as by a restore. */
-  readonly lineage: number;
-  readonly source_lineage: number | undefined;
-  /** Rises with every change of the role, and of the gateway that copies. */
-  readonly turn: number;
-  /** Its own revision when it took its role. */
-  readonly changed_revision: number | undefined;
-  /** What it last learned of the other region while it was no primary. Two primaries decide by this which one yields. */
-  readonly known_peer: KnownPeer | undefined;
-  /** Only in the answer to a request with `dry_run`. */
-  readonly plan: MirrorPlan | undefined;
-}
-
-export interface ActiveNamespace {
+export interface IndexAddRequest {
+  /** Empty: "default". */
   readonly namespace: string;
-  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
-  readonly state: string;
-  /** What an operator should know, and what to do. */
-  readonly detail: string | undefined;
-  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
-  readonly age_ms: number | undefined;
-  /** Keys whose last write the other region has not acknowledged. */
-  readonly backlog: number;
-  /** Writes of the other region that met such a key. One of the two writes was discarded. */
-  readonly conflicts: number;
-  /** The cluster of the other region. */
-  readonly peer: string;
-  /** The gateway that pulls its writes. */
-  readonly gateway: string | undefined;
-}
-
-/** How a storage divides its memory at present. */
-export interface Tuning {
-  readonly node: string;
-  /** What memtables and the block cache share. */
-  readonly pool_bytes: number;
-  /** What the block cache may hold. */
-  readonly block_cache_bytes: number;
-  /** The rest: memtables, and the buffers of a flush or a merge. */
-  readonly write_bytes: number;
-}
-
-/** What a node did not report is unset. */
-export interface StatusResponse {
-  readonly cluster_id: string;
-  readonly cluster: string;
-  readonly revision: number | undefined;
-  readonly groups: readonly GroupStatus[];
-  readonly gateways: readonly GatewayStatus[];
-  readonly features_off: readonly string[];
-  readonly version: string;
-  /** Unset without a nats-server. */
-  readonly nats: NatsStatus | undefined;
+  readonly name: string;
+  /** It covers the keys that begin with it; empty: all. */
+  readonly prefix: string;
   /**
-   * What the data may hold. It rises by itself once every process of the cluster is new enough; the version
-   * before can read it no more then.
+   * One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
+   * "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
    */
-  readonly feature_level: number | undefined;
-  /** Processes that are too old for it to rise, or may be, by name. */
-  readonly upgrade_pending: readonly string[];
-  /** How much history there is, and by which rule it is dropped. */
-  readonly history: HistoryStatus | undefined;
-  /** Of each node that answers: its disk, and its requests. */
-  readonly capacity: readonly Capacity[];
-  /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
-  readonly open_gateways: readonly string[];
-  /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
-  readonly backups: BackupStatus | undefined;
-  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
-  readonly plain_traffic: readonly string[];
-  /** The 20 quotas of which most is used, the fullest first. */
-  readonly quotas: readonly Quota[];
-  /** Unset unless the gateway has `mirror.peer` or `follow`. */
-  readonly mirror: Mirror | undefined;
-  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
-  readonly failover: string | undefined;
-  /** Empty unless the gateway has `mirror.peer`. */
-  readonly active: readonly ActiveNamespace[];
-  /** Of each node that answers and has `tuning: auto`. */
-  readonly tuning: readonly Tuning[];
+  readonly fields: readonly string[];
+  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
+  readonly unique: boolean;
 }
 
-export type AdviceRequest = Readonly<Record<never, never>>;
-
-export interface Finding {
-  /** "other-store", "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
-  readonly rule: string;
-  /** Unset if it is about the whole cluster. */
-  readonly node: string | undefined;
-  /** What was measured. */
-  readonly evidence: string;
-  /** What to change: mostly an option of the configuration. */
-  readonly option: string;
-  /** What to change it to. */
-  readonly value: string;
-  /** How to do that. */
-  readonly remedy: string;
+export interface IndexAddResponse {
+  readonly index: Index | undefined;
 }
 
-export interface AdviceResponse {
-  /** The most urgent first. */
-  readonly findings: readonly Finding[];
-  /** Services that did not answer or are too old for some rules, one sentence each. */
-  readonly unchecked: readonly string[];
+export interface IndexQueryRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
+  readonly eq: readonly string[];
+  /** Keys whose next field has at least this value; empty: no bound. */
+  readonly from: string;
+  /** Keys whose next field is below this value; empty: no bound. */
+  readonly to: string;
+  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  readonly limit: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  /** From the highest value to the lowest one. */
+  readonly reverse: boolean;
+  /** Entries have no more than key, version and mod_revision. */
+  readonly keys_only: boolean;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+  /** Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  readonly prefix: string;
+  /** Answer with the number of all matching keys, and no entries. */
+  readonly count_only: boolean;
+}
+
+export interface IndexQueryResponse {
+  readonly entries: readonly Entry[];
+  /** Unset: this was the last page. */
+  readonly next_cursor: string | undefined;
+  /** What was read. */
+  readonly revision: number;
+  /** With count_only: how many keys match. */
+  readonly count: number | undefined;
+}
+
+export interface TraverseRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** Its first field is the node that an edge leaves. */
+  readonly index: string;
+  /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
+  readonly start: readonly string[];
+  /**
+   * The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
+   * "each:/to" follows all elements of an array.
+   */
+  readonly follow: string;
+  /** The most edges between a start and a node, at most 5; 0: 5. */
+  readonly depth: number;
+  /** The most nodes in the answer, at most 10,000; 0: 10,000. */
+  readonly limit: number;
+  /** Only edges with these values in the further fields of the index. None: all edges. */
+  readonly eq: readonly string[];
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+  /** Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  readonly prefix: string;
+}
+
+export interface GraphNode {
+  readonly id: string;
+  /** Number of edges on a shortest path from a start. */
+  readonly depth: number;
+  /** The node before it on that path. Unset for a start. */
+  readonly parent: string | undefined;
+  /** The key of the edge from the parent. Unset for a start. */
+  readonly edge: string | undefined;
+}
+
+export interface TraverseResponse {
+  /** Each once, by depth. The starts come first. */
+  readonly nodes: readonly GraphNode[];
+  /** More nodes can be reached, or may be. */
+  readonly truncated: boolean;
+  /** "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated. */
+  readonly truncated_by: string | undefined;
+  /** Number of edges that were looked at. */
+  readonly edges: number;
+  /** Those of them that have no node in the field `follow`. */
+  readonly skipped_edges: number;
+  /** Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out. */
+  readonly warning: string | undefined;
+  /** What was read. */
+  readonly revision: number;
+  /**
+   * How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
+   * `prefix` selects a part of the index, or if that was built below feature level 22.
+   */
+  readonly left_out_keys: number | undefined;
+}
+
+export interface IndexGetRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface IndexGetResponse {
+  readonly index: Index | undefined;
+}
+
+export type IndexListRequest = Readonly<Record<never, never>>;
+
+export interface IndexListResponse {
+  /** By namespace and name. */
+  readonly indexes: readonly Index[];
+}
+
+export interface IndexRemoveRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface IndexRemoveResponse {
+  readonly existed: boolean;
+}
+
+export interface UsageRequest {
+  readonly namespace: string;
+  /** Keys that begin with it; empty: all. */
+  readonly prefix: string;
+  /** A folder ends with the first one after `prefix`; empty: each key is a group. */
+  readonly delimiter: string;
+  /** Of groups, at most 1,000; 0: 100. */
+  readonly limit: number;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  readonly paged: boolean;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+/** A folder, or a key that is in none. */
+export interface UsageGroup {
+  /** The key, or what the keys of the folder begin with. */
+  readonly name: string;
+  readonly folder: boolean;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+export interface UsageResponse {
+  /** Of all groups, also those beyond the limit. */
+  readonly keys: number;
+  /** Of keys and values, as a quota counts them. */
+  readonly bytes: number;
+  /** The largest first. */
+  readonly groups: readonly UsageGroup[];
+  readonly revision: number;
+  /** Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up. */
+  readonly next_cursor: string | undefined;
+}
+
+export interface AggregateRequest {
+  readonly namespace: string;
+  /** Keys that begin with it; empty: all. */
+  readonly prefix: string;
+  /** A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts. */
+  readonly field: string;
+  /** A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups. */
+  readonly group_by: string;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  readonly paged: boolean;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+export interface AggregateGroup {
+  /** What its values have at group_by, as JSON: a string has its quotes. */
+  readonly group: string;
+  readonly count: number;
+  readonly sum: number | undefined;
+  readonly min: number | undefined;
+  readonly max: number | undefined;
+}
+
+export interface SkippedKeys {
+  /** not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group. */
+  readonly reason: string;
+  readonly keys: number;
+  readonly first_key: string;
+}
+
+export interface AggregateResponse {
+  /** The values that were counted. Without a number, sum, min and max are unset. */
+  readonly count: number;
+  readonly sum: number | undefined;
+  readonly min: number | undefined;
+  readonly max: number | undefined;
+  readonly groups: readonly AggregateGroup[];
+  /** The keys that are not in the figures. */
+  readonly skipped: readonly SkippedKeys[];
+  readonly revision: number;
+  /** Of a paged scan that is not complete. The figures are those of this page. */
+  readonly next_cursor: string | undefined;
+}
+
+export interface HotKeysRequest {
+  /** Empty: all namespaces. */
+  readonly only_namespace: string;
+  /** At most 100; 0: 20. */
+  readonly limit: number;
+}
+
+/** Under load, the numbers are estimates from samples. */
+export interface HotKey {
+  readonly namespace: string;
+  readonly key: string;
+  readonly reads: number;
+  readonly writes: number;
+}
+
+export interface HotKeysResponse {
+  /** The requests of other gateways are not counted. */
+  readonly gateway: string;
+  /** The time that the figures cover. */
+  readonly seconds: number;
+  /** The hottest first. Only keys that the caller may list. */
+  readonly keys: readonly HotKey[];
+}
+
+export interface SampleInput {
+  /** Milliseconds since 1970; 0 is refused. */
+  readonly time_ms: number;
+  readonly value: number;
+  /** It is stored beside earlier samples with the same time; false: it replaces them. */
+  readonly keep_others: boolean;
+}
+
+export interface SeriesAppendRequest {
+  readonly namespace: string;
+  /** 1 to 256 bytes. The first append creates the series. */
+  readonly name: string;
+  /** In any order. A sample replaces an earlier one with the same time. */
+  readonly samples: readonly SampleInput[];
+  /** How long these samples are kept, from now on; 0: they do not expire. */
+  readonly retention_seconds: number;
+  readonly idempotency_key: string;
+}
+
+export interface SeriesAppendResponse {
+  readonly revision: number;
+  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
+  readonly kept_others: boolean | undefined;
+}
+
+/** One of from and to is needed. */
+export interface SeriesDeleteRequest {
+  readonly namespace: string;
+  readonly name: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to: string;
+}
+
+export interface SeriesDeleteResponse {
+  /** The number of stored samples, including those that later appends had replaced. */
+  readonly deleted: number;
+  readonly revision: number;
+}
+
+export interface SeriesGetRequest {
+  readonly namespace: string;
+  /** A series that does not exist has no samples. */
+  readonly name: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to: string;
+  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
+  readonly step: string;
+  /** It needs a step. Without it: avg. */
+  readonly aggregate: SeriesAggregate;
+  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
+  readonly limit: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+  /** Newest first; false: oldest first. */
+  readonly reverse: boolean;
+}
+
+export interface Sample {
+  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
+  readonly time_ms: number;
+  readonly value: number;
+}
+
+export interface SeriesGetResponse {
+  /** In order of time. Buckets without a sample are left out. */
+  readonly samples: readonly Sample[];
+  readonly revision: number;
+  /** Unset on the last page. */
+  readonly next_cursor: string | undefined;
+  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
+  readonly reversed: boolean | undefined;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -1388,6 +1185,24 @@ export interface SchemaDeleteResponse {
   readonly existed: boolean;
 }
 
+export interface Quota {
+  readonly namespace: string;
+  /** Unset: unlimited. */
+  readonly keys: number | undefined;
+  /** Of keys and values. Unset: unlimited. */
+  readonly bytes: number | undefined;
+  readonly used_keys: number;
+  readonly used_bytes: number;
+  /** What large values that are still arriving will add. It counts against `bytes`, too. */
+  readonly upload_bytes: number;
+  /** Of the tighter limit. Above 100 if the quota is below the usage. */
+  readonly used_percent: number;
+  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
+  readonly counting: boolean;
+  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  readonly warning: string | undefined;
+}
+
 export interface QuotaSetRequest {
   readonly namespace: string;
   /** The most keys that it may have. Unset: unlimited. 0 allows none. */
@@ -1423,52 +1238,155 @@ export interface QuotaDeleteResponse {
   readonly existed: boolean;
 }
 
-export interface ActiveAddRequest {
-  readonly namespace: string;
+export interface Sink {
+  readonly name: string;
+  readonly destination: string;
+  /** Empty: all namespaces. */
+  readonly only_namespace: string;
+  readonly prefix: string;
+  /** "stop" or "resync". */
+  readonly on_gap: string;
+  /** It carries only what this principal may read. */
+  readonly owner: string;
+  readonly reader: string | undefined;
+  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+  readonly state: string;
+  /** Why it does not deliver, and what to do. */
+  readonly detail: string | undefined;
+  /** Every change up to this revision is delivered. */
+  readonly cursor: number;
+  /** Revisions after the cursor, of any key. */
+  readonly lag: number;
+  /** The gateway that delivers it. */
+  readonly gateway: string | undefined;
+  /** When it last sent the present keys in place of changes that it had not delivered. */
+  readonly resynced_at: number | undefined;
+  /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
+  readonly in_snapshot: boolean | undefined;
+  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
+  readonly read_at: number | undefined;
 }
 
-export interface ActiveAddResponse {
-  readonly active: ActiveNamespace | undefined;
+export interface SinkAddRequest {
+  readonly name: string;
+  /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
+  readonly destination: string;
+  /** Empty: all namespaces. With a prefix: "default". */
+  readonly only_namespace: string;
+  /** Only keys that begin with it. Empty: all. */
+  readonly prefix: string;
+  /** Sends "reset" and the present keys first. */
+  readonly snapshot: boolean;
+  /** Begins after this cursor or revision. Empty: now. */
+  readonly after: string;
+  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
+  readonly on_gap: string;
+  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
+  readonly reader: string;
 }
 
-export type ActiveListRequest = Readonly<Record<never, never>>;
+export interface SinkAddResponse {
+  readonly sink: Sink | undefined;
+}
 
-export interface ActiveListResponse {
+export interface SinkGetRequest {
+  readonly name: string;
+}
+
+export interface SinkGetResponse {
+  readonly sink: Sink | undefined;
+}
+
+export type SinkListRequest = Readonly<Record<never, never>>;
+
+export interface SinkListResponse {
   /** By name. */
-  readonly namespaces: readonly ActiveNamespace[];
+  readonly sinks: readonly Sink[];
+  /** The destinations that this gateway has. */
+  readonly destinations: readonly string[];
 }
 
-export interface ActiveRemoveRequest {
-  readonly namespace: string;
+export interface SinkPauseRequest {
+  readonly name: string;
 }
 
-export interface ActiveRemoveResponse {
+export interface SinkPauseResponse {
+  readonly sink: Sink | undefined;
+}
+
+export interface SinkResumeRequest {
+  readonly name: string;
+  /** Begins again with "reset" and the present keys. */
+  readonly resync: boolean;
+  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
+  readonly after: string;
+}
+
+export interface SinkResumeResponse {
+  readonly sink: Sink | undefined;
+}
+
+export interface SinkRemoveRequest {
+  readonly name: string;
+}
+
+export interface SinkRemoveResponse {
   readonly existed: boolean;
 }
 
-export interface ActiveReadRequest {
-  /** Empty: "default". */
-  readonly namespace: string;
-  /** The first 13 digits of the id of the cluster that asks. */
+export interface KnownPeer {
   readonly cluster: string;
-  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
-  readonly position: string;
-  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
-  readonly if_cluster: string;
+  readonly lineage: number;
+  readonly turn: number;
+  /** Identifies a revision that was copied from it. Empty: none. */
+  readonly fingerprint: string;
 }
 
-export interface ActiveReadResponse {
-  /** The cluster that answers. */
+/** What a change of the role would do now. Each item is a sentence. */
+export interface MirrorPlan {
+  readonly waits_for: readonly string[];
+  readonly would_lose: readonly string[];
+}
+
+export interface Mirror {
+  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
+  readonly role: string;
+  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
+  readonly state: string | undefined;
+  /** What an operator should know, and what to do. */
+  readonly detail: string | undefined;
+  /** Revisions of the source that it has heard of and not copied. */
+  readonly lag: number | undefined;
+  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
+  readonly age_ms: number | undefined;
+  /** A copy of all keys is under way: it has no state that its source had. */
+  readonly is_incomplete: boolean | undefined;
+  /** The cluster that it follows, or followed until its promotion. */
+  readonly source: string | undefined;
+  /** Every revision of the source up to this one is copied. */
+  readonly cursor: number | undefined;
+  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
+  readonly lost_from: number | undefined;
+  /** The range of an edge. */
+  readonly only_namespace: string | undefined;
+  readonly prefix: string | undefined;
+  /** The gateway that copies. */
+  readonly gateway: string | undefined;
+  /** When it took its role. */
+  readonly changed_at: number | undefined;
+  /** The first 13 digits of this cluster's id. */
   readonly cluster: string;
-  /** Only in the answer to a request without a position. */
-  readonly has_keys: boolean;
-  /** In base64. Each is one command of the store that asks. */
-  readonly parts: readonly string[];
-  readonly next: string;
-  /** There are writes after these. */
-  readonly more: boolean;
-  /** Unix time in milliseconds, by the clock of the gateway that answers. */
-  readonly time_ms: number | undefined;
+  /** Rises when this store starts over, as by a restore. */
+  readonly lineage: number;
+  readonly source_lineage: number | undefined;
+  /** Rises with every change of the role, and of the gateway that copies. */
+  readonly turn: number;
+  /** Its own revision when it took its role. */
+  readonly changed_revision: number | undefined;
+  /** What it last learned of the other region while it was no primary. Two primaries decide by this which one yields. */
+  readonly known_peer: KnownPeer | undefined;
+  /** Only in the answer to a request with `dry_run`. */
+  readonly plan: MirrorPlan | undefined;
 }
 
 export type MirrorStatusRequest = Readonly<Record<never, never>>;
@@ -1593,100 +1511,225 @@ export interface MirrorReadResponse {
   readonly predecessor: string | undefined;
 }
 
-export interface Sink {
-  readonly name: string;
-  readonly destination: string;
-  /** Empty: all namespaces. */
-  readonly only_namespace: string;
-  readonly prefix: string;
-  /** "stop" or "resync". */
-  readonly on_gap: string;
-  /** It carries only what this principal may read. */
-  readonly owner: string;
-  readonly reader: string | undefined;
-  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+export interface ActiveNamespace {
+  readonly namespace: string;
+  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
   readonly state: string;
-  /** Why it does not deliver, and what to do. */
+  /** What an operator should know, and what to do. */
   readonly detail: string | undefined;
-  /** Every change up to this revision is delivered. */
-  readonly cursor: number;
-  /** Revisions after the cursor, of any key. */
-  readonly lag: number;
-  /** The gateway that delivers it. */
+  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
+  readonly age_ms: number | undefined;
+  /** Keys whose last write the other region has not acknowledged. */
+  readonly backlog: number;
+  /** Writes of the other region that met such a key. One of the two writes was discarded. */
+  readonly conflicts: number;
+  /** The cluster of the other region. */
+  readonly peer: string;
+  /** The gateway that pulls its writes. */
   readonly gateway: string | undefined;
-  /** When it last sent the present keys in place of changes that it had not delivered. */
-  readonly resynced_at: number | undefined;
-  /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
-  readonly in_snapshot: boolean | undefined;
-  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
-  readonly read_at: number | undefined;
 }
 
-export interface SinkAddRequest {
-  readonly name: string;
-  /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
-  readonly destination: string;
-  /** Empty: all namespaces. With a prefix: "default". */
-  readonly only_namespace: string;
-  /** Only keys that begin with it. Empty: all. */
-  readonly prefix: string;
-  /** Sends "reset" and the present keys first. */
-  readonly snapshot: boolean;
-  /** Begins after this cursor or revision. Empty: now. */
-  readonly after: string;
-  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
-  readonly on_gap: string;
-  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
-  readonly reader: string;
+export interface ActiveAddRequest {
+  readonly namespace: string;
 }
 
-export interface SinkAddResponse {
-  readonly sink: Sink | undefined;
+export interface ActiveAddResponse {
+  readonly active: ActiveNamespace | undefined;
 }
 
-export interface SinkGetRequest {
-  readonly name: string;
-}
+export type ActiveListRequest = Readonly<Record<never, never>>;
 
-export interface SinkGetResponse {
-  readonly sink: Sink | undefined;
-}
-
-export type SinkListRequest = Readonly<Record<never, never>>;
-
-export interface SinkListResponse {
+export interface ActiveListResponse {
   /** By name. */
-  readonly sinks: readonly Sink[];
-  /** The destinations that this gateway has. */
-  readonly destinations: readonly string[];
+  readonly namespaces: readonly ActiveNamespace[];
 }
 
-export interface SinkPauseRequest {
-  readonly name: string;
+export interface ActiveRemoveRequest {
+  readonly namespace: string;
 }
 
-export interface SinkPauseResponse {
-  readonly sink: Sink | undefined;
-}
-
-export interface SinkResumeRequest {
-  readonly name: string;
-  /** Begins again with "reset" and the present keys. */
-  readonly resync: boolean;
-  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
-  readonly after: string;
-}
-
-export interface SinkResumeResponse {
-  readonly sink: Sink | undefined;
-}
-
-export interface SinkRemoveRequest {
-  readonly name: string;
-}
-
-export interface SinkRemoveResponse {
+export interface ActiveRemoveResponse {
   readonly existed: boolean;
+}
+
+export interface ActiveReadRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** The first 13 digits of the id of the cluster that asks. */
+  readonly cluster: string;
+  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
+  readonly position: string;
+  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
+  readonly if_cluster: string;
+}
+
+export interface ActiveReadResponse {
+  /** The cluster that answers. */
+  readonly cluster: string;
+  /** Only in the answer to a request without a position. */
+  readonly has_keys: boolean;
+  /** In base64. Each is one command of the store that asks. */
+  readonly parts: readonly string[];
+  readonly next: string;
+  /** There are writes after these. */
+  readonly more: boolean;
+  /** Unix time in milliseconds, by the clock of the gateway that answers. */
+  readonly time_ms: number | undefined;
+}
+
+export type StatusRequest = Readonly<Record<never, never>>;
+
+export interface LogStatus {
+  readonly first_index: number;
+  readonly last_index: number;
+  readonly bytes: number;
+}
+
+export interface StorageStatus {
+  readonly applied_index: number;
+  readonly durable_index: number;
+  readonly healthy: boolean;
+  readonly keys: number;
+  readonly bytes: number;
+  /** Chain of the log up to applied_index: equal wherever the index is. */
+  readonly chain: number;
+}
+
+export interface MemberStatus {
+  readonly node: string;
+  readonly role: string;
+  readonly raft_state: string | undefined;
+  readonly match_index: number | undefined;
+  readonly healthy: boolean;
+  readonly log: LogStatus | undefined;
+  readonly storage: StorageStatus | undefined;
+  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
+  readonly address: string | undefined;
+}
+
+export interface GroupStatus {
+  readonly group: string;
+  readonly term: number | undefined;
+  readonly leader: string | undefined;
+  readonly commit_index: number | undefined;
+  readonly members: readonly MemberStatus[];
+}
+
+export interface GatewayStatus {
+  readonly name: string;
+  readonly healthy: boolean;
+}
+
+export interface NatsStatus {
+  readonly version: string;
+  readonly jetstream: boolean;
+  readonly connected: boolean;
+}
+
+/** One resource of a node: how much of it is used, and how much will be. */
+export interface Capacity {
+  readonly node: string;
+  /** "storage", in bytes of its disk, or "requests", in a second. */
+  readonly resource: string;
+  /** "ok", "warning" or "critical": the highest threshold that is reached. */
+  readonly level: string;
+  readonly used: number;
+  readonly limit: number;
+  readonly used_percent: number;
+  readonly warning_percent: number;
+  readonly critical_percent: number;
+  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
+  readonly growth: string | undefined;
+  /** How far the projection goes. */
+  readonly horizon_days: number;
+  /** What is used then; unset while growth is not known. */
+  readonly projected: number | undefined;
+  /** Unset if that is not known, or after the horizon. */
+  readonly warning_in_days: number | undefined;
+  readonly critical_in_days: number | undefined;
+}
+
+export interface BackupStatus {
+  /** Whether a backup service runs. */
+  readonly running: boolean;
+  readonly node: string | undefined;
+  /** Nodes that take over when it is removed or lost. */
+  readonly standby: readonly string[];
+}
+
+/** How a storage divides its memory at present. */
+export interface Tuning {
+  readonly node: string;
+  /** What memtables and the block cache share. */
+  readonly pool_bytes: number;
+  /** What the block cache may hold. */
+  readonly block_cache_bytes: number;
+  /** The rest: memtables, and the buffers of a flush or a merge. */
+  readonly write_bytes: number;
+}
+
+/** What a node did not report is unset. */
+export interface StatusResponse {
+  readonly cluster_id: string;
+  readonly cluster: string;
+  readonly revision: number | undefined;
+  readonly groups: readonly GroupStatus[];
+  readonly gateways: readonly GatewayStatus[];
+  readonly features_off: readonly string[];
+  readonly version: string;
+  /** Unset without a nats-server. */
+  readonly nats: NatsStatus | undefined;
+  /**
+   * What the data may hold. It rises by itself once every process of the cluster is new enough; the version
+   * before can read it no more then.
+   */
+  readonly feature_level: number | undefined;
+  /** Processes that are too old for it to rise, or may be, by name. */
+  readonly upgrade_pending: readonly string[];
+  /** How much history there is, and by which rule it is dropped. */
+  readonly history: HistoryStatus | undefined;
+  /** Of each node that answers: its disk, and its requests. */
+  readonly capacity: readonly Capacity[];
+  /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
+  readonly open_gateways: readonly string[];
+  /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
+  readonly backups: BackupStatus | undefined;
+  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
+  readonly plain_traffic: readonly string[];
+  /** The 20 quotas of which most is used, the fullest first. */
+  readonly quotas: readonly Quota[];
+  /** Unset unless the gateway has `mirror.peer` or `follow`. */
+  readonly mirror: Mirror | undefined;
+  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
+  readonly failover: string | undefined;
+  /** Empty unless the gateway has `mirror.peer`. */
+  readonly active: readonly ActiveNamespace[];
+  /** Of each node that answers and has `tuning: auto`. */
+  readonly tuning: readonly Tuning[];
+}
+
+export type AdviceRequest = Readonly<Record<never, never>>;
+
+export interface Finding {
+  /** "other-store", "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
+  readonly rule: string;
+  /** Unset if it is about the whole cluster. */
+  readonly node: string | undefined;
+  /** What was measured. */
+  readonly evidence: string;
+  /** What to change: mostly an option of the configuration. */
+  readonly option: string;
+  /** What to change it to. */
+  readonly value: string;
+  /** How to do that. */
+  readonly remedy: string;
+}
+
+export interface AdviceResponse {
+  /** The most urgent first. */
+  readonly findings: readonly Finding[];
+  /** Services that did not answer or are too old for some rules, one sentence each. */
+  readonly unchecked: readonly string[];
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;
@@ -1780,69 +1823,6 @@ export interface MetricsResponse {
   readonly nodes: readonly NodeFigures[];
   /** The whole cluster in each of the last 60 whole minutes, the oldest first. */
   readonly minutes: readonly MinuteFigures[];
-}
-
-export type RetentionRequest = Readonly<Record<never, never>>;
-
-export interface RetentionResponse {
-  /** What was current within this time can be read; 0: forever. */
-  readonly age_seconds: number;
-  /** At most so many revisions before the present one are kept; 0: unlimited. The last two minutes always are. */
-  readonly revisions: number;
-  /** The oldest revision that can be read. */
-  readonly oldest: number;
-  /** When it was written; unset while nothing was dropped. */
-  readonly oldest_at: number | undefined;
-  /** Of the store. */
-  readonly revision: number;
-}
-
-export interface SetRetentionRequest {
-  /** At least 120, or 0: forever. */
-  readonly age_seconds: number;
-  /** 0: unlimited. */
-  readonly revisions: number;
-}
-
-export interface SetRetentionResponse {
-  readonly age_seconds: number;
-  readonly revisions: number;
-  readonly oldest: number;
-  readonly oldest_at: number | undefined;
-  readonly revision: number;
-}
-
-export interface CompactRequest {
-  /** The oldest one that shall be left. */
-  readonly revision: number;
-}
-
-export interface CompactResponse {
-  /** The oldest revision that can be read now. */
-  readonly oldest: number;
-  readonly oldest_at: number | undefined;
-  /** Of the store. */
-  readonly revision: number;
-}
-
-export type AuditAnchorsRequest = Readonly<Record<never, never>>;
-
-/** A chain has the records of one run of one gateway for one destination. */
-export interface AuditAnchor {
-  readonly gateway: string;
-  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
-  readonly destination: string;
-  readonly chain: string;
-  /** When the chain began. */
-  readonly started: number | undefined;
-  /** Number of the anchored record, from 1. */
-  readonly seq: number;
-  /** Its HMAC. */
-  readonly mac: string;
-}
-
-export interface AuditAnchorsResponse {
-  readonly anchors: readonly AuditAnchor[];
 }
 
 export interface Member {
@@ -1945,52 +1925,6 @@ export interface LeaderTransferRequest {
 
 export interface LeaderTransferResponse {
   readonly members: Members | undefined;
-}
-
-export interface EncryptedBytes {
-  readonly master_key: string;
-  readonly bytes: number;
-}
-
-export interface EncryptionProcess {
-  readonly node: string;
-  /** "consensus", which holds the log and archives it, or "storage". */
-  readonly part: string;
-  /** The name of its current master key. Absent: it has none. */
-  readonly master_key: string | undefined;
-  readonly data_key_created_at: number | undefined;
-  /** Absent: it has not answered. */
-  readonly plaintext_bytes: number | undefined;
-  readonly encrypted: readonly EncryptedBytes[];
-  readonly resealing: boolean;
-  /** Why its last reseal failed. */
-  readonly reseal_error: string | undefined;
-  /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
-  readonly plain_leftovers: readonly string[];
-}
-
-export interface Encryption {
-  /** Some member has a master key. */
-  readonly enabled: boolean;
-  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
-  readonly complete: boolean;
-  readonly processes: readonly EncryptionProcess[];
-  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
-  readonly warnings: readonly string[];
-  /** What encryption at rest does not cover. */
-  readonly never_encrypted: readonly string[];
-}
-
-export type EncryptionStatusRequest = Readonly<Record<never, never>>;
-
-export interface EncryptionStatusResponse {
-  readonly encryption: Encryption | undefined;
-}
-
-export type EncryptionResealRequest = Readonly<Record<never, never>>;
-
-export interface EncryptionResealResponse {
-  readonly encryption: Encryption | undefined;
 }
 
 export interface BackupEntry {
@@ -2188,6 +2122,52 @@ export interface RestoreResponse {
   readonly restore: RestoreState | undefined;
 }
 
+export interface EncryptedBytes {
+  readonly master_key: string;
+  readonly bytes: number;
+}
+
+export interface EncryptionProcess {
+  readonly node: string;
+  /** "consensus", which holds the log and archives it, or "storage". */
+  readonly part: string;
+  /** The name of its current master key. Absent: it has none. */
+  readonly master_key: string | undefined;
+  readonly data_key_created_at: number | undefined;
+  /** Absent: it has not answered. */
+  readonly plaintext_bytes: number | undefined;
+  readonly encrypted: readonly EncryptedBytes[];
+  readonly resealing: boolean;
+  /** Why its last reseal failed. */
+  readonly reseal_error: string | undefined;
+  /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
+  readonly plain_leftovers: readonly string[];
+}
+
+export interface Encryption {
+  /** Some member has a master key. */
+  readonly enabled: boolean;
+  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
+  readonly complete: boolean;
+  readonly processes: readonly EncryptionProcess[];
+  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
+  readonly warnings: readonly string[];
+  /** What encryption at rest does not cover. */
+  readonly never_encrypted: readonly string[];
+}
+
+export type EncryptionStatusRequest = Readonly<Record<never, never>>;
+
+export interface EncryptionStatusResponse {
+  readonly encryption: Encryption | undefined;
+}
+
+export type EncryptionResealRequest = Readonly<Record<never, never>>;
+
+export interface EncryptionResealResponse {
+  readonly encryption: Encryption | undefined;
+}
+
 export interface Role {
   readonly name: string;
   /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
@@ -2314,4 +2294,24 @@ export interface UserDeleteRequest {
 export interface UserDeleteResponse {
   readonly access_revision: number;
   readonly existed: boolean;
+}
+
+export type AuditAnchorsRequest = Readonly<Record<never, never>>;
+
+/** A chain has the records of one run of one gateway for one destination. */
+export interface AuditAnchor {
+  readonly gateway: string;
+  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
+  readonly destination: string;
+  readonly chain: string;
+  /** When the chain began. */
+  readonly started: number | undefined;
+  /** Number of the anchored record, from 1. */
+  readonly seq: number;
+  /** Its HMAC. */
+  readonly mac: string;
+}
+
+export interface AuditAnchorsResponse {
+  readonly anchors: readonly AuditAnchor[];
 }

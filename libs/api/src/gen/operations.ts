@@ -4,10 +4,10 @@ import { enumeration, message, type Operation } from '../schema.ts';
 import type * as messages from './messages.ts';
 
 const Consistency = enumeration('Consistency', {"CONSISTENCY_UNSPECIFIED":0,"LINEARIZABLE":1,"LEASE":2,"SESSION":3,"EVENTUAL":4});
-const SeriesAggregate = enumeration('SeriesAggregate', {"SERIES_AGGREGATE_UNSPECIFIED":0,"AVG":1,"MIN":2,"MAX":3,"SUM":4,"COUNT":5,"FIRST":6,"LAST":7});
 const OperationType = enumeration('OperationType', {"OPERATION_TYPE_UNSPECIFIED":0,"PUT":1,"DELETE":2,"GET":3,"ADD":4});
 const CompareTarget = enumeration('CompareTarget', {"COMPARE_TARGET_UNSPECIFIED":0,"VERSION":1,"CREATE_REVISION":2,"MOD_REVISION":3,"VALUE":4,"EXISTS":5});
 const CompareOp = enumeration('CompareOp', {"COMPARE_OP_UNSPECIFIED":0,"EQUAL":1,"NOT_EQUAL":2,"LESS":3,"GREATER":4});
+const SeriesAggregate = enumeration('SeriesAggregate', {"SERIES_AGGREGATE_UNSPECIFIED":0,"AVG":1,"MIN":2,"MAX":3,"SUM":4,"COUNT":5,"FIRST":6,"LAST":7});
 const Conditions = message('Conditions', [
   ['exists', 1, 'bool', 'optional'],
   ['version', 2, 'uint64', 'optional'],
@@ -72,6 +72,53 @@ const DeleteResponse = message('DeleteResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['existed', 2, 'bool', 'one'],
 ]);
+const PatchRequest = message('PatchRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['patch', 3, 'text', 'required'],
+  ['ttl_seconds', 4, 'int64', 'optional'],
+  ['conditions', 5, Conditions, 'optional'],
+  ['idempotency_key', 6, 'text', 'one'],
+]);
+const PatchResponse = message('PatchResponse', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['version', 3, 'uint64', 'one'],
+  ['revision', 4, 'uint64', 'one'],
+  ['create_revision', 5, 'uint64', 'one'],
+  ['created_at', 6, 'time', 'optional'],
+  ['updated_at', 7, 'time', 'optional'],
+  ['expires_at', 8, 'time', 'optional'],
+]);
+const SetTtlRequest = message('SetTtlRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['ttl_seconds', 3, 'int64', 'required'],
+  ['conditions', 4, Conditions, 'optional'],
+  ['idempotency_key', 5, 'text', 'one'],
+]);
+const SetTtlResponse = message('SetTtlResponse', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['version', 3, 'uint64', 'one'],
+  ['revision', 4, 'uint64', 'one'],
+  ['create_revision', 5, 'uint64', 'one'],
+  ['created_at', 6, 'time', 'optional'],
+  ['updated_at', 7, 'time', 'optional'],
+  ['expires_at', 8, 'time', 'optional'],
+]);
+const DeleteRangeRequest = message('DeleteRangeRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['start', 3, 'text', 'one'],
+  ['end', 4, 'text', 'one'],
+  ['idempotency_key', 5, 'text', 'one'],
+]);
+const DeleteRangeResponse = message('DeleteRangeResponse', [
+  ['deleted', 1, 'uint64', 'one'],
+  ['revision', 2, 'uint64', 'one'],
+  ['steps', 3, 'uint32', 'one'],
+]);
 const Entry = message('Entry', [
   ['namespace', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],
@@ -112,6 +159,66 @@ const ListResponse = message('ListResponse', [
   ['revision', 3, 'uint64', 'one'],
   ['count', 4, 'uint64', 'optional'],
   ['prefixes', 5, 'text', 'list'],
+]);
+const NamespacesRequest = message('NamespacesRequest', [
+  ['consistency', 1, Consistency, 'one'],
+  ['min_revision', 2, 'uint64', 'one'],
+]);
+const Namespace = message('Namespace', [
+  ['name', 1, 'text', 'one'],
+  ['keys', 2, 'uint64', 'one'],
+  ['bytes', 3, 'uint64', 'one'],
+]);
+const NamespacesResponse = message('NamespacesResponse', [
+  ['namespaces', 1, Namespace, 'list'],
+  ['revision', 2, 'uint64', 'one'],
+]);
+const HistoryRequest = message('HistoryRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['limit', 3, 'uint32', 'one'],
+  ['cursor', 4, 'text', 'one'],
+  ['consistency', 5, Consistency, 'one'],
+  ['min_revision', 6, 'uint64', 'one'],
+]);
+const HistoryResponse = message('HistoryResponse', [
+  ['entries', 1, Entry, 'list'],
+  ['next_cursor', 2, 'text', 'optional'],
+  ['oldest', 3, 'uint64', 'one'],
+  ['revision', 4, 'uint64', 'one'],
+]);
+const HistoryStatus = message('HistoryStatus', [
+  ['oldest', 1, 'uint64', 'one'],
+  ['oldest_at', 2, 'time', 'optional'],
+  ['age_seconds', 3, 'int64', 'one'],
+  ['revisions', 4, 'uint64', 'one'],
+]);
+const RetentionRequest = message('RetentionRequest', []);
+const RetentionResponse = message('RetentionResponse', [
+  ['age_seconds', 1, 'int64', 'one'],
+  ['revisions', 2, 'uint64', 'one'],
+  ['oldest', 3, 'uint64', 'one'],
+  ['oldest_at', 4, 'time', 'optional'],
+  ['revision', 5, 'uint64', 'one'],
+]);
+const SetRetentionRequest = message('SetRetentionRequest', [
+  ['age_seconds', 1, 'int64', 'required'],
+  ['revisions', 2, 'uint64', 'required'],
+]);
+const SetRetentionResponse = message('SetRetentionResponse', [
+  ['age_seconds', 1, 'int64', 'one'],
+  ['revisions', 2, 'uint64', 'one'],
+  ['oldest', 3, 'uint64', 'one'],
+  ['oldest_at', 4, 'time', 'optional'],
+  ['revision', 5, 'uint64', 'one'],
+]);
+const CompactRequest = message('CompactRequest', [
+  ['revision', 1, 'uint64', 'required'],
+]);
+const CompactResponse = message('CompactResponse', [
+  ['oldest', 1, 'uint64', 'one'],
+  ['oldest_at', 2, 'time', 'optional'],
+  ['revision', 3, 'uint64', 'one'],
 ]);
 const WatchRequest = message('WatchRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -166,294 +273,6 @@ const ChangesResponse = message('ChangesResponse', [
   ['changes', 1, Change, 'list'],
   ['next', 2, 'text', 'one'],
   ['more', 3, 'bool', 'one'],
-]);
-const Index = message('Index', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'one'],
-  ['prefix', 3, 'text', 'one'],
-  ['fields', 4, 'text', 'list'],
-  ['unique', 5, 'bool', 'one'],
-  ['state', 6, 'text', 'one'],
-  ['keys', 7, 'uint64', 'one'],
-  ['ready_revision', 8, 'uint64', 'optional'],
-  ['detail', 9, 'text', 'optional'],
-  ['left_out_keys', 10, 'uint64', 'optional'],
-  ['warning', 11, 'text', 'optional'],
-]);
-const IndexAddRequest = message('IndexAddRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'required'],
-  ['prefix', 3, 'text', 'one'],
-  ['fields', 4, 'text', 'list'],
-  ['unique', 5, 'bool', 'one'],
-]);
-const IndexAddResponse = message('IndexAddResponse', [
-  ['index', 1, Index, 'optional'],
-]);
-const IndexQueryRequest = message('IndexQueryRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'required'],
-  ['eq', 3, 'text', 'list'],
-  ['from', 4, 'text', 'one'],
-  ['to', 5, 'text', 'one'],
-  ['limit', 6, 'uint32', 'one'],
-  ['cursor', 7, 'text', 'one'],
-  ['reverse', 8, 'bool', 'one'],
-  ['keys_only', 9, 'bool', 'one'],
-  ['revision', 10, 'uint64', 'one'],
-  ['consistency', 11, Consistency, 'one'],
-  ['min_revision', 12, 'uint64', 'one'],
-  ['prefix', 13, 'text', 'one'],
-  ['count_only', 14, 'bool', 'one'],
-]);
-const IndexQueryResponse = message('IndexQueryResponse', [
-  ['entries', 1, Entry, 'list'],
-  ['next_cursor', 2, 'text', 'optional'],
-  ['revision', 3, 'uint64', 'one'],
-  ['count', 4, 'uint64', 'optional'],
-]);
-const TraverseRequest = message('TraverseRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['index', 2, 'text', 'required'],
-  ['start', 3, 'text', 'list'],
-  ['follow', 4, 'text', 'required'],
-  ['depth', 5, 'uint32', 'one'],
-  ['limit', 6, 'uint32', 'one'],
-  ['eq', 7, 'text', 'list'],
-  ['revision', 8, 'uint64', 'one'],
-  ['consistency', 9, Consistency, 'one'],
-  ['min_revision', 10, 'uint64', 'one'],
-  ['prefix', 11, 'text', 'one'],
-]);
-const GraphNode = message('GraphNode', [
-  ['id', 1, 'text', 'one'],
-  ['depth', 2, 'uint32', 'one'],
-  ['parent', 3, 'text', 'optional'],
-  ['edge', 4, 'text', 'optional'],
-]);
-const TraverseResponse = message('TraverseResponse', [
-  ['nodes', 1, GraphNode, 'list'],
-  ['truncated', 2, 'bool', 'one'],
-  ['truncated_by', 3, 'text', 'optional'],
-  ['edges', 4, 'uint64', 'one'],
-  ['skipped_edges', 5, 'uint64', 'one'],
-  ['warning', 6, 'text', 'optional'],
-  ['revision', 7, 'uint64', 'one'],
-  ['left_out_keys', 8, 'uint64', 'optional'],
-]);
-const IndexGetRequest = message('IndexGetRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'required'],
-]);
-const IndexGetResponse = message('IndexGetResponse', [
-  ['index', 1, Index, 'optional'],
-]);
-const IndexListRequest = message('IndexListRequest', []);
-const IndexListResponse = message('IndexListResponse', [
-  ['indexes', 1, Index, 'list'],
-]);
-const IndexRemoveRequest = message('IndexRemoveRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'required'],
-]);
-const IndexRemoveResponse = message('IndexRemoveResponse', [
-  ['existed', 1, 'bool', 'one'],
-]);
-const HistoryRequest = message('HistoryRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['limit', 3, 'uint32', 'one'],
-  ['cursor', 4, 'text', 'one'],
-  ['consistency', 5, Consistency, 'one'],
-  ['min_revision', 6, 'uint64', 'one'],
-]);
-const HistoryResponse = message('HistoryResponse', [
-  ['entries', 1, Entry, 'list'],
-  ['next_cursor', 2, 'text', 'optional'],
-  ['oldest', 3, 'uint64', 'one'],
-  ['revision', 4, 'uint64', 'one'],
-]);
-const UsageRequest = message('UsageRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
-  ['delimiter', 3, 'text', 'one'],
-  ['limit', 4, 'uint32', 'one'],
-  ['revision', 5, 'uint64', 'one'],
-  ['paged', 6, 'bool', 'one'],
-  ['cursor', 7, 'text', 'one'],
-  ['consistency', 8, Consistency, 'one'],
-  ['min_revision', 9, 'uint64', 'one'],
-]);
-const UsageGroup = message('UsageGroup', [
-  ['name', 1, 'text', 'one'],
-  ['folder', 2, 'bool', 'one'],
-  ['keys', 3, 'uint64', 'one'],
-  ['bytes', 4, 'uint64', 'one'],
-]);
-const UsageResponse = message('UsageResponse', [
-  ['keys', 1, 'uint64', 'one'],
-  ['bytes', 2, 'uint64', 'one'],
-  ['groups', 3, UsageGroup, 'list'],
-  ['revision', 4, 'uint64', 'one'],
-  ['next_cursor', 5, 'text', 'optional'],
-]);
-const AggregateRequest = message('AggregateRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
-  ['field', 3, 'text', 'one'],
-  ['group_by', 4, 'text', 'one'],
-  ['revision', 5, 'uint64', 'one'],
-  ['paged', 6, 'bool', 'one'],
-  ['cursor', 7, 'text', 'one'],
-  ['consistency', 8, Consistency, 'one'],
-  ['min_revision', 9, 'uint64', 'one'],
-]);
-const AggregateGroup = message('AggregateGroup', [
-  ['group', 1, 'text', 'one'],
-  ['count', 2, 'uint64', 'one'],
-  ['sum', 3, 'double', 'optional'],
-  ['min', 4, 'double', 'optional'],
-  ['max', 5, 'double', 'optional'],
-]);
-const SkippedKeys = message('SkippedKeys', [
-  ['reason', 1, 'text', 'one'],
-  ['keys', 2, 'uint64', 'one'],
-  ['first_key', 3, 'text', 'one'],
-]);
-const AggregateResponse = message('AggregateResponse', [
-  ['count', 1, 'uint64', 'one'],
-  ['sum', 2, 'double', 'optional'],
-  ['min', 3, 'double', 'optional'],
-  ['max', 4, 'double', 'optional'],
-  ['groups', 5, AggregateGroup, 'list'],
-  ['skipped', 6, SkippedKeys, 'list'],
-  ['revision', 7, 'uint64', 'one'],
-  ['next_cursor', 8, 'text', 'optional'],
-]);
-const HotKeysRequest = message('HotKeysRequest', [
-  ['only_namespace', 1, 'text', 'one'],
-  ['limit', 2, 'uint32', 'one'],
-]);
-const HotKey = message('HotKey', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['reads', 3, 'uint64', 'one'],
-  ['writes', 4, 'uint64', 'one'],
-]);
-const HotKeysResponse = message('HotKeysResponse', [
-  ['gateway', 1, 'text', 'one'],
-  ['seconds', 2, 'uint32', 'one'],
-  ['keys', 3, HotKey, 'list'],
-]);
-const SampleInput = message('SampleInput', [
-  ['time_ms', 1, 'uint64', 'required'],
-  ['value', 2, 'double', 'required'],
-  ['keep_others', 3, 'bool', 'one'],
-], (): messages.SampleInput => ({ time_ms: 0, value: 0, keep_others: false }));
-const SeriesAppendRequest = message('SeriesAppendRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'one'],
-  ['samples', 3, SampleInput, 'list'],
-  ['retention_seconds', 4, 'int64', 'one'],
-  ['idempotency_key', 5, 'text', 'one'],
-], (): messages.SeriesAppendRequest => ({ namespace: '', name: '', samples: [], retention_seconds: 0, idempotency_key: '' }));
-const SeriesAppendResponse = message('SeriesAppendResponse', [
-  ['revision', 1, 'uint64', 'one'],
-  ['kept_others', 2, 'bool', 'optional'],
-]);
-const SeriesDeleteRequest = message('SeriesDeleteRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'one'],
-  ['from', 3, 'text', 'one'],
-  ['to', 4, 'text', 'one'],
-]);
-const SeriesDeleteResponse = message('SeriesDeleteResponse', [
-  ['deleted', 1, 'uint64', 'one'],
-  ['revision', 2, 'uint64', 'one'],
-]);
-const SeriesGetRequest = message('SeriesGetRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['name', 2, 'text', 'one'],
-  ['from', 3, 'text', 'one'],
-  ['to', 4, 'text', 'one'],
-  ['step', 5, 'text', 'one'],
-  ['aggregate', 6, SeriesAggregate, 'one'],
-  ['limit', 7, 'uint32', 'one'],
-  ['cursor', 8, 'text', 'one'],
-  ['revision', 9, 'uint64', 'one'],
-  ['consistency', 10, Consistency, 'one'],
-  ['min_revision', 11, 'uint64', 'one'],
-  ['reverse', 12, 'bool', 'one'],
-]);
-const Sample = message('Sample', [
-  ['time_ms', 1, 'uint64', 'one'],
-  ['value', 2, 'double', 'one'],
-]);
-const SeriesGetResponse = message('SeriesGetResponse', [
-  ['samples', 1, Sample, 'list'],
-  ['revision', 2, 'uint64', 'one'],
-  ['next_cursor', 3, 'text', 'optional'],
-  ['reversed', 4, 'bool', 'optional'],
-]);
-const NamespacesRequest = message('NamespacesRequest', [
-  ['consistency', 1, Consistency, 'one'],
-  ['min_revision', 2, 'uint64', 'one'],
-]);
-const Namespace = message('Namespace', [
-  ['name', 1, 'text', 'one'],
-  ['keys', 2, 'uint64', 'one'],
-  ['bytes', 3, 'uint64', 'one'],
-]);
-const NamespacesResponse = message('NamespacesResponse', [
-  ['namespaces', 1, Namespace, 'list'],
-  ['revision', 2, 'uint64', 'one'],
-]);
-const PatchRequest = message('PatchRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['patch', 3, 'text', 'required'],
-  ['ttl_seconds', 4, 'int64', 'optional'],
-  ['conditions', 5, Conditions, 'optional'],
-  ['idempotency_key', 6, 'text', 'one'],
-]);
-const PatchResponse = message('PatchResponse', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['version', 3, 'uint64', 'one'],
-  ['revision', 4, 'uint64', 'one'],
-  ['create_revision', 5, 'uint64', 'one'],
-  ['created_at', 6, 'time', 'optional'],
-  ['updated_at', 7, 'time', 'optional'],
-  ['expires_at', 8, 'time', 'optional'],
-]);
-const SetTtlRequest = message('SetTtlRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['ttl_seconds', 3, 'int64', 'required'],
-  ['conditions', 4, Conditions, 'optional'],
-  ['idempotency_key', 5, 'text', 'one'],
-]);
-const SetTtlResponse = message('SetTtlResponse', [
-  ['namespace', 1, 'text', 'one'],
-  ['key', 2, 'text', 'one'],
-  ['version', 3, 'uint64', 'one'],
-  ['revision', 4, 'uint64', 'one'],
-  ['create_revision', 5, 'uint64', 'one'],
-  ['created_at', 6, 'time', 'optional'],
-  ['updated_at', 7, 'time', 'optional'],
-  ['expires_at', 8, 'time', 'optional'],
-]);
-const DeleteRangeRequest = message('DeleteRangeRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
-  ['start', 3, 'text', 'one'],
-  ['end', 4, 'text', 'one'],
-  ['idempotency_key', 5, 'text', 'one'],
-]);
-const DeleteRangeResponse = message('DeleteRangeResponse', [
-  ['deleted', 1, 'uint64', 'one'],
-  ['revision', 2, 'uint64', 'one'],
-  ['steps', 3, 'uint32', 'one'],
 ]);
 const BatchPutEntry = message('BatchPutEntry', [
   ['key', 1, 'text', 'required'],
@@ -650,165 +469,219 @@ const LockReleaseResponse = message('LockReleaseResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['existed', 2, 'bool', 'one'],
 ]);
-const StatusRequest = message('StatusRequest', []);
-const LogStatus = message('LogStatus', [
-  ['first_index', 1, 'uint64', 'one'],
-  ['last_index', 2, 'uint64', 'one'],
-  ['bytes', 3, 'uint64', 'one'],
+const Index = message('Index', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['prefix', 3, 'text', 'one'],
+  ['fields', 4, 'text', 'list'],
+  ['unique', 5, 'bool', 'one'],
+  ['state', 6, 'text', 'one'],
+  ['keys', 7, 'uint64', 'one'],
+  ['ready_revision', 8, 'uint64', 'optional'],
+  ['detail', 9, 'text', 'optional'],
+  ['left_out_keys', 10, 'uint64', 'optional'],
+  ['warning', 11, 'text', 'optional'],
 ]);
-const StorageStatus = message('StorageStatus', [
-  ['applied_index', 1, 'uint64', 'one'],
-  ['durable_index', 2, 'uint64', 'one'],
-  ['healthy', 3, 'bool', 'one'],
-  ['keys', 4, 'uint64', 'one'],
-  ['bytes', 5, 'uint64', 'one'],
-  ['chain', 6, 'uint64', 'one'],
+const IndexAddRequest = message('IndexAddRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+  ['prefix', 3, 'text', 'one'],
+  ['fields', 4, 'text', 'list'],
+  ['unique', 5, 'bool', 'one'],
 ]);
-const MemberStatus = message('MemberStatus', [
-  ['node', 1, 'text', 'one'],
-  ['role', 2, 'text', 'one'],
-  ['raft_state', 3, 'text', 'optional'],
-  ['match_index', 4, 'uint64', 'optional'],
-  ['healthy', 5, 'bool', 'one'],
-  ['log', 6, LogStatus, 'optional'],
-  ['storage', 7, StorageStatus, 'optional'],
-  ['address', 8, 'text', 'optional'],
+const IndexAddResponse = message('IndexAddResponse', [
+  ['index', 1, Index, 'optional'],
 ]);
-const GroupStatus = message('GroupStatus', [
-  ['group', 1, 'text', 'one'],
-  ['term', 2, 'uint64', 'optional'],
-  ['leader', 3, 'text', 'optional'],
-  ['commit_index', 4, 'uint64', 'optional'],
-  ['members', 5, MemberStatus, 'list'],
+const IndexQueryRequest = message('IndexQueryRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+  ['eq', 3, 'text', 'list'],
+  ['from', 4, 'text', 'one'],
+  ['to', 5, 'text', 'one'],
+  ['limit', 6, 'uint32', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['reverse', 8, 'bool', 'one'],
+  ['keys_only', 9, 'bool', 'one'],
+  ['revision', 10, 'uint64', 'one'],
+  ['consistency', 11, Consistency, 'one'],
+  ['min_revision', 12, 'uint64', 'one'],
+  ['prefix', 13, 'text', 'one'],
+  ['count_only', 14, 'bool', 'one'],
 ]);
-const GatewayStatus = message('GatewayStatus', [
+const IndexQueryResponse = message('IndexQueryResponse', [
+  ['entries', 1, Entry, 'list'],
+  ['next_cursor', 2, 'text', 'optional'],
+  ['revision', 3, 'uint64', 'one'],
+  ['count', 4, 'uint64', 'optional'],
+]);
+const TraverseRequest = message('TraverseRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['index', 2, 'text', 'required'],
+  ['start', 3, 'text', 'list'],
+  ['follow', 4, 'text', 'required'],
+  ['depth', 5, 'uint32', 'one'],
+  ['limit', 6, 'uint32', 'one'],
+  ['eq', 7, 'text', 'list'],
+  ['revision', 8, 'uint64', 'one'],
+  ['consistency', 9, Consistency, 'one'],
+  ['min_revision', 10, 'uint64', 'one'],
+  ['prefix', 11, 'text', 'one'],
+]);
+const GraphNode = message('GraphNode', [
+  ['id', 1, 'text', 'one'],
+  ['depth', 2, 'uint32', 'one'],
+  ['parent', 3, 'text', 'optional'],
+  ['edge', 4, 'text', 'optional'],
+]);
+const TraverseResponse = message('TraverseResponse', [
+  ['nodes', 1, GraphNode, 'list'],
+  ['truncated', 2, 'bool', 'one'],
+  ['truncated_by', 3, 'text', 'optional'],
+  ['edges', 4, 'uint64', 'one'],
+  ['skipped_edges', 5, 'uint64', 'one'],
+  ['warning', 6, 'text', 'optional'],
+  ['revision', 7, 'uint64', 'one'],
+  ['left_out_keys', 8, 'uint64', 'optional'],
+]);
+const IndexGetRequest = message('IndexGetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+]);
+const IndexGetResponse = message('IndexGetResponse', [
+  ['index', 1, Index, 'optional'],
+]);
+const IndexListRequest = message('IndexListRequest', []);
+const IndexListResponse = message('IndexListResponse', [
+  ['indexes', 1, Index, 'list'],
+]);
+const IndexRemoveRequest = message('IndexRemoveRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+]);
+const IndexRemoveResponse = message('IndexRemoveResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
+const UsageRequest = message('UsageRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['delimiter', 3, 'text', 'one'],
+  ['limit', 4, 'uint32', 'one'],
+  ['revision', 5, 'uint64', 'one'],
+  ['paged', 6, 'bool', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['consistency', 8, Consistency, 'one'],
+  ['min_revision', 9, 'uint64', 'one'],
+]);
+const UsageGroup = message('UsageGroup', [
   ['name', 1, 'text', 'one'],
-  ['healthy', 2, 'bool', 'one'],
+  ['folder', 2, 'bool', 'one'],
+  ['keys', 3, 'uint64', 'one'],
+  ['bytes', 4, 'uint64', 'one'],
 ]);
-const NatsStatus = message('NatsStatus', [
-  ['version', 1, 'text', 'one'],
-  ['jetstream', 2, 'bool', 'one'],
-  ['connected', 3, 'bool', 'one'],
+const UsageResponse = message('UsageResponse', [
+  ['keys', 1, 'uint64', 'one'],
+  ['bytes', 2, 'uint64', 'one'],
+  ['groups', 3, UsageGroup, 'list'],
+  ['revision', 4, 'uint64', 'one'],
+  ['next_cursor', 5, 'text', 'optional'],
 ]);
-const HistoryStatus = message('HistoryStatus', [
-  ['oldest', 1, 'uint64', 'one'],
-  ['oldest_at', 2, 'time', 'optional'],
-  ['age_seconds', 3, 'int64', 'one'],
-  ['revisions', 4, 'uint64', 'one'],
-]);
-const Capacity = message('Capacity', [
-  ['node', 1, 'text', 'one'],
-  ['resource', 2, 'text', 'one'],
-  ['level', 3, 'text', 'one'],
-  ['used', 4, 'uint64', 'one'],
-  ['limit', 5, 'uint64', 'one'],
-  ['used_percent', 6, 'uint32', 'one'],
-  ['warning_percent', 7, 'uint32', 'one'],
-  ['critical_percent', 8, 'uint32', 'one'],
-  ['growth', 9, 'text', 'optional'],
-  ['horizon_days', 10, 'uint32', 'one'],
-  ['projected', 11, 'uint64', 'optional'],
-  ['warning_in_days', 12, 'uint32', 'optional'],
-  ['critical_in_days', 13, 'uint32', 'optional'],
-]);
-const BackupStatus = message('BackupStatus', [
-  ['running', 1, 'bool', 'one'],
-  ['node', 2, 'text', 'optional'],
-  ['standby', 3, 'text', 'list'],
-]);
-const Quota = message('Quota', [
+const AggregateRequest = message('AggregateRequest', [
   ['namespace', 1, 'text', 'one'],
-  ['keys', 2, 'uint64', 'optional'],
-  ['bytes', 3, 'uint64', 'optional'],
-  ['used_keys', 4, 'uint64', 'one'],
-  ['used_bytes', 5, 'uint64', 'one'],
-  ['upload_bytes', 6, 'uint64', 'one'],
-  ['used_percent', 7, 'uint32', 'one'],
-  ['counting', 8, 'bool', 'one'],
-  ['warning', 9, 'text', 'optional'],
+  ['prefix', 2, 'text', 'one'],
+  ['field', 3, 'text', 'one'],
+  ['group_by', 4, 'text', 'one'],
+  ['revision', 5, 'uint64', 'one'],
+  ['paged', 6, 'bool', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['consistency', 8, Consistency, 'one'],
+  ['min_revision', 9, 'uint64', 'one'],
 ]);
-const KnownPeer = message('KnownPeer', [
-  ['cluster', 1, 'text', 'one'],
-  ['lineage', 2, 'uint64', 'one'],
-  ['turn', 3, 'uint64', 'one'],
-  ['fingerprint', 4, 'text', 'one'],
+const AggregateGroup = message('AggregateGroup', [
+  ['group', 1, 'text', 'one'],
+  ['count', 2, 'uint64', 'one'],
+  ['sum', 3, 'double', 'optional'],
+  ['min', 4, 'double', 'optional'],
+  ['max', 5, 'double', 'optional'],
 ]);
-const MirrorPlan = message('MirrorPlan', [
-  ['waits_for', 1, 'text', 'list'],
-  ['would_lose', 2, 'text', 'list'],
+const SkippedKeys = message('SkippedKeys', [
+  ['reason', 1, 'text', 'one'],
+  ['keys', 2, 'uint64', 'one'],
+  ['first_key', 3, 'text', 'one'],
 ]);
-const Mirror = message('Mirror', [
-  ['role', 1, 'text', 'one'],
-  ['state', 2, 'text', 'optional'],
-  ['detail', 3, 'text', 'optional'],
-  ['lag', 4, 'uint64', 'optional'],
-  ['age_ms', 5, 'uint64', 'optional'],
-  ['is_incomplete', 6, 'bool', 'optional'],
-  ['source', 7, 'text', 'optional'],
-  ['cursor', 8, 'uint64', 'optional'],
-  ['lost_from', 9, 'uint64', 'optional'],
-  ['only_namespace', 10, 'text', 'optional'],
-  ['prefix', 11, 'text', 'optional'],
-  ['gateway', 12, 'text', 'optional'],
-  ['changed_at', 13, 'time', 'optional'],
-  ['cluster', 14, 'text', 'one'],
-  ['lineage', 15, 'uint64', 'one'],
-  ['source_lineage', 16, 'uint64', 'optional'],
-  ['turn', 17, 'uint64', 'one'],
-  ['changed_revision', 18, 'uint64', 'optional'],
-  ['known_peer', 19, KnownPeer, 'optional'],
-  ['plan', 20, MirrorPlan, 'optional'],
+const AggregateResponse = message('AggregateResponse', [
+  ['count', 1, 'uint64', 'one'],
+  ['sum', 2, 'double', 'optional'],
+  ['min', 3, 'double', 'optional'],
+  ['max', 4, 'double', 'optional'],
+  ['groups', 5, AggregateGroup, 'list'],
+  ['skipped', 6, SkippedKeys, 'list'],
+  ['revision', 7, 'uint64', 'one'],
+  ['next_cursor', 8, 'text', 'optional'],
 ]);
-const ActiveNamespace = message('ActiveNamespace', [
+const HotKeysRequest = message('HotKeysRequest', [
+  ['only_namespace', 1, 'text', 'one'],
+  ['limit', 2, 'uint32', 'one'],
+]);
+const HotKey = message('HotKey', [
   ['namespace', 1, 'text', 'one'],
-  ['state', 2, 'text', 'one'],
-  ['detail', 3, 'text', 'optional'],
-  ['age_ms', 4, 'uint64', 'optional'],
-  ['backlog', 5, 'uint64', 'one'],
-  ['conflicts', 6, 'uint64', 'one'],
-  ['peer', 7, 'text', 'one'],
-  ['gateway', 8, 'text', 'optional'],
+  ['key', 2, 'text', 'one'],
+  ['reads', 3, 'uint64', 'one'],
+  ['writes', 4, 'uint64', 'one'],
 ]);
-const Tuning = message('Tuning', [
-  ['node', 1, 'text', 'one'],
-  ['pool_bytes', 2, 'uint64', 'one'],
-  ['block_cache_bytes', 3, 'uint64', 'one'],
-  ['write_bytes', 4, 'uint64', 'one'],
+const HotKeysResponse = message('HotKeysResponse', [
+  ['gateway', 1, 'text', 'one'],
+  ['seconds', 2, 'uint32', 'one'],
+  ['keys', 3, HotKey, 'list'],
 ]);
-const StatusResponse = message('StatusResponse', [
-  ['cluster_id', 1, 'text', 'one'],
-  ['cluster', 2, 'text', 'one'],
-  ['revision', 3, 'uint64', 'optional'],
-  ['groups', 4, GroupStatus, 'list'],
-  ['gateways', 5, GatewayStatus, 'list'],
-  ['features_off', 6, 'text', 'list'],
-  ['version', 7, 'text', 'one'],
-  ['nats', 8, NatsStatus, 'optional'],
-  ['feature_level', 9, 'uint32', 'optional'],
-  ['upgrade_pending', 10, 'text', 'list'],
-  ['history', 11, HistoryStatus, 'optional'],
-  ['capacity', 12, Capacity, 'list'],
-  ['open_gateways', 13, 'text', 'list'],
-  ['backups', 14, BackupStatus, 'optional'],
-  ['plain_traffic', 15, 'text', 'list'],
-  ['quotas', 16, Quota, 'list'],
-  ['mirror', 20, Mirror, 'optional'],
-  ['failover', 21, 'text', 'optional'],
-  ['active', 22, ActiveNamespace, 'list'],
-  ['tuning', 23, Tuning, 'list'],
+const SampleInput = message('SampleInput', [
+  ['time_ms', 1, 'uint64', 'required'],
+  ['value', 2, 'double', 'required'],
+  ['keep_others', 3, 'bool', 'one'],
+], (): messages.SampleInput => ({ time_ms: 0, value: 0, keep_others: false }));
+const SeriesAppendRequest = message('SeriesAppendRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['samples', 3, SampleInput, 'list'],
+  ['retention_seconds', 4, 'int64', 'one'],
+  ['idempotency_key', 5, 'text', 'one'],
+], (): messages.SeriesAppendRequest => ({ namespace: '', name: '', samples: [], retention_seconds: 0, idempotency_key: '' }));
+const SeriesAppendResponse = message('SeriesAppendResponse', [
+  ['revision', 1, 'uint64', 'one'],
+  ['kept_others', 2, 'bool', 'optional'],
 ]);
-const AdviceRequest = message('AdviceRequest', []);
-const Finding = message('Finding', [
-  ['rule', 1, 'text', 'one'],
-  ['node', 2, 'text', 'optional'],
-  ['evidence', 3, 'text', 'one'],
-  ['option', 4, 'text', 'one'],
-  ['value', 5, 'text', 'one'],
-  ['remedy', 6, 'text', 'one'],
+const SeriesDeleteRequest = message('SeriesDeleteRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['from', 3, 'text', 'one'],
+  ['to', 4, 'text', 'one'],
 ]);
-const AdviceResponse = message('AdviceResponse', [
-  ['findings', 1, Finding, 'list'],
-  ['unchecked', 2, 'text', 'list'],
+const SeriesDeleteResponse = message('SeriesDeleteResponse', [
+  ['deleted', 1, 'uint64', 'one'],
+  ['revision', 2, 'uint64', 'one'],
+]);
+const SeriesGetRequest = message('SeriesGetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['from', 3, 'text', 'one'],
+  ['to', 4, 'text', 'one'],
+  ['step', 5, 'text', 'one'],
+  ['aggregate', 6, SeriesAggregate, 'one'],
+  ['limit', 7, 'uint32', 'one'],
+  ['cursor', 8, 'text', 'one'],
+  ['revision', 9, 'uint64', 'one'],
+  ['consistency', 10, Consistency, 'one'],
+  ['min_revision', 11, 'uint64', 'one'],
+  ['reverse', 12, 'bool', 'one'],
+]);
+const Sample = message('Sample', [
+  ['time_ms', 1, 'uint64', 'one'],
+  ['value', 2, 'double', 'one'],
+]);
+const SeriesGetResponse = message('SeriesGetResponse', [
+  ['samples', 1, Sample, 'list'],
+  ['revision', 2, 'uint64', 'one'],
+  ['next_cursor', 3, 'text', 'optional'],
+  ['reversed', 4, 'bool', 'optional'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],
@@ -880,6 +753,17 @@ const SchemaDeleteRequest = message('SchemaDeleteRequest', [
 const SchemaDeleteResponse = message('SchemaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
+const Quota = message('Quota', [
+  ['namespace', 1, 'text', 'one'],
+  ['keys', 2, 'uint64', 'optional'],
+  ['bytes', 3, 'uint64', 'optional'],
+  ['used_keys', 4, 'uint64', 'one'],
+  ['used_bytes', 5, 'uint64', 'one'],
+  ['upload_bytes', 6, 'uint64', 'one'],
+  ['used_percent', 7, 'uint32', 'one'],
+  ['counting', 8, 'bool', 'one'],
+  ['warning', 9, 'text', 'optional'],
+]);
 const QuotaSetRequest = message('QuotaSetRequest', [
   ['namespace', 1, 'text', 'required'],
   ['keys', 2, 'uint64', 'optional'],
@@ -904,35 +788,98 @@ const QuotaDeleteRequest = message('QuotaDeleteRequest', [
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
-const ActiveAddRequest = message('ActiveAddRequest', [
-  ['namespace', 1, 'text', 'required'],
+const Sink = message('Sink', [
+  ['name', 1, 'text', 'one'],
+  ['destination', 2, 'text', 'one'],
+  ['only_namespace', 3, 'text', 'one'],
+  ['prefix', 4, 'text', 'one'],
+  ['on_gap', 5, 'text', 'one'],
+  ['owner', 6, 'text', 'one'],
+  ['reader', 7, 'text', 'optional'],
+  ['state', 8, 'text', 'one'],
+  ['detail', 9, 'text', 'optional'],
+  ['cursor', 10, 'uint64', 'one'],
+  ['lag', 11, 'uint64', 'one'],
+  ['gateway', 12, 'text', 'optional'],
+  ['resynced_at', 13, 'time', 'optional'],
+  ['in_snapshot', 14, 'bool', 'optional'],
+  ['read_at', 15, 'time', 'optional'],
 ]);
-const ActiveAddResponse = message('ActiveAddResponse', [
-  ['active', 1, ActiveNamespace, 'optional'],
+const SinkAddRequest = message('SinkAddRequest', [
+  ['name', 1, 'text', 'required'],
+  ['destination', 2, 'text', 'required'],
+  ['only_namespace', 3, 'text', 'one'],
+  ['prefix', 4, 'text', 'one'],
+  ['snapshot', 5, 'bool', 'one'],
+  ['after', 6, 'text', 'one'],
+  ['on_gap', 7, 'text', 'one'],
+  ['reader', 8, 'text', 'one'],
 ]);
-const ActiveListRequest = message('ActiveListRequest', []);
-const ActiveListResponse = message('ActiveListResponse', [
-  ['namespaces', 1, ActiveNamespace, 'list'],
+const SinkAddResponse = message('SinkAddResponse', [
+  ['sink', 1, Sink, 'optional'],
 ]);
-const ActiveRemoveRequest = message('ActiveRemoveRequest', [
-  ['namespace', 1, 'text', 'required'],
+const SinkGetRequest = message('SinkGetRequest', [
+  ['name', 1, 'text', 'required'],
 ]);
-const ActiveRemoveResponse = message('ActiveRemoveResponse', [
+const SinkGetResponse = message('SinkGetResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkListRequest = message('SinkListRequest', []);
+const SinkListResponse = message('SinkListResponse', [
+  ['sinks', 1, Sink, 'list'],
+  ['destinations', 2, 'text', 'list'],
+]);
+const SinkPauseRequest = message('SinkPauseRequest', [
+  ['name', 1, 'text', 'required'],
+]);
+const SinkPauseResponse = message('SinkPauseResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkResumeRequest = message('SinkResumeRequest', [
+  ['name', 1, 'text', 'required'],
+  ['resync', 2, 'bool', 'one'],
+  ['after', 3, 'text', 'one'],
+]);
+const SinkResumeResponse = message('SinkResumeResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkRemoveRequest = message('SinkRemoveRequest', [
+  ['name', 1, 'text', 'required'],
+]);
+const SinkRemoveResponse = message('SinkRemoveResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
-const ActiveReadRequest = message('ActiveReadRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['cluster', 2, 'text', 'required'],
-  ['position', 3, 'text', 'one'],
-  ['if_cluster', 4, 'text', 'one'],
-]);
-const ActiveReadResponse = message('ActiveReadResponse', [
+const KnownPeer = message('KnownPeer', [
   ['cluster', 1, 'text', 'one'],
-  ['has_keys', 2, 'bool', 'one'],
-  ['parts', 3, 'text', 'list'],
-  ['next', 4, 'text', 'one'],
-  ['more', 5, 'bool', 'one'],
-  ['time_ms', 6, 'uint64', 'optional'],
+  ['lineage', 2, 'uint64', 'one'],
+  ['turn', 3, 'uint64', 'one'],
+  ['fingerprint', 4, 'text', 'one'],
+]);
+const MirrorPlan = message('MirrorPlan', [
+  ['waits_for', 1, 'text', 'list'],
+  ['would_lose', 2, 'text', 'list'],
+]);
+const Mirror = message('Mirror', [
+  ['role', 1, 'text', 'one'],
+  ['state', 2, 'text', 'optional'],
+  ['detail', 3, 'text', 'optional'],
+  ['lag', 4, 'uint64', 'optional'],
+  ['age_ms', 5, 'uint64', 'optional'],
+  ['is_incomplete', 6, 'bool', 'optional'],
+  ['source', 7, 'text', 'optional'],
+  ['cursor', 8, 'uint64', 'optional'],
+  ['lost_from', 9, 'uint64', 'optional'],
+  ['only_namespace', 10, 'text', 'optional'],
+  ['prefix', 11, 'text', 'optional'],
+  ['gateway', 12, 'text', 'optional'],
+  ['changed_at', 13, 'time', 'optional'],
+  ['cluster', 14, 'text', 'one'],
+  ['lineage', 15, 'uint64', 'one'],
+  ['source_lineage', 16, 'uint64', 'optional'],
+  ['turn', 17, 'uint64', 'one'],
+  ['changed_revision', 18, 'uint64', 'optional'],
+  ['known_peer', 19, KnownPeer, 'optional'],
+  ['plan', 20, MirrorPlan, 'optional'],
 ]);
 const MirrorStatusRequest = message('MirrorStatusRequest', []);
 const MirrorStatusResponse = message('MirrorStatusResponse', [
@@ -1007,66 +954,146 @@ const MirrorReadResponse = message('MirrorReadResponse', [
   ['fingerprint', 14, 'text', 'optional'],
   ['predecessor', 15, 'text', 'optional'],
 ]);
-const Sink = message('Sink', [
-  ['name', 1, 'text', 'one'],
-  ['destination', 2, 'text', 'one'],
-  ['only_namespace', 3, 'text', 'one'],
-  ['prefix', 4, 'text', 'one'],
-  ['on_gap', 5, 'text', 'one'],
-  ['owner', 6, 'text', 'one'],
-  ['reader', 7, 'text', 'optional'],
-  ['state', 8, 'text', 'one'],
-  ['detail', 9, 'text', 'optional'],
-  ['cursor', 10, 'uint64', 'one'],
-  ['lag', 11, 'uint64', 'one'],
-  ['gateway', 12, 'text', 'optional'],
-  ['resynced_at', 13, 'time', 'optional'],
-  ['in_snapshot', 14, 'bool', 'optional'],
-  ['read_at', 15, 'time', 'optional'],
+const ActiveNamespace = message('ActiveNamespace', [
+  ['namespace', 1, 'text', 'one'],
+  ['state', 2, 'text', 'one'],
+  ['detail', 3, 'text', 'optional'],
+  ['age_ms', 4, 'uint64', 'optional'],
+  ['backlog', 5, 'uint64', 'one'],
+  ['conflicts', 6, 'uint64', 'one'],
+  ['peer', 7, 'text', 'one'],
+  ['gateway', 8, 'text', 'optional'],
 ]);
-const SinkAddRequest = message('SinkAddRequest', [
-  ['name', 1, 'text', 'required'],
-  ['destination', 2, 'text', 'required'],
-  ['only_namespace', 3, 'text', 'one'],
-  ['prefix', 4, 'text', 'one'],
-  ['snapshot', 5, 'bool', 'one'],
-  ['after', 6, 'text', 'one'],
-  ['on_gap', 7, 'text', 'one'],
-  ['reader', 8, 'text', 'one'],
+const ActiveAddRequest = message('ActiveAddRequest', [
+  ['namespace', 1, 'text', 'required'],
 ]);
-const SinkAddResponse = message('SinkAddResponse', [
-  ['sink', 1, Sink, 'optional'],
+const ActiveAddResponse = message('ActiveAddResponse', [
+  ['active', 1, ActiveNamespace, 'optional'],
 ]);
-const SinkGetRequest = message('SinkGetRequest', [
-  ['name', 1, 'text', 'required'],
+const ActiveListRequest = message('ActiveListRequest', []);
+const ActiveListResponse = message('ActiveListResponse', [
+  ['namespaces', 1, ActiveNamespace, 'list'],
 ]);
-const SinkGetResponse = message('SinkGetResponse', [
-  ['sink', 1, Sink, 'optional'],
+const ActiveRemoveRequest = message('ActiveRemoveRequest', [
+  ['namespace', 1, 'text', 'required'],
 ]);
-const SinkListRequest = message('SinkListRequest', []);
-const SinkListResponse = message('SinkListResponse', [
-  ['sinks', 1, Sink, 'list'],
-  ['destinations', 2, 'text', 'list'],
-]);
-const SinkPauseRequest = message('SinkPauseRequest', [
-  ['name', 1, 'text', 'required'],
-]);
-const SinkPauseResponse = message('SinkPauseResponse', [
-  ['sink', 1, Sink, 'optional'],
-]);
-const SinkResumeRequest = message('SinkResumeRequest', [
-  ['name', 1, 'text', 'required'],
-  ['resync', 2, 'bool', 'one'],
-  ['after', 3, 'text', 'one'],
-]);
-const SinkResumeResponse = message('SinkResumeResponse', [
-  ['sink', 1, Sink, 'optional'],
-]);
-const SinkRemoveRequest = message('SinkRemoveRequest', [
-  ['name', 1, 'text', 'required'],
-]);
-const SinkRemoveResponse = message('SinkRemoveResponse', [
+const ActiveRemoveResponse = message('ActiveRemoveResponse', [
   ['existed', 1, 'bool', 'one'],
+]);
+const ActiveReadRequest = message('ActiveReadRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['cluster', 2, 'text', 'required'],
+  ['position', 3, 'text', 'one'],
+  ['if_cluster', 4, 'text', 'one'],
+]);
+const ActiveReadResponse = message('ActiveReadResponse', [
+  ['cluster', 1, 'text', 'one'],
+  ['has_keys', 2, 'bool', 'one'],
+  ['parts', 3, 'text', 'list'],
+  ['next', 4, 'text', 'one'],
+  ['more', 5, 'bool', 'one'],
+  ['time_ms', 6, 'uint64', 'optional'],
+]);
+const StatusRequest = message('StatusRequest', []);
+const LogStatus = message('LogStatus', [
+  ['first_index', 1, 'uint64', 'one'],
+  ['last_index', 2, 'uint64', 'one'],
+  ['bytes', 3, 'uint64', 'one'],
+]);
+const StorageStatus = message('StorageStatus', [
+  ['applied_index', 1, 'uint64', 'one'],
+  ['durable_index', 2, 'uint64', 'one'],
+  ['healthy', 3, 'bool', 'one'],
+  ['keys', 4, 'uint64', 'one'],
+  ['bytes', 5, 'uint64', 'one'],
+  ['chain', 6, 'uint64', 'one'],
+]);
+const MemberStatus = message('MemberStatus', [
+  ['node', 1, 'text', 'one'],
+  ['role', 2, 'text', 'one'],
+  ['raft_state', 3, 'text', 'optional'],
+  ['match_index', 4, 'uint64', 'optional'],
+  ['healthy', 5, 'bool', 'one'],
+  ['log', 6, LogStatus, 'optional'],
+  ['storage', 7, StorageStatus, 'optional'],
+  ['address', 8, 'text', 'optional'],
+]);
+const GroupStatus = message('GroupStatus', [
+  ['group', 1, 'text', 'one'],
+  ['term', 2, 'uint64', 'optional'],
+  ['leader', 3, 'text', 'optional'],
+  ['commit_index', 4, 'uint64', 'optional'],
+  ['members', 5, MemberStatus, 'list'],
+]);
+const GatewayStatus = message('GatewayStatus', [
+  ['name', 1, 'text', 'one'],
+  ['healthy', 2, 'bool', 'one'],
+]);
+const NatsStatus = message('NatsStatus', [
+  ['version', 1, 'text', 'one'],
+  ['jetstream', 2, 'bool', 'one'],
+  ['connected', 3, 'bool', 'one'],
+]);
+const Capacity = message('Capacity', [
+  ['node', 1, 'text', 'one'],
+  ['resource', 2, 'text', 'one'],
+  ['level', 3, 'text', 'one'],
+  ['used', 4, 'uint64', 'one'],
+  ['limit', 5, 'uint64', 'one'],
+  ['used_percent', 6, 'uint32', 'one'],
+  ['warning_percent', 7, 'uint32', 'one'],
+  ['critical_percent', 8, 'uint32', 'one'],
+  ['growth', 9, 'text', 'optional'],
+  ['horizon_days', 10, 'uint32', 'one'],
+  ['projected', 11, 'uint64', 'optional'],
+  ['warning_in_days', 12, 'uint32', 'optional'],
+  ['critical_in_days', 13, 'uint32', 'optional'],
+]);
+const BackupStatus = message('BackupStatus', [
+  ['running', 1, 'bool', 'one'],
+  ['node', 2, 'text', 'optional'],
+  ['standby', 3, 'text', 'list'],
+]);
+const Tuning = message('Tuning', [
+  ['node', 1, 'text', 'one'],
+  ['pool_bytes', 2, 'uint64', 'one'],
+  ['block_cache_bytes', 3, 'uint64', 'one'],
+  ['write_bytes', 4, 'uint64', 'one'],
+]);
+const StatusResponse = message('StatusResponse', [
+  ['cluster_id', 1, 'text', 'one'],
+  ['cluster', 2, 'text', 'one'],
+  ['revision', 3, 'uint64', 'optional'],
+  ['groups', 4, GroupStatus, 'list'],
+  ['gateways', 5, GatewayStatus, 'list'],
+  ['features_off', 6, 'text', 'list'],
+  ['version', 7, 'text', 'one'],
+  ['nats', 8, NatsStatus, 'optional'],
+  ['feature_level', 9, 'uint32', 'optional'],
+  ['upgrade_pending', 10, 'text', 'list'],
+  ['history', 11, HistoryStatus, 'optional'],
+  ['capacity', 12, Capacity, 'list'],
+  ['open_gateways', 13, 'text', 'list'],
+  ['backups', 14, BackupStatus, 'optional'],
+  ['plain_traffic', 15, 'text', 'list'],
+  ['quotas', 16, Quota, 'list'],
+  ['mirror', 20, Mirror, 'optional'],
+  ['failover', 21, 'text', 'optional'],
+  ['active', 22, ActiveNamespace, 'list'],
+  ['tuning', 23, Tuning, 'list'],
+]);
+const AdviceRequest = message('AdviceRequest', []);
+const Finding = message('Finding', [
+  ['rule', 1, 'text', 'one'],
+  ['node', 2, 'text', 'optional'],
+  ['evidence', 3, 'text', 'one'],
+  ['option', 4, 'text', 'one'],
+  ['value', 5, 'text', 'one'],
+  ['remedy', 6, 'text', 'one'],
+]);
+const AdviceResponse = message('AdviceResponse', [
+  ['findings', 1, Finding, 'list'],
+  ['unchecked', 2, 'text', 'list'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
 const RequestFigures = message('RequestFigures', [
@@ -1124,45 +1151,6 @@ const MetricsResponse = message('MetricsResponse', [
   ['seconds', 5, SecondFigures, 'list'],
   ['nodes', 6, NodeFigures, 'list'],
   ['minutes', 7, MinuteFigures, 'list'],
-]);
-const RetentionRequest = message('RetentionRequest', []);
-const RetentionResponse = message('RetentionResponse', [
-  ['age_seconds', 1, 'int64', 'one'],
-  ['revisions', 2, 'uint64', 'one'],
-  ['oldest', 3, 'uint64', 'one'],
-  ['oldest_at', 4, 'time', 'optional'],
-  ['revision', 5, 'uint64', 'one'],
-]);
-const SetRetentionRequest = message('SetRetentionRequest', [
-  ['age_seconds', 1, 'int64', 'required'],
-  ['revisions', 2, 'uint64', 'required'],
-]);
-const SetRetentionResponse = message('SetRetentionResponse', [
-  ['age_seconds', 1, 'int64', 'one'],
-  ['revisions', 2, 'uint64', 'one'],
-  ['oldest', 3, 'uint64', 'one'],
-  ['oldest_at', 4, 'time', 'optional'],
-  ['revision', 5, 'uint64', 'one'],
-]);
-const CompactRequest = message('CompactRequest', [
-  ['revision', 1, 'uint64', 'required'],
-]);
-const CompactResponse = message('CompactResponse', [
-  ['oldest', 1, 'uint64', 'one'],
-  ['oldest_at', 2, 'time', 'optional'],
-  ['revision', 3, 'uint64', 'one'],
-]);
-const AuditAnchorsRequest = message('AuditAnchorsRequest', []);
-const AuditAnchor = message('AuditAnchor', [
-  ['gateway', 1, 'text', 'one'],
-  ['destination', 2, 'text', 'one'],
-  ['chain', 3, 'text', 'one'],
-  ['started', 4, 'time', 'optional'],
-  ['seq', 5, 'uint64', 'one'],
-  ['mac', 6, 'text', 'one'],
-]);
-const AuditAnchorsResponse = message('AuditAnchorsResponse', [
-  ['anchors', 1, AuditAnchor, 'list'],
 ]);
 const Member = message('Member', [
   ['node', 1, 'text', 'one'],
@@ -1231,36 +1219,6 @@ const LeaderTransferRequest = message('LeaderTransferRequest', [
 ]);
 const LeaderTransferResponse = message('LeaderTransferResponse', [
   ['members', 1, Members, 'optional'],
-]);
-const EncryptedBytes = message('EncryptedBytes', [
-  ['master_key', 1, 'text', 'one'],
-  ['bytes', 2, 'uint64', 'one'],
-]);
-const EncryptionProcess = message('EncryptionProcess', [
-  ['node', 1, 'text', 'one'],
-  ['part', 2, 'text', 'one'],
-  ['master_key', 3, 'text', 'optional'],
-  ['data_key_created_at', 4, 'time', 'optional'],
-  ['plaintext_bytes', 5, 'uint64', 'optional'],
-  ['encrypted', 6, EncryptedBytes, 'list'],
-  ['resealing', 7, 'bool', 'one'],
-  ['reseal_error', 8, 'text', 'optional'],
-  ['plain_leftovers', 9, 'text', 'list'],
-]);
-const Encryption = message('Encryption', [
-  ['enabled', 1, 'bool', 'one'],
-  ['complete', 2, 'bool', 'one'],
-  ['processes', 3, EncryptionProcess, 'list'],
-  ['warnings', 4, 'text', 'list'],
-  ['never_encrypted', 5, 'text', 'list'],
-]);
-const EncryptionStatusRequest = message('EncryptionStatusRequest', []);
-const EncryptionStatusResponse = message('EncryptionStatusResponse', [
-  ['encryption', 1, Encryption, 'optional'],
-]);
-const EncryptionResealRequest = message('EncryptionResealRequest', []);
-const EncryptionResealResponse = message('EncryptionResealResponse', [
-  ['encryption', 1, Encryption, 'optional'],
 ]);
 const BackupEntry = message('BackupEntry', [
   ['id', 1, 'text', 'one'],
@@ -1373,6 +1331,36 @@ const RestoreRequest = message('RestoreRequest', [
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],
 ]);
+const EncryptedBytes = message('EncryptedBytes', [
+  ['master_key', 1, 'text', 'one'],
+  ['bytes', 2, 'uint64', 'one'],
+]);
+const EncryptionProcess = message('EncryptionProcess', [
+  ['node', 1, 'text', 'one'],
+  ['part', 2, 'text', 'one'],
+  ['master_key', 3, 'text', 'optional'],
+  ['data_key_created_at', 4, 'time', 'optional'],
+  ['plaintext_bytes', 5, 'uint64', 'optional'],
+  ['encrypted', 6, EncryptedBytes, 'list'],
+  ['resealing', 7, 'bool', 'one'],
+  ['reseal_error', 8, 'text', 'optional'],
+  ['plain_leftovers', 9, 'text', 'list'],
+]);
+const Encryption = message('Encryption', [
+  ['enabled', 1, 'bool', 'one'],
+  ['complete', 2, 'bool', 'one'],
+  ['processes', 3, EncryptionProcess, 'list'],
+  ['warnings', 4, 'text', 'list'],
+  ['never_encrypted', 5, 'text', 'list'],
+]);
+const EncryptionStatusRequest = message('EncryptionStatusRequest', []);
+const EncryptionStatusResponse = message('EncryptionStatusResponse', [
+  ['encryption', 1, Encryption, 'optional'],
+]);
+const EncryptionResealRequest = message('EncryptionResealRequest', []);
+const EncryptionResealResponse = message('EncryptionResealResponse', [
+  ['encryption', 1, Encryption, 'optional'],
+]);
 const Role = message('Role', [
   ['name', 1, 'text', 'required'],
   ['permissions', 2, 'text', 'list'],
@@ -1458,6 +1446,18 @@ const UserDeleteRequest = message('UserDeleteRequest', [
 const UserDeleteResponse = message('UserDeleteResponse', [
   ['access_revision', 1, 'uint64', 'one'],
   ['existed', 2, 'bool', 'one'],
+]);
+const AuditAnchorsRequest = message('AuditAnchorsRequest', []);
+const AuditAnchor = message('AuditAnchor', [
+  ['gateway', 1, 'text', 'one'],
+  ['destination', 2, 'text', 'one'],
+  ['chain', 3, 'text', 'one'],
+  ['started', 4, 'time', 'optional'],
+  ['seq', 5, 'uint64', 'one'],
+  ['mac', 6, 'text', 'one'],
+]);
+const AuditAnchorsResponse = message('AuditAnchorsResponse', [
+  ['anchors', 1, AuditAnchor, 'list'],
 ]);
 
 /** By the name of the method. */
