@@ -11,6 +11,7 @@ import { type ConfigTopic, configTopics } from '@kvstore/config';
 import { assertScalarType, buildSchema, printSchema } from 'graphql';
 import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
 import { SCHEMA } from '../apps/gateway/src/graphql/schema/index.ts';
+import { findNatsServer } from '../apps/supervisor/src/nats/nats-binary.ts';
 import { faultsPage } from './faults-page.ts';
 import { type ServedMetric, servedMetrics } from './served-metrics.ts';
 
@@ -163,8 +164,18 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
 
 async function writePages(): Promise<void> {
   for (const [path, page] of Object.entries(referencePages)) {
+    if (page === metricsPage && !hasNatsServer()) {
+      console.error(`${path}: skipped, because there is no nats-server`);
+      continue;
+    }
     writeFileSync(join(import.meta.dirname, '..', path), await page());
   }
+}
+
+function hasNatsServer(): boolean {
+  const cache = join(import.meta.dirname, '../dist/cache');
+  const binary = findNatsServer({ environment: process.env, cache, notice: console.error });
+  return binary.kind === 'found';
 }
 
 if (process.argv[1] === import.meta.filename) void writePages();

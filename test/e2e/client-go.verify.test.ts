@@ -1,11 +1,12 @@
 /**
  * The client for Go: the program of its manual, and its own tests. They need Go with Debian's packages for gRPC, which `.ci/run`
- * names. `REWRITE=1` generates the messages again.
+ * names. `npm run generate` writes the stubs.
  */
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { GO_GENERATORS, goStubs } from '../../scripts/api/go-stubs.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -20,7 +21,7 @@ const hasGo =
     existsSync(join(PACKAGES, file)),
   );
 const withGo = hasGo ? test : test.skip;
-const hasGenerators = ['protoc', 'protoc-gen-go', 'protoc-gen-go-grpc'].every(has);
+const hasGenerators = GO_GENERATORS.every(has);
 
 const directory = temporaryDirectory();
 const TOKEN = 'first-token-0123456789';
@@ -31,31 +32,15 @@ afterAll(() => {
   directory.remove();
 });
 
-/** The declaration without what only the gateway reads of it, and Go would need a package for. */
-function plainDeclaration(): string {
-  return readFileSync(join(root, 'proto/kvstore/v1/kvstore.proto'), 'utf8')
-    .replaceAll(/^import "google\/api\/.*\n/gm, '')
-    .replaceAll(/ \[\(google\.api\.field_behavior\) = REQUIRED\]/g, '')
-    .replaceAll(/\n *option \(google\.api\.http\) = [^]*?\};\n/g, '\n');
-}
-
 (hasGenerators ? test : test.skip)('the messages are those of the declaration', () => {
-  const into = join(directory.path, 'generated');
-  mkdirSync(into);
-  writeFileSync(join(into, 'kvstore.proto'), plainDeclaration());
-  const options = 'paths=source_relative,Mkvstore.proto=kvstore/kvstorepb';
-  const out = ['go', 'go-grpc'].map((kind) => `--${kind}_out=${options}:${into}`);
-  execFileSync('protoc', ['-I', into, ...out, 'kvstore.proto']);
-  for (const file of ['kvstore.pb.go', 'kvstore_grpc.pb.go']) {
-    const place = join(SOURCES, 'kvstorepb', file);
-    if (process.env['REWRITE'] === '1') cpSync(join(into, file), place);
-    const [kept, generated] = [place, join(into, file)].map((path) => readFileSync(path, 'utf8'));
+  for (const [path, generated] of Object.entries(goStubs())) {
+    const kept = readFileSync(join(root, path), 'utf8');
     expect(withoutComments(kept)).toBe(withoutComments(generated));
   }
 });
 
 /** They may be read differently while the messages are the same. */
-function withoutComments(code = ''): string {
+function withoutComments(code: string): string {
   return code.replaceAll(/^\s*\/\/.*\n/gm, '');
 }
 
