@@ -61,7 +61,7 @@ test('both pages get every workload of the run, the lost ones too', () => {
   expect(page).toContain('| `grpc-put` | 3,000 | 4,000 | 0.75 (0.75–0.75) |');
   expect(page).toContain('| `rest-get-1` | 250 | 500 | 0.50 (0.50–0.50) | 4.0 / 2.0 |');
   expect(squeezed('README.md')).toContain(
-    '| put | 2,000 / 1,000 | 3,000 / 4,000 | - |\n| get, one client | 250 / 500 | - | - |\n\n<!-- /figures',
+    '| put | 2.00 | 0.75 | - |\n| get, one client | 0.50 | - | - |\n\n<!-- /figures',
   );
 });
 
@@ -79,7 +79,7 @@ test('a run replaces the figures of the last one, and nothing around them', () =
   writePages(run, origin, root);
   writePages({ ...run, rows: [row('rest-put', 7, 8)] }, origin, root);
   expect(PAGES.map(around)).toEqual(before);
-  for (const name of PAGES) expect(squeezed(name)).not.toMatch(/3,000 . 4,000/);
+  for (const name of PAGES) expect(squeezed(name)).not.toMatch(/3,000 . 4,000|2\.00 . 0\.75/);
 });
 
 test('the projection is replaced by a run that has one, and by no other', () => {

@@ -102,22 +102,20 @@ function memoryRatio([ours, etcd]: Run['systems']): readonly string[] {
 }
 
 /** Every workload of the run, so that the README cannot quote only the wins. */
-function headline({ rows, machine, warnings }: Run): string {
+function headline({ rows, machine, systems, warnings }: Run): string {
   const operations = Map.groupBy(rows, ({ work }) => work.name.replace(`${work.protocol}-`, ''));
   const lines = [...operations].map(([name, group]) => [
     name.replace(/-1$/, ', one client'),
     ...['rest', 'grpc', 'graphql'].map((protocol) => {
-      const [ours, etcd] =
-        group.find(({ work }) => work.protocol === protocol)?.sides.values() ?? [];
-      if (ours === undefined || etcd === undefined) return '-';
-      const rates = [ours, etcd].map(({ perSecond }) => perSecond.toLocaleString('en-US'));
-      return rates.join(' / ');
+      const ratio = group.find(({ work }) => work.protocol === protocol)?.ratio;
+      return ratio === undefined ? '-' : ratio.median.toFixed(2);
     }),
   ]);
   const caveat = warnings.length === 0 ? '' : ', in a run with warnings';
   return [
-    `Requests a second, KVStore / etcd: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
+    `Requests a second as a multiple of etcd's, so below 1 is slower: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
     '',
     markdownTable(['operation', 'REST', 'gRPC', 'GraphQL'], lines),
+    ...memoryRatio(systems).flatMap((line) => ['', line]),
   ].join('\n');
 }

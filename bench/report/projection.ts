@@ -1,5 +1,5 @@
 /**
- * What clusters of the specification's size would serve, projected from the CPU that a request costs
+ * What clusters of eight-core nodes would serve, projected from the CPU that a request costs
  * each thread of three nodes. Pure. docs/internals/benchmarks.md states the assumptions.
  */
 import type { Breakdown, Share } from '../measure/threads.ts';
@@ -7,12 +7,7 @@ import { sum } from '../measure/statistics.ts';
 import type { Row } from './pair-summary.ts';
 import { markdownTable } from './table.ts';
 
-/** Requests a second, from the specification's table of throughput. */
-const SPECIFIED = [
-  { nodes: 3, put: 50_000, get: 200_000 },
-  { nodes: 5, put: 80_000, get: 400_000 },
-  { nodes: 7, put: 100_000, get: 600_000 },
-] as const;
+const PROJECTED_NODES = [3, 5, 7];
 
 const MEASURED_NODES = 3;
 const CORES = 8;
@@ -78,17 +73,17 @@ export function projectionTable(rows: readonly Row[]): string | undefined {
       return [...(row?.sides.values() ?? [])].slice(0, 1);
     });
     if (costs.length < 2) return undefined;
-    for (const { nodes, [operation]: specified } of SPECIFIED) {
+    for (const nodes of PROJECTED_NODES) {
       const cells = costs.flatMap(({ byThread }) => {
         const { perSecond, limit } = project(byThread.cpuMicros, operation, nodes);
         return [roughly(perSecond), limit];
       });
       const name = `${operation === 'put' ? 'writes' : 'reads'}, ${nodes} nodes`;
-      lines.push([name, roughly(specified), ...cells]);
+      lines.push([name, ...cells]);
     }
   }
   const protocols = ['gRPC', 'REST'].flatMap((name) => [`${name}, projected`, 'limited by']);
-  return markdownTable(['requests a second', 'specification', ...protocols], lines);
+  return markdownTable(['requests a second', ...protocols], lines);
 }
 
 function roughly(perSecond: number): string {
