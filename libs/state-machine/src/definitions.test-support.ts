@@ -5,7 +5,7 @@ import type { DefinitionId } from './definition-table.ts';
 import { type TestMachine, write } from './machine.test-support.ts';
 import type { DefinitionsResult } from './queries/definitions.ts';
 import { decodeResult } from './queries/query.ts';
-import { encodeQuotaLimits, quotaId, type QuotaLimits } from './quota-table.ts';
+import { encodeQuotaLimits, quotaId, type QuotaLimits } from '../../features/src/quotas/apply/quota-table.ts';
 
 export function change(
   id: DefinitionId,

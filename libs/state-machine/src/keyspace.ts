@@ -48,7 +48,7 @@ import type { DeletedOutcome, PutOutcome } from './outcome.ts';
 import { CountCache } from './queries/count-cache.ts';
 import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
-import { QuotaTable } from './quota-table.ts';
+import { QuotaTable } from '../../features/src/quotas/apply/quota-table.ts';
 import { Retention } from './retention.ts';
 import { SchemaDigests } from './schema-digests.ts';
 import { Scratch } from './scratch.ts';

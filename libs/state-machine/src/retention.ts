@@ -24,7 +24,7 @@ import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@
 import type { DefinitionTable } from './definition-table.ts';
 import { ETCD_LEVEL } from './feature-level.ts';
 import { after } from './log-time.ts';
-import { isHoldName } from './mirror/local-definitions.ts';
+import { isHoldName } from './mirror/hold-name.ts';
 import { MIRRORS_LEVEL } from './mirror/mirror-table.ts';
 import {
   changeKey,

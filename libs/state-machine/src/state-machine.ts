@@ -56,8 +56,8 @@ import {
 } from './outcome-codec.ts';
 import { accessChanged, type BatchOutcome, type Outcome, rejected, RejectCode } from './outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
-import type { Quota } from './quota-table.ts';
-import { countUsage } from './quotas.ts';
+import type { Quota } from '../../features/src/quotas/apply/quota-table.ts';
+import { countUsage } from '../../features/src/quotas/apply/counting.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
 import type { Retained, SinkLag } from './retention.ts';
 import { SessionTable } from './session-table.ts';

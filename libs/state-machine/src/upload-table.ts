@@ -30,7 +30,7 @@ import { readU64, u64Bytes } from './fixed-fields.ts';
 import { after } from './log-time.ts';
 import { chunkKey, UPLOAD_TOTALS_KEY, uploadKey, UPLOADS_END } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
-import type { QuotaTable } from './quota-table.ts';
+import type { QuotaTable } from '../../features/src/quotas/apply/quota-table.ts';
 import type { Chunks } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 

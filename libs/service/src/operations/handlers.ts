@@ -22,7 +22,7 @@ import { metrics } from './metrics.ts';
 import { mirrorHandlers } from './mirrors.ts';
 import { namespaces } from './namespaces.ts';
 import type { Handlers } from './operation.ts';
-import { quotaHandlers } from './quotas.ts';
+import { quotaHandlers } from '../../../features/src/quotas/api/handlers.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { schemaHandlers } from './schemas.ts';
 import { seriesHandlers } from './series.ts';

@@ -1,5 +1,5 @@
 import { clusterStatus } from '../status/cluster-status.ts';
-import { quotaStatus } from '../status/quota-status.ts';
+import { quotaStatus } from '../../../features/src/quotas/api/quota-status.ts';
 import { tuningStatus } from '../status/tuning-status.ts';
 import type { Handler } from './operation.ts';
 

@@ -4,7 +4,7 @@ import { change } from '../definitions.test-support.ts';
 import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts';
 import { del, put, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
-import { encodeQuotaLimits, quotaId } from '../quota-table.ts';
+import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
 import { startOver } from '../restore/start-over.ts';
 import { SCHEMA_KIND } from '../schema-digests.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';

@@ -33,8 +33,8 @@ import {
 } from '../indexes/index-spec.ts';
 import { setIndex } from '../indexes/index-steps.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
-import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
-import { setQuota } from '../quotas.ts';
+import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../../../features/src/quotas/apply/quota-table.ts';
+import { setQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { levelOfSchema, SCHEMA_KIND } from '../schema-digests.ts';
 import { invalidSink, SINK_KIND, SINKS_LEVEL } from '../sink-cursors.ts';
 import { onKeyBytesMax } from './wire-fields.ts';

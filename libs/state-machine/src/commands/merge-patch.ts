@@ -5,7 +5,7 @@
  * The bytes of a result are part of a feature level, and must never change.
  */
 import { decodeUtf8, encodeUtf8, skipJsonValue, visitJsonMembers } from '@kvstore/std';
-import { JsonScanner } from '../indexes/json-scanner.ts';
+import { JsonScanner } from '../json-scanner.ts';
 
 /** The limit for a patch and its result: the largest value that needs no chunks. */
 const BYTES_MAX = 320 * 1024;

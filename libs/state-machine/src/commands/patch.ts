@@ -10,7 +10,7 @@ import { refusedBy } from '../conditions.ts';
 import { PATCH_LEVEL } from '../feature-level.ts';
 import { putRefusedByIndex } from '../indexes/index-refusals.ts';
 import { rejected, RejectCode } from '../outcome.ts';
-import { putRefusedByQuota } from '../quotas.ts';
+import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import type { Content } from './content.ts';
 import { invalidPatch, mergePatch } from './merge-patch.ts';
 import {

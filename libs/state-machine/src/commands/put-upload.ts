@@ -10,7 +10,7 @@ import { refusedBy } from '../conditions.ts';
 import { putRefusedByIndex } from '../indexes/index-refusals.ts';
 import { refusedByLease } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
-import { putRefusedByQuota } from '../quotas.ts';
+import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import type { Chunks } from '../stored-record.ts';
 import { chargeOf } from '../upload-table.ts';
 import { uploadNotFound } from '../uploads.ts';

@@ -8,7 +8,7 @@ import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
 import { putRefusedByIndex } from '../indexes/index-refusals.ts';
 import { refusedByLease } from '../leased-keys.ts';
-import { putRefusedByQuota } from '../quotas.ts';
+import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,

@@ -29,7 +29,7 @@ import {
   RejectCode,
 } from '../outcome.ts';
 import { refusedByLease } from '../leased-keys.ts';
-import { type Growth, growthOf, refusedByQuota } from '../quotas.ts';
+import { type Growth, growthOf, refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { STAMPS_LEVEL, stampTags } from '../stamps.ts';
 import type { ValueRecord } from '../stored-record.ts';
 import {

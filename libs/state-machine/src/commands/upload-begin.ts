@@ -9,7 +9,7 @@
  */
 import { invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
-import { putRefusedByQuota } from '../quotas.ts';
+import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
 import type { OnKey } from './write.ts';

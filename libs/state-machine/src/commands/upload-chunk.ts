@@ -5,7 +5,7 @@
  *
  *   u64 upload · u32 n · u32+bytes
  */
-import { refusedByQuota } from '../quotas.ts';
+import { refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { chargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax } from './wire-fields.ts';

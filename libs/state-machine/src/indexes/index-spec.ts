@@ -12,7 +12,7 @@ import { isKey, isNamespace } from '../command-validity.ts';
 import type { DefinitionId } from '../definition-table.ts';
 import { utf8Length } from '../fixed-fields.ts';
 import { splitAtWildcards } from './array-elements.ts';
-import { DEPTH_MAX } from './json-scanner.ts';
+import { DEPTH_MAX } from '../json-scanner.ts';
 
 export const INDEX_KIND = 'index';
 export const INDEXES_LEVEL = 14;

@@ -2,7 +2,7 @@
 import { compareBytes, encodeUtf8 } from '@kvstore/std';
 import { type Dice, forSeeds, jsonLike } from '@kvstore/testing';
 import { type IndexField, parseField } from './index-spec.ts';
-import { JsonScanner } from './json-scanner.ts';
+import { JsonScanner } from '../json-scanner.ts';
 import { TermReader } from './terms.ts';
 
 const POINTERS = ['/a', '/0', '/a/a', '/a/0', '/1/a', '/', '/b', '/é', '/😀', '/~1', '/\n', '/1/1'];

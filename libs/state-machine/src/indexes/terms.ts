@@ -17,7 +17,7 @@ import type { Chunks } from '../stored-record.ts';
 import { ArrayElements } from './array-elements.ts';
 import { foldCase } from './case-folding.ts';
 import { fieldText, type IndexField } from './index-spec.ts';
-import { JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
+import { JsonScanner, numberEnd, unescaped } from '../json-scanner.ts';
 
 /** Of one field, as text. */
 const FIELD_BYTES_MAX = 256;

@@ -34,7 +34,7 @@ import {
   type MirrorItem,
   writeMirrorItem,
 } from './items.ts';
-import { isLocalDefinition } from './local-definitions.ts';
+import { isLocalDefinition } from './hold-name.ts';
 import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState } from './mirror-table.ts';
 
 export interface MirrorApplyCommand extends Write {

@@ -5,11 +5,11 @@ import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts'
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
-import { encodeQuotaLimits, quotaId } from '../quota-table.ts';
+import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
 import { startOver } from '../restore/start-over.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../sink-cursors.ts';
 import { type MirrorItem, writeMirrorItem } from './items.ts';
-import { holdName } from './local-definitions.ts';
+import { holdName } from './hold-name.ts';
 import type { MirrorAction } from './mirror-control.ts';
 import { MIRROR_CLAIM_MS, type MirrorState } from './mirror-table.ts';
 

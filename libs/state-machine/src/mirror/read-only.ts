@@ -3,7 +3,7 @@ import type { WriteCommand } from '../commands/command.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Rejected } from '../outcome.ts';
 import { SINK_KIND } from '../sink-cursors.ts';
-import { isLocalDefinition } from './local-definitions.ts';
+import { isLocalDefinition } from './hold-name.ts';
 import { notPrimary } from './not-primary.ts';
 
 export function refusedByRole(keyspace: Keyspace, command: WriteCommand): Rejected | undefined {

@@ -8,7 +8,7 @@ import { type IndexedWrite, refusedByIndex } from '../indexes/index-refusals.ts'
 import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import { leaseNotFound, refusedByLease } from '../leased-keys.ts';
 import { type NestedOutcome, type Rejected, rejected, RejectCode } from '../outcome.ts';
-import { growthOf, refusedByQuota } from '../quotas.ts';
+import { growthOf, refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { readValueLength } from '../stored-record.ts';
 import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
 import {

@@ -12,7 +12,7 @@ import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { MirrorTable } from '../mirror/mirror-table.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import type { QuotaTable } from '../quota-table.ts';
+import type { QuotaTable } from '../../../features/src/quotas/apply/quota-table.ts';
 import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';

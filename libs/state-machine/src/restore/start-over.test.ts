@@ -5,7 +5,7 @@ import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { Space, System } from '../ordered-keys.ts';
 import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
-import { encodeQuotaLimits, quotaId } from '../quota-table.ts';
+import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
 import { startOver, type StartedOver } from './start-over.ts';
 
 const FIRST = 5_000_000_000;

@@ -14,9 +14,9 @@
  *   3. Between two entries, the store has what memory has.
  */
 import { assert, ByteReader, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
-import type { DefinitionId, DefinitionTable } from './definition-table.ts';
-import { newestVersionKey, quotaUsageKey } from './ordered-keys.ts';
-import type { OrderedStore } from './ordered-store.ts';
+import type { DefinitionId, DefinitionTable } from '../../../../state-machine/src/definition-table.ts';
+import { newestVersionKey, quotaUsageKey } from '../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
 
 /** The kind of their definitions. */
 export const QUOTA_KIND = 'quota';

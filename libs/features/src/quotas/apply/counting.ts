@@ -3,10 +3,10 @@
  * that has just got one. Each entry counts a few, so that no command waits long, and the leader adds
  * clock entries until all are counted.
  */
-import type { KeyAtHand, Keyspace } from './keyspace.ts';
-import { rejected, RejectCode, type Rejected } from './outcome.ts';
+import type { KeyAtHand, Keyspace } from '../../../../state-machine/src/keyspace.ts';
+import { rejected, RejectCode, type Rejected } from '../../../../state-machine/src/outcome.ts';
 import type { QuotaLimits } from './quota-table.ts';
-import { readVersion } from './stored-record.ts';
+import { readVersion } from '../../../../state-machine/src/stored-record.ts';
 
 /** What a command adds to a namespace. Negative: it removes that much. */
 export interface Growth {

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure } from '@kvstore/contract';
 import { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId } from '@kvstore/state-machine';
-import { quotaDocument } from '../status/quota-status.ts';
-import { count, knownNamespace, refuseField } from './fields.ts';
-import type { Handlers, OperationContext } from './operation.ts';
-import { TimeLeft } from './time-left.ts';
+import { quotaDocument } from './quota-status.ts';
+import { count, knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handlers, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 
 const COUNTING_POLL_MS = 50;
 

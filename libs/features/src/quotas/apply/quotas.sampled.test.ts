@@ -1,14 +1,14 @@
 import { compareBytes, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
 import { amount, forSeeds } from '@kvstore/testing';
-import type { Command } from './commands/command.ts';
-import type { Operation } from './commands/transaction.ts';
-import { definitionsOf, quota } from './definitions.test-support.ts';
-import { del, put, putUpload, TestMachine, write } from './machine.test-support.ts';
-import { decodeIdentity, identityOf, isSameKey, Space, System } from './ordered-keys.ts';
-import { type Outcome, RejectCode } from './outcome.ts';
+import type { Command } from '../../../../state-machine/src/commands/command.ts';
+import type { Operation } from '../../../../state-machine/src/commands/transaction.ts';
+import { definitionsOf, quota } from '../../../../state-machine/src/definitions.test-support.ts';
+import { del, put, putUpload, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
+import { decodeIdentity, identityOf, isSameKey, Space, System } from '../../../../state-machine/src/ordered-keys.ts';
+import { type Outcome, RejectCode } from '../../../../state-machine/src/outcome.ts';
 import { decodeQuota, type Quota } from './quota-table.ts';
-import { readVersion } from './stored-record.ts';
-import { decodeUpload } from './upload-table.ts';
+import { readVersion } from '../../../../state-machine/src/stored-record.ts';
+import { decodeUpload } from '../../../../state-machine/src/upload-table.ts';
 
 const EXCEEDED = { kind: 'rejected', code: RejectCode.quotaExceeded };
 const key = encodeUtf8;
