@@ -29,6 +29,63 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
   })),
 );
 
+/** The parts of the features that lie below other libs (`libs/features/DESIGN.md`), with their lists. */
+const APPLY = '^libs/features/src/(apply[.]ts$|[^/]+/apply/)';
+const OPTIONS = '^libs/features/src/([^/]+/)?options[.]ts$';
+
+const featureRules = [
+  {
+    name: 'core-knows-no-feature',
+    comment: 'a lib may read the list of a part below it, and never the folder of a feature',
+    severity: 'error',
+    from: {
+      path: '^libs/',
+      pathNot: [
+        TEST,
+        '^libs/(features|testing|sinks|mirrors|failover)/',
+        '^libs/service/src/etcd/',
+      ],
+    },
+    to: { path: '^libs/features/', pathNot: '^libs/features/src/(apply|options)[.]ts$' },
+  },
+  {
+    name: 'lowest-layers-know-no-list',
+    comment: 'the state machine is given its features, and the consensus must not load them',
+    severity: 'error',
+    from: {
+      path: `^libs/(${[...layers.slice(0, 3).flat(), 'sequencer'].join('|')})/`,
+      pathNot: TEST,
+    },
+    to: { path: '^libs/features/' },
+  },
+  {
+    name: 'apply-is-pure',
+    comment: 'it is a part of the state machine, and a storage loads it without the API',
+    severity: 'error',
+    from: { path: APPLY, pathNot: TEST },
+    to: { pathNot: [APPLY, '^libs/(std|state-machine)/'] },
+  },
+  {
+    name: 'options-stand-alone',
+    comment: 'every process loads the options of all features',
+    severity: 'error',
+    from: { path: OPTIONS },
+    to: { pathNot: [OPTIONS, '^libs/(std|options)/'] },
+  },
+  {
+    name: 'storage-loads-no-api',
+    severity: 'error',
+    from: { path: '^(apps/storage/|libs/features/src/([^/]+/)?storage[.]ts$)', pathNot: TEST },
+    to: { path: '^libs/(service/|features/src/(api[.]ts$|[^/]+/(api|worker)/))' },
+  },
+  {
+    name: 'no-upward-layer-features',
+    severity: 'error',
+    from: { path: '^libs/features/', pathNot: TEST },
+    to: { path: '^(apps|libs/nest-kit)/' },
+  },
+];
+
 module.exports = {
   forbidden: [
     { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
@@ -40,6 +97,7 @@ module.exports = {
       to: { couldNotResolve: true, pathNot: '^kubernetes-types/' },
     },
     ...noUpwardLayer,
+    ...featureRules,
     {
       name: 'core-is-pure',
       comment: 'the cores know no platform and no package',
@@ -67,7 +125,7 @@ module.exports = {
       name: 'service-knows-no-protocol',
       comment: 'decoding and encoding belong to the folders of apps/gateway',
       severity: 'error',
-      from: { path: '^libs/service/src/', pathNot: TEST },
+      from: { path: '^libs/(service/src|features/src/[^/]+/api)/', pathNot: TEST },
       to: { path: '^(libs/(http1|grpc)/|(node:)?http[s2]?$)|(^|node_modules/)(graphql|ws)/' },
     },
     {
@@ -109,12 +167,14 @@ module.exports = {
     {
       name: 'no-deep-imports',
       severity: 'error',
-      from: { path: '^(libs|apps)/([^/]+)/' },
+      // The tests of a feature use the test support and the stored formats of the core.
+      from: { path: '^(libs|apps)/([^/]+)/', pathNot: `^libs/features/.*${TEST}` },
       to: {
         path: '^(libs|apps)/[^/]+/',
         pathNot: [
           '^$1/$2/',
           '^(libs|apps)/[^/]+/src/index[.]ts$',
+          '^libs/features/src/([^/]+|[^/]+/(apply|api|worker)/index)[.]ts$',
           // Separate entry points, so that only their users load pino, the ASN.1 schemas and etcd's API.
           '^libs/(lifecycle/src/logs|tls/src/authority|service/src/etcd)/index[.]ts$',
         ],

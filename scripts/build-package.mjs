@@ -98,14 +98,20 @@ async function bundle(root, out, options) {
 /** For each file of the services: the packages that have code in it, and our own folders, such as `libs/raft`. */
 function packagesByChunk({ outputs }) {
   const nameOf = (path) =>
-    PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ??
-    (path.includes('/src/etcd/') ? 'etcd port' : path.split('/', 2).join('/'));
+    PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ?? folderOf(path);
   return Object.fromEntries(
     Object.entries(outputs).map(([file, { inputs }]) => [
       basename(file),
       [...new Set(Object.keys(inputs).map(nameOf))],
     ]),
   );
+}
+
+/** Each part of a feature counts as a folder of its own, such as `features/sinks/worker`. */
+function folderOf(path) {
+  if (/\/src\/etcd\/(?!options|apply\/)/.test(path)) return 'etcd port';
+  const [, part] = /^libs\/features\/src\/(\w+\/\w+)/.exec(path) ?? [];
+  return part === undefined ? path.split('/', 2).join('/') : `features/${part}`;
 }
 
 /** Replaces the package in `dist`, and links `dist/APP` to its programs. */

@@ -47,6 +47,30 @@ const SEEDS = {
     'apps/storage/src/seeded-violation-10.ts',
     "import * as consensus from '@kvstore/consensus';\nexport const seeded = consensus;",
   ],
+  'core-knows-no-feature': [
+    'libs/service/src/seeded-violation-13.ts',
+    "import '@kvstore/features/quotas/apply';",
+  ],
+  'lowest-layers-know-no-list': [
+    'libs/state-machine/src/seeded-violation-14.ts',
+    "import '@kvstore/features/apply';",
+  ],
+  'apply-is-pure': [
+    'libs/features/src/quotas/apply/seeded-violation-15.ts',
+    "import '../api/handlers.ts';",
+  ],
+  'storage-loads-no-api': [
+    'apps/storage/src/seeded-violation-16.ts',
+    "import '@kvstore/features/api';",
+  ],
+  'no-upward-layer-features': [
+    'libs/features/src/seeded-violation-17.ts',
+    "import '@kvstore/nest-kit';",
+  ],
+  'options-stand-alone': [
+    'libs/features/src/seeded-violation/options.ts',
+    "import '@kvstore/contract';",
+  ],
 } as const;
 
 interface Report {
@@ -84,6 +108,7 @@ describe('the layer rules', () => {
       broken = rulesBroken(Object.values(SEEDS).map(([file]) => file));
     } finally {
       for (const path of paths) rmSync(path);
+      rmSync(join(root, 'libs/features/src/seeded-violation'), { recursive: true });
     }
   });
 

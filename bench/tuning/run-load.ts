@@ -1,4 +1,5 @@
 /** One load on the state machine and the engine, with one setting. The result depends only on the arguments. */
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { EMPTY_MANIFEST, type LsmConfig, LsmEngine } from '@kvstore/lsm';
 import {
   type Command,
@@ -76,7 +77,7 @@ class Storage {
   private constructor(engine: LsmEngine, segments: PacedSegments) {
     this.#engine = engine;
     this.#segments = segments;
-    this.#machine = new StateMachine(engine);
+    this.#machine = new StateMachine(engine, APPLY_FEATURES);
   }
 
   static async open({ config, backgroundBytes, revisions }: Run): Promise<Storage> {

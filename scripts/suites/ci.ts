@@ -29,7 +29,7 @@ export const CI_SUITES = [
   // Data features.
   'test/e2e/{indexes,large-values-failover,live-views,sinks,spark,watches}',
   'apps/gateway/test/{scans,service}/*',
-  'libs/state-machine/src/quotas',
+  'libs/features/src/quotas/apply/quotas',
   // Regions.
   'test/e2e/{active,failover-secured,regions-manual}',
   'apps/gateway/test/mirrors/roles',

@@ -1,7 +1,11 @@
 /** The groups of `npm run verify`. Every long suite is in exactly one, and the nightly workflow runs them all. */
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
-    models: ['libs/{raft,lsm,state-machine,testing}/**', 'test/sim/*'],
+    models: [
+      'libs/{raft,lsm,state-machine,testing}/**',
+      'libs/features/src/*/apply/**',
+      'test/sim/*',
+    ],
     safety: [
       'libs/{disk,sqlite,event-log}/**',
       'test/chaos/*',

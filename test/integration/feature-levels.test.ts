@@ -13,6 +13,47 @@ import {
   decodeEntryBody,
   encodeEntryBody,
 } from '@kvstore/contract';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
+import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import {
+  ACTIVE_LEVEL,
+  type ActiveAction,
+  type ActiveState,
+  type Compare,
+  type Condition,
+  decodeRecord,
+  decodeResult,
+  type DefinitionChange,
+  type Encodable,
+  encodeActiveParts,
+  encodeCommand as encode,
+  encodeIndexSpec,
+  encodeSinkBody,
+  ETCD_LEVEL,
+  EXEMPT,
+  ID_BASE_LEVEL,
+  INDEX_OPTIONS_LEVEL,
+  INDEXES_LEVEL,
+  indexId,
+  type IndexSpec,
+  LEASE_IMPORT_LEVEL,
+  levelOfChange,
+  type MirrorAction,
+  type MirrorItem,
+  MIRRORS_LEVEL,
+  type MirrorState,
+  type NestedOperation,
+  PATCH_LEVEL,
+  SCHEMA_KIND,
+  schemaDigest,
+  SCHEMAS_LEVEL,
+  SINK_KIND,
+  type SpanCompare,
+  STAMPS_LEVEL,
+  StateMachine,
+  TIMED_IDS_LEVEL,
+  writeMirrorItem,
+} from '@kvstore/state-machine';
 import {
   ByteReader,
   ByteWriter,
@@ -23,46 +64,6 @@ import {
   SeededRandom,
   term,
 } from '@kvstore/std';
-import {
-  ACTIVE_LEVEL,
-  type ActiveAction,
-  type ActiveState,
-  encodeActiveParts,
-  type Compare,
-  type Condition,
-  decodeRecord,
-  decodeResult,
-  type DefinitionChange,
-  type Encodable,
-  encodeCommand as encode,
-  encodeIndexSpec,
-  encodeQuotaLimits,
-  encodeSinkBody,
-  ETCD_LEVEL,
-  EXEMPT,
-  ID_BASE_LEVEL,
-  INDEX_OPTIONS_LEVEL,
-  INDEXES_LEVEL,
-  indexId,
-  type IndexSpec,
-  LEASE_IMPORT_LEVEL,
-  type MirrorAction,
-  type MirrorItem,
-  type MirrorState,
-  MIRRORS_LEVEL,
-  type NestedOperation,
-  PATCH_LEVEL,
-  quotaId,
-  SCHEMA_KIND,
-  schemaDigest,
-  SCHEMAS_LEVEL,
-  SINK_KIND,
-  type SpanCompare,
-  STAMPS_LEVEL,
-  StateMachine,
-  writeMirrorItem,
-  TIMED_IDS_LEVEL,
-} from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
 
 const DIRECTORY = join(import.meta.dirname, '../../testdata/feature-levels');
@@ -122,7 +123,7 @@ function apply(machine: StateMachine, opening: boolean, body: Uint8Array): reado
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */
 function sumOf(log: Uint8Array): string {
   const store = new MemoryOrderedStore();
-  const machine = new StateMachine(store);
+  const machine = new StateMachine(store, APPLY_FEATURES);
   const outcomes = createHash('sha256');
   const reader = new ByteReader(log);
   while (reader.remaining > 0) {
@@ -148,7 +149,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   const random = new SeededRandom(level);
   const log = new ByteWriter();
   /** Has applied what is written. */
-  const machine = new StateMachine(new MemoryOrderedStore());
+  const machine = new StateMachine(new MemoryOrderedStore(), APPLY_FEATURES);
   const next = new Map<number, number>();
   /** Of the entry that is written. */
   let index = 0;
@@ -192,7 +193,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const limits = { keys: pick(undefined, 2, 8), bytes: pick(undefined, 60, 200) };
     const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
     const claim = { kind: 'claim', holder: pick('one', 'two'), ttlMs: 5 * HOUR_MS } as const;
-    return {
+    return withLevel({
       kind: 'change-definition',
       principal: 'alice',
       namespace: 'default',
@@ -200,12 +201,12 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       id: pick(quotaId('default'), quotaId('other'), { kind: 'sink', namespace: '', name: 'ä' }),
       ifVersion: pick(undefined, undefined, 0, random.below(20)),
       change: pick<DefinitionChange>(set, set, set, claim, { kind: 'delete' }),
-    };
+    });
   };
   const setSink = (): Encodable => {
     const cursor = revision(Math.max(0, machine.revision - random.below(30)));
     const body = encodeSinkBody({ mode: pick('active', 'paused'), cursor, rest: encodeUtf8('{}') });
-    return {
+    return withLevel({
       kind: 'change-definition',
       principal: 'alice',
       namespace: 'default',
@@ -213,7 +214,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       id: { kind: SINK_KIND, namespace: '', name: pick('a', 'b') },
       ifVersion: undefined,
       change: { kind: 'set', body },
-    };
+    });
   };
   /** Changes a schema of a namespace of its own, or writes there. */
   const underSchema = (): Encodable => {
@@ -225,7 +226,13 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     if (random.below(4) === 0) {
       const set = { kind: 'set', body: schema.body } as const;
       const change = pick<DefinitionChange>(set, set, { kind: 'delete' });
-      return { kind: 'change-definition', ...write, id: schema.id, ifVersion: undefined, change };
+      return withLevel({
+        kind: 'change-definition',
+        ...write,
+        id: schema.id,
+        ifVersion: undefined,
+        change,
+      });
     }
     return {
       kind: 'put',
@@ -306,7 +313,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     );
     const spec = { prefix: encodeUtf8(pick('j', 'j', '')), fields, isUnique: pick(true, false) };
     const set = { kind: 'set', body: encodeIndexSpec(spec) } as const;
-    return {
+    return withLevel({
       kind: 'change-definition',
       principal: 'alice',
       namespace: 'default',
@@ -314,7 +321,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       id: indexId('indexed', pick('a', 'b', 'c')),
       ifVersion: undefined,
       change: pick<DefinitionChange>(set, set, set, { kind: 'delete' }),
-    };
+    });
   };
   const putJson = (): Encodable => {
     const number = pick('0', '-0.0', '1e2', '-12.50', '"1"', `${random.below(500)}`);
@@ -730,3 +737,9 @@ test.each(Object.entries(LOGS))('the log %s leaves the state that it always left
   }
   expect(sumOf(gunzipSync(readFileSync(log)))).toBe(readFileSync(sum, 'utf8'));
 });
+
+function withLevel(
+  command: Omit<Extract<Encodable, { kind: 'change-definition' }>, 'level'>,
+): Encodable {
+  return { ...command, level: levelOfChange(DEFINITION_KINDS, command) };
+}

@@ -1,7 +1,12 @@
 /** Quotas in a cluster: the leader drives their counting, and writers of several gateways cannot pass them. */
 import { type ClusterClient, Definitions } from '@kvstore/cluster-client';
+import {
+  decodeQuota,
+  encodeQuotaLimits,
+  type Quota,
+  quotaId,
+} from '@kvstore/features/quotas/apply';
 import { KvApi } from '@kvstore/service';
-import { decodeQuota, encodeQuotaLimits, type Quota, quotaId } from '@kvstore/state-machine';
 import {
   eventually,
   LocalCluster,

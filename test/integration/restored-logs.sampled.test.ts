@@ -9,6 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import { type KeptValue, LiveKeys, replay, ScratchStore } from '@kvstore/backup';
 import type { LogEntry } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { Applier } from '@kvstore/replica';
 import { openLsmStore } from '@kvstore/sqlite';
 import { decodeRecord, decodeResult, KEY_RULES, StateMachine } from '@kvstore/state-machine';
@@ -117,7 +118,7 @@ async function written(
       throw error;
     },
   });
-  const machine = new StateMachine(store);
+  const machine = new StateMachine(store, APPLY_FEATURES);
   const applier = new Applier(store, machine);
   const steps: Step[] = [];
   const backups: Backup[] = [];

@@ -1,8 +1,9 @@
 /** What a storage has on its disk: for comparing those of a cluster, of whatever build, record by record. */
 import { createHash } from 'node:crypto';
 import { NodeDisk } from '@kvstore/disk';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { openLsmStore } from '@kvstore/sqlite';
-import { KEY_RULES, keptPairs, StateMachine } from '@kvstore/state-machine';
+import { keptPairs, KEY_RULES, StateMachine } from '@kvstore/state-machine';
 import { realClock, realTimers } from '@kvstore/testing';
 
 export interface StoredState {
@@ -29,7 +30,7 @@ export async function storedState(root: string, label: string): Promise<StoredSt
     },
   });
   try {
-    const { appliedIndex, featureLevel, statistics } = new StateMachine(store);
+    const { appliedIndex, featureLevel, statistics } = new StateMachine(store, APPLY_FEATURES);
     const sum = createHash('sha256');
     for (const { key, value } of keptPairs(store)) {
       sum.update(`${key.length} ${value.length} `).update(key).update(value);

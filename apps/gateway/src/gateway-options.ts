@@ -10,7 +10,7 @@ import type { TrustedProxies } from './proxy/trusted-proxies.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
 export interface GatewayOptions
-  extends GatewayModuleOptions, Omit<ServiceParts, 'requiresClientCertificate'> {
+  extends GatewayModuleOptions, Omit<ServiceParts, 'features' | 'requiresClientCertificate'> {
   readonly host: string;
   /** 0 chooses a free port. */
   readonly httpPort: number;

@@ -3,9 +3,16 @@ import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { needsUpgrade } from '@kvstore/cluster-client';
 import { failure, faultsOf, isFailure } from '@kvstore/contract';
+import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
+import type { EtcdServer } from './etcd/etcd-server.ts';
+import type { GatewayOptions, SinkDelivery } from './gateway-options.ts';
+import { GatewayModule } from './gateway.module.ts';
+import { GraphqlController } from './graphql/graphql.controller.ts';
+import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
+import { GrpcServer } from './grpc/grpc-server.ts';
 import { refusalBeforeRoute } from './http/authentication.ts';
 import {
   storeFields,
@@ -13,19 +20,13 @@ import {
   storeRefusalOfSocket,
   withStoreCheck,
 } from './http/expected-store.ts';
-import type { EtcdServer } from './etcd/etcd-server.ts';
-import { GraphqlController } from './graphql/graphql.controller.ts';
-import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
-import { originOfSocket } from './http/websocket/socket-credentials.ts';
-import { refuseSocket } from './http/watch/refused-socket.ts';
-import { WatchSocket } from './http/watch/watch-socket.ts';
-import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
-import { GrpcServer } from './grpc/grpc-server.ts';
-import { GatewayModule } from './gateway.module.ts';
-import type { GatewayOptions, SinkDelivery } from './gateway-options.ts';
 import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
+import { refuseSocket } from './http/watch/refused-socket.ts';
+import { WatchSocket } from './http/watch/watch-socket.ts';
+import { originOfSocket } from './http/websocket/socket-credentials.ts';
+import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
 /** Time limit for the answers of all members to `/readyz?verbose`. */
@@ -77,6 +78,7 @@ export class Gateway {
     const open = monitorOpenGateways(options);
     const identity = { ...options.identity, ...(open && { openGateways: open.find.bind(open) }) };
     const service = new Service({
+      features: API_FEATURES,
       ...options,
       identity,
       requiresClientCertificate: options.tls?.requiresClientCertificate,

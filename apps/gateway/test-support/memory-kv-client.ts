@@ -6,9 +6,9 @@ import {
   type AccessView,
   type GetRequest,
   type GetResult,
+  type InitResult,
   type KvClient,
   type NextChanges,
-  type InitResult,
   type NodeStatus,
   type QueryAnswer,
   type QueryOptions,
@@ -27,19 +27,20 @@ import {
   type MemberList,
   type MemberRequest,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   type ChangePosition,
   type Command,
   decodeCommand,
+  decodeRecord,
+  decodeResult,
   encodeCommand,
   FEATURE_LEVEL,
   HISTORY_AGE_MS_MIN,
-  type WriteRequest,
-  decodeRecord,
-  decodeResult,
   type Outcome,
   type Query,
   StateMachine,
+  type WriteRequest,
 } from '@kvstore/state-machine';
 import {
   assert,
@@ -76,7 +77,7 @@ export class MemoryKvClient implements KvClient {
   access: AccessView | undefined;
   memberList: MemberList = { kind: 'members', index: 0, term: 1, leader: undefined, members: [] };
   #store = new MemoryOrderedStore();
-  #machine = new StateMachine(this.#store);
+  #machine = new StateMachine(this.#store, APPLY_FEATURES);
   #backups = new MemoryBackups();
   readonly #changed: (() => void)[] = [];
   #hub = this.#newHub();
@@ -88,7 +89,7 @@ export class MemoryKvClient implements KvClient {
     this.#hub.stop(failure('UNAVAILABLE', 'cleared'));
     this.#hub = this.#newHub();
     this.#store = new MemoryOrderedStore();
-    this.#machine = new StateMachine(this.#store);
+    this.#machine = new StateMachine(this.#store, APPLY_FEATURES);
     this.#backups = new MemoryBackups();
     this.#session = 0;
     this.#batchNo = 0;
@@ -101,7 +102,7 @@ export class MemoryKvClient implements KvClient {
     const [store, session] = [this.#store.copy(), this.#session];
     return () => {
       this.#store = store.copy();
-      this.#machine = new StateMachine(this.#store);
+      this.#machine = new StateMachine(this.#store, APPLY_FEATURES);
       this.#session = session;
     };
   }

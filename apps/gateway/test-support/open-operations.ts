@@ -1,5 +1,6 @@
 /** The operations of a gateway without users, called with the declared messages. */
 import type { OperationName, RequestOf } from '@kvstore/api';
+import { API_FEATURES } from '@kvstore/features/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import {
@@ -15,6 +16,7 @@ import type { MemoryKvClient } from './memory-kv-client.ts';
 export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal')) {
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
+    features: API_FEATURES,
     client,
     metrics,
     log,

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { RECOVERED, STANDALONE } from '@kvstore/config';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { StartError, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
@@ -16,8 +17,8 @@ import { explainError } from './failure.ts';
 import { foundCluster, splitIdentity } from './new-cluster.ts';
 import { copyLog, copyStorage, ownAs } from './private-copy.ts';
 import { finish, type Move, putInPlace, UNFINISHED } from './put-in-place.ts';
-import { doneText, type Found, foundText, interruptedText } from './report.ts';
 import type { RecoverOptions } from './recover-options.ts';
+import { doneText, type Found, foundText, interruptedText } from './report.ts';
 import { applyRest, passOverLost } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
@@ -70,7 +71,7 @@ async function build(
       log = await openCopiedLog(path, root, folder, label, keyring);
     }
     const found = await withCopiedStore({ root, label, folder: path, keyring }, async (store) => {
-      const machine = new StateMachine(store);
+      const machine = new StateMachine(store, APPLY_FEATURES);
       const stored = { revision: machine.revision, logTime: machine.logTime };
       const rest = log && (await applyRest(log, store, machine));
       if (store.applied.index === 0) throw neverServed(path);

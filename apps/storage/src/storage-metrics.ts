@@ -1,7 +1,7 @@
 /** Metrics of the replica. They are read at each scrape. */
-import type { Labels, MetricRegistry } from '@kvstore/metrics';
+import { STORAGE_FEATURES } from '@kvstore/features/storage';
+import type { MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import { isHoldName, type IndexSummary, type Quota, type SinkLag } from '@kvstore/state-machine';
 import { observeEngine } from './engine-metrics.ts';
 
 export function observeStorage(metrics: MetricRegistry, replica: Replica, group: string): void {
@@ -44,9 +44,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => replica.staged.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
-  observeIndexes(metrics, replica, labels);
-  observeQuotas(metrics, replica, labels);
-  observeSinks(metrics, replica, labels);
+  for (const feature of STORAGE_FEATURES) feature.observe(metrics, replica, labels);
   gauge('segments', 'Segment files.', () => replica.status().segments);
   gauge('segment_bytes', 'Bytes of segment files.', () => replica.status().segmentBytes);
   gauge('memtable_bytes', 'Bytes in memtables.', () => replica.status().memtableBytes);
@@ -126,74 +124,4 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     );
   }
   counter('archive_reads', 'Reads of the archived log to close a gap.', () => replica.archiveReads);
-}
-
-/** Why `kv_namespace`: in Kubernetes, Prometheus gives every series a label `namespace`. */
-function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
-  const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void =>
-    metrics.observe('gauge', `kvstore_storage_quota_${name}`, help, () =>
-      replica.quotas.flatMap((quota) =>
-        Object.entries(read(quota)).flatMap(([resource, value]: [string, number | undefined]) =>
-          value === undefined
-            ? []
-            : { value, labels: { ...labels, kv_namespace: quota.namespace, resource } },
-        ),
-      ),
-    );
-  observe('limit', 'Keys or bytes that a namespace may hold.', ({ limits }) => limits);
-  observe(
-    'used',
-    'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
-    ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
-  );
-}
-
-function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
-  const observe = (
-    name: string,
-    help: string,
-    read: (of: IndexSummary) => number | boolean,
-  ): void =>
-    metrics.observe('gauge', `kvstore_storage_index_${name}`, help, () =>
-      replica.indexes.map((index) => ({
-        value: Number(read(index)),
-        labels: { ...labels, kv_namespace: index.namespace, index: index.name },
-      })),
-    );
-  observe('keys', 'Keys that an index has.', ({ rows }) => rows);
-  observe('building', '1 while an index is being built.', ({ phase }) => phase === 'building');
-  observe('failed', '1 if the build of an index has failed.', ({ phase }) => phase === 'failed');
-}
-
-/** Why here: a storage knows every sink, also one that no gateway delivers. */
-function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
-  const observe = (name: string, help: string, read: (sink: SinkLag) => number | boolean): void =>
-    metrics.observe('gauge', `kvstore_storage_sink_${name}`, help, () =>
-      replica.sinks.map((sink) => ({
-        value: Number(read(sink)),
-        labels: { ...labels, sink: sink.name },
-      })),
-    );
-  observe(
-    'lag_revisions',
-    'Revisions after the stored cursor of a sink.',
-    // The cursor of a restored sink is of another history.
-    ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
-  );
-  observe(
-    'lag_seconds',
-    'Age of the first change after the stored cursor of a sink.',
-    ({ since }) => (since === undefined ? 0 : Math.max(Date.now() - since, 0) / 1_000),
-  );
-  observe('paused', '1 while a sink is paused.', ({ mode }) => mode !== 'active');
-  observe(
-    'needs_resync',
-    '1 while a sink of a primary is paused by a restore, a recovery or a promotion.',
-    ({ name, mode }) => mode === 'restored' && !isHoldName(name) && replica.isPrimary,
-  );
-  observe(
-    'lost',
-    '1 if changes were compacted before a sink had delivered them.',
-    ({ hasGap, mode }) => hasGap && mode !== 'restored',
-  );
 }

@@ -1,6 +1,4 @@
 /** The control plane of a storage process: its identity and its state. */
-import { Controller, Inject } from '@nestjs/common';
-import { MessagePattern, Payload } from '@nestjs/microservices';
 import type {
   Hello,
   HelloRequest,
@@ -8,15 +6,14 @@ import type {
   StorageMemory,
   StorageStatus,
 } from '@kvstore/contract';
+import { STORAGE_FEATURES } from '@kvstore/features/storage';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { DataEncryption } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
-import { usedPercent } from '@kvstore/state-machine';
+import { Controller, Inject } from '@nestjs/common';
+import { MessagePattern, Payload } from '@nestjs/microservices';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { MEMORY_STATUS, REPLICA, STORAGE_SELF } from './storage-tokens.ts';
-
-/** A status has the fullest ones, so that it stays small. */
-const QUOTAS_MAX = 20;
 
 @Controller()
 export class StorageController {
@@ -53,14 +50,13 @@ export class StorageController {
     }
     if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };
     const monitor = this.#monitor;
-    return {
+    const status: StorageStatus = {
       ...replica.statusWithSessions(),
       usage: monitor.usage(),
       memory: this.#memory(),
       capacity: monitor.capacity(),
-      quotas: replica.quotas
-        .toSorted((a, b) => usedPercent(b) - usedPercent(a) || (a.namespace < b.namespace ? -1 : 1))
-        .slice(0, QUOTAS_MAX),
     };
+    for (const feature of STORAGE_FEATURES) Object.assign(status, feature.status?.(replica));
+    return status;
   }
 }

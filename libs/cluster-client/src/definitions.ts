@@ -6,12 +6,14 @@
  * lower one, every call fails with UNAVAILABLE.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type DefinitionChange,
   type DefinitionChangedOutcome,
   type DefinitionId,
   type FoundDefinition,
   invalidDefinitionChange,
+  levelOfChange,
   RejectCode,
   type Rejected,
 } from '@kvstore/state-machine';
@@ -31,7 +33,7 @@ export class Definitions {
   }
 
   async get(id: DefinitionId, timeoutMs: number): Promise<FoundDefinition | undefined | Failure> {
-    const invalid = invalidDefinitionChange({ id, change: { kind: 'delete' } });
+    const invalid = invalidDefinitionChange(DEFINITION_KINDS, { id, change: { kind: 'delete' } });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs, LINEARIZABLE);
     return isFailure(found) ? found : found[0];
@@ -107,10 +109,11 @@ export class Definitions {
     ifVersion: number | undefined,
     timeoutMs: number,
   ): Changed {
-    const invalid = invalidDefinitionChange({ id, change });
+    const invalid = invalidDefinitionChange(DEFINITION_KINDS, { id, change });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const origin = { namespace: 'default', principal: this.#principal, idempotencyKey: undefined };
-    const command = { kind: 'change-definition', ...origin, id, ifVersion, change } as const;
+    const level = levelOfChange(DEFINITION_KINDS, { id, change });
+    const command = { kind: 'change-definition', ...origin, id, ifVersion, change, level } as const;
     const done = await this.#client.write(command, timeoutMs);
     if (isFailure(done)) return done;
     const { outcome } = done;

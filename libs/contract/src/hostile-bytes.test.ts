@@ -1,7 +1,12 @@
 /** Every decoder of this lib, from bytes that nobody should have sent. */
-import { decodeCommand, encodeCommand, FeatureLevelError } from '@kvstore/state-machine';
 import { createHmac } from 'node:crypto';
 import { join } from 'node:path';
+import {
+  decodeCommand,
+  DEFINITIONS_LEVEL,
+  encodeCommand,
+  FeatureLevelError,
+} from '@kvstore/state-machine';
 import {
   ByteWriter,
   chain,
@@ -562,6 +567,7 @@ const commands: readonly Encodable[] = [
     idempotencyKey: undefined,
     id: { kind: 'sink', namespace: '', name: 'a' },
     ifVersion: 3,
+    level: DEFINITIONS_LEVEL,
     change,
   })),
 ];

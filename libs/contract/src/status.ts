@@ -4,7 +4,6 @@
  */
 
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
-import type { Quota } from '@kvstore/state-machine';
 import type {
   ApplyTimes,
   Capacity,
@@ -154,9 +153,18 @@ export interface StorageStatus {
   readonly capacity?: readonly Capacity[];
   readonly encryption?: EncryptionState;
   /** The fullest ones, the fullest first. */
-  readonly quotas?: readonly Quota[];
+  readonly quotas?: readonly QuotaReport[];
   /** Of the entries that were asked for. */
   readonly times?: readonly ApplyTimes[];
+}
+
+interface QuotaReport {
+  readonly namespace: string;
+  readonly limits: Readonly<Record<'keys' | 'bytes', number | undefined>>;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly uploadBytes: number;
+  readonly isCounting: boolean;
 }
 
 /** What is wrong with a member, from what `/api/v1/admin/status` says of it; empty when nothing is. */

@@ -1,8 +1,8 @@
 /** The calls of mirrors to their own cluster. They throw `FailureException`. */
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import type { FoundDefinition, Query, ResultOf, StoredRecord } from '@kvstore/state-machine';
-import { isLocalDefinition } from '@kvstore/state-machine';
 
 export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel'> & FeedSource;
 
@@ -28,7 +28,9 @@ export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefi
   let resumeAt: Uint8Array | undefined;
   do {
     const page = await ask(client, { kind: 'definitions', prefix: [], resumeAt });
-    found.push(...page.definitions.filter(({ id }) => !isLocalDefinition(id)));
+    found.push(
+      ...page.definitions.filter(({ id }) => DEFINITION_KINDS.of(id.kind).mirror.isCopied(id)),
+    );
     ({ resumeAt } = page);
   } while (resumeAt !== undefined);
   return found;

@@ -10,6 +10,8 @@ import {
   OutcomeStatus,
   ReadStatus,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { type Command, decodeRecord, StateMachine } from '@kvstore/state-machine';
 import {
   decodeUtf8,
   encodeUtf8,
@@ -19,7 +21,6 @@ import {
   revision,
   term,
 } from '@kvstore/std';
-import { type Command, decodeRecord, StateMachine } from '@kvstore/state-machine';
 import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
 import { ReadServer } from './read-server.ts';
 import { Waiters } from './waiters.ts';
@@ -48,7 +49,7 @@ class WatchedTime extends VirtualTime {
 
 /** A machine in which every key has its own name as its value. */
 function filledMachine(store: SlowReplicaStore): StateMachine {
-  const machine = new StateMachine(store);
+  const machine = new StateMachine(store, APPLY_FEATURES);
   const puts = KEYS.map((key): Command => ({
     kind: 'put',
     namespace: 'default',

@@ -25,27 +25,22 @@ import {
   decodeLive,
   decodeMark,
   encodeOutcomesFrame,
+  FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
   FrameRefusal,
-  RecentTimes,
   type LogEntry,
-  FEATURE_LEVEL,
   type Mark,
   type OutcomeRoute,
+  RecentTimes,
   SenderRole,
   StorageOperation,
   type StorageStatus,
   Subjects,
 } from '@kvstore/contract';
-import { DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
-import {
-  type IndexSummary,
-  type Quota,
-  type SinkLag,
-  type StagedTotals,
-  StateMachine,
-} from '@kvstore/state-machine';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
@@ -140,7 +135,7 @@ export class Replica {
       sender: { role: SenderRole.storage, name: options.node, incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);
-    this.#stateMachine = new StateMachine(store);
+    this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
     this.#applier = new Applier(store, this.#stateMachine);
     this.#waiters = new Waiters(clock, timers);
     this.#pulls = new ConsensusPulls({
@@ -301,24 +296,14 @@ export class Replica {
     return this.#stateMachine.leases;
   }
 
-  /** With their usage, in no order. */
-  get quotas(): readonly Quota[] {
-    return this.#stateMachine.quotas;
+  /** Finds the table of a feature. The caller must only read it, and not keep it: a snapshot replaces it. */
+  table<Table>(type: ClassOf<Table>): Table {
+    return this.#stateMachine.table(type);
   }
 
-  /** In no order. */
-  get indexes(): readonly IndexSummary[] {
-    return this.#stateMachine.indexes;
-  }
-
-  /** None while the store cannot be read. */
-  get sinks(): readonly SinkLag[] {
-    return this.#serves ? this.#stateMachine.sinks : [];
-  }
-
-  /** Whether the store is neither a mirror nor demoted. */
-  get isPrimary(): boolean {
-    return this.#serves && this.#stateMachine.isPrimary;
+  /** While false, a table must not be asked for anything that it reads from the store. */
+  get isReadable(): boolean {
+    return this.#serves;
   }
 
   /** Of values that consist of chunks. */
@@ -604,7 +589,7 @@ export class Replica {
         this.#sender.close();
       },
       renew: () => {
-        this.#stateMachine = new StateMachine(store);
+        this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
         this.#applier = new Applier(store, this.#stateMachine);
         this.#pulled = new PulledOutcomes();
       },

@@ -1,7 +1,8 @@
 /** When a storage tells the sum of a slice, and when it says nothing. */
 import type { SumRequest } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { STATE_START, StateMachine } from '@kvstore/state-machine';
-import { type LogIndex, logIndex, logTimeMs, revision, term } from '@kvstore/std';
+import { logIndex, type LogIndex, logTimeMs, revision, term } from '@kvstore/std';
 import { MemoryReplicaStore, positionAt, realClock, realTimers } from '@kvstore/testing';
 import { SliceSums } from './slice-sums.ts';
 import { Waiters } from './waiters.ts';
@@ -17,7 +18,7 @@ let store: MemoryReplicaStore;
 
 beforeEach(() => {
   store = new MemoryReplicaStore();
-  machine = new StateMachine(store);
+  machine = new StateMachine(store, APPLY_FEATURES);
   waiters = new Waiters(realClock, realTimers);
   serves = true;
   failures = [];

@@ -14,16 +14,18 @@ import { FieldError } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
+import type { Instances } from '@kvstore/std';
 import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
+import type { ApiFeature, ApiHooks } from './api-feature.ts';
 import type { OperationAudit, RequestAudit } from './audit/request-audit.ts';
 import type { Subject } from './audit/subject.ts';
 import {
   ANONYMOUS,
+  type Authenticator,
   type Caller,
   type Credentials,
-  type Authenticator,
 } from './auth/authenticator.ts';
 import { checkTimeout } from './kv/kv-input.ts';
 import type { Protocol } from './monitoring/request-log.ts';
@@ -32,10 +34,10 @@ import {
   type OperationMonitor,
   type RequestMonitor,
 } from './monitoring/request-monitor.ts';
-import { handlers } from './operations/handlers.ts';
-import { checkingRetries } from './operations/mirrors.ts';
+import { coreHandlers } from './operations/handlers.ts';
 import type {
   Call,
+  Endpoint,
   Handler,
   HandlerName,
   InputOf,
@@ -43,6 +45,7 @@ import type {
   OutputOf,
   SinkContext,
 } from './operations/operation.ts';
+import { coreTraits, type OperationTraits } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 
 /** A call that may begin a trace. Any other is a part of one, as a field of a GraphQL document is. */
@@ -64,12 +67,13 @@ export interface Codec<C extends Call, Input, Output, Answer = void> {
   fail(call: C, why: Failure): Answer;
 }
 
-export type Endpoint<C extends Call, Answer = void> = (call: C) => Promise<Answer>;
-
 export interface CallsParts {
   readonly authenticator: Authenticator;
   readonly stores: Stores;
   readonly restoreAccess: RestoreAccess;
+  readonly features: readonly ApiFeature[];
+  readonly hooks: readonly ApiHooks[];
+  readonly featureState: Instances;
   readonly sinks: SinkContext;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
@@ -92,6 +96,7 @@ interface Route<C extends Call, Input, Output, Answer> {
   readonly codec: Codec<C, Input, Output, Answer>;
   readonly monitor: OperationMonitor;
   readonly audit: OperationAudit | undefined;
+  readonly traits: OperationTraits;
 }
 
 export class Calls {
@@ -108,18 +113,15 @@ export class Calls {
     codec: Codec<C, Input, OutputOf<Name>, Answer>,
     label = name.toLowerCase(),
   ): Endpoint<C, Answer> {
-    const { monitor } = this.#parts;
-    const { mirror } = this.#parts.identity;
-    const plain = handlers[name] as Handler<Name>;
-    const handler = mirror === undefined ? plain : checkingRetries(name, plain);
-    const audit = this.#parts.audit?.operation(protocol, name === 'ListAll' ? 'List' : name);
-    return this.#endpointOf({
-      name,
-      handler,
-      codec,
-      monitor: monitor.operation(protocol, label),
-      audit,
-    });
+    const { features, hooks } = this.#parts;
+    const core: ApiFeature = { handlers: coreHandlers, traits: coreTraits };
+    const owner = features.find((each) => name in each.handlers) ?? core;
+    let handler = owner.handlers[name] as Handler<Name>;
+    for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
+    const traits: OperationTraits = owner.traits?.[name] ?? {};
+    const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
+    const monitor = this.#parts.monitor.operation(protocol, label);
+    return this.#endpointOf({ name, handler, codec, monitor, audit, traits });
   }
 
   foreignEndpoint<C extends Call, Input extends object, Output extends object, Answer>(
@@ -128,15 +130,17 @@ export class Calls {
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
     const monitor = this.#parts.monitor.operation(protocol, name.toLowerCase());
-    const audit = this.#parts.audit?.operation(protocol, name, subjectOf);
-    return this.#endpointOf({ name, handler, codec, monitor, audit });
+    const audit = this.#parts.audit?.operation(protocol, name, {
+      isAdministrative: false,
+      subjectOf,
+    });
+    return this.#endpointOf({ name, handler, codec, monitor, audit, traits: {} });
   }
 
   #endpointOf<C extends Call, Input extends object, Output extends object, Answer>(
     route: Route<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
-    const { monitor } = this.#parts;
-    const { mirror } = this.#parts.identity;
+    const { monitor, hooks } = this.#parts;
     const run: Endpoint<C, Answer> =
       monitor.tracer === undefined
         ? (call) => this.#run(route, call, undefined)
@@ -144,12 +148,7 @@ export class Calls {
             isTraceable(call)
               ? this.#traced(call, (trace) => this.#run(route, call, trace))
               : this.#run(route, call, undefined);
-    if (mirror === undefined) return run;
-    return (call) => {
-      const { ageMs } = mirror.follower;
-      if (ageMs !== undefined) call.setMirrorAge?.(Math.ceil(ageMs / 1_000));
-      return run(call);
-    };
+    return hooks.reduce((inner, each) => each.wrapEndpoint?.(inner) ?? inner, run);
   }
 
   /** Gives one trace to a request that consists of several calls. */
@@ -210,15 +209,15 @@ export class Calls {
   }
 
   async #run<C extends Call, Input extends object, Output extends object, Answer>(
-    { name, handler, codec, monitor, audit }: Route<C, Input, Output, Answer>,
+    { name, handler, codec, monitor, audit, traits }: Route<C, Input, Output, Answer>,
     call: C,
     trace: Trace | undefined,
   ): Promise<Answer> {
     let why: Failure | undefined;
     const audited = audit?.begin(call);
     try {
-      // Why decoded first: the ticket of a restore replaces credentials, and its handler checks it.
-      const hasTicket = name === 'BackupList' && isTicketRequest(await codec.decode(call, ''));
+      // Why decoded first: a ticket replaces credentials, and the handler checks it.
+      const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
       audited?.authenticated(caller);
@@ -258,6 +257,8 @@ export class Calls {
       logins: authenticator.logins,
       recent: monitor.recent,
       restoreAccess,
+      features: this.#parts.features,
+      featureState: this.#parts.featureState,
       sinks,
       schemas: this.#parts.stores.schemas,
     };
@@ -266,8 +267,4 @@ export class Calls {
 
 function isTraceable(call: Call): call is TraceableCall {
   return 'setTraceResponse' in call;
-}
-
-function isTicketRequest(input: object): boolean {
-  return 'restore_ticket' in input && Boolean(input.restore_ticket);
 }

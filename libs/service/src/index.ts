@@ -7,8 +7,10 @@ export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { Stores } from './access/stores.ts';
+export type { ApiFeature, ApiHooks, GatewayParts, HandlingAll } from './api-feature.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
+export { objectOf, type Subject } from './audit/subject.ts';
 export { clientAddressOf } from './monitoring/request-log.ts';
 export {
   type Authenticator,
@@ -25,7 +27,16 @@ export { openVerifiers } from './auth/open-verifiers.ts';
 export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
-export { Calls, type Codec, type Endpoint, type TraceableCall } from './call.ts';
+export { Calls, type Codec, type TraceableCall } from './call.ts';
+export { activeHandlers } from './operations/active.ts';
+export { analyticsHandlers } from './operations/analytics.ts';
+export { failoverStatus } from './operations/failover.ts';
+export { indexHandlers } from './operations/indexes.ts';
+export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
+export { schemaHandlers } from './operations/schemas.ts';
+export { seriesHandlers } from './operations/series.ts';
+export { sinkHandlers } from './operations/sinks.ts';
+export { TimeLeft } from './operations/time-left.ts';
 export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {
@@ -55,14 +66,17 @@ export {
 } from './monitoring/request-monitor.ts';
 export { encodeCursor } from './operations/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, textOf } from './operations/entry.ts';
-export { refuseField } from './operations/fields.ts';
+export { count, knownNamespace, refuseField } from './operations/fields.ts';
 export { historyCursor } from './operations/history.ts';
 export { cursorBehind } from './operations/list.ts';
 export type {
   Call,
   DeclaredName,
   DeleteInput,
+  Endpoint,
   GetInput,
+  Handler,
+  Handlers,
   InputOf,
   OperationContext,
   OutputOf,

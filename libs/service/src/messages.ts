@@ -2,13 +2,13 @@
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
-import type { Calls, Codec, Endpoint } from './call.ts';
+import type { Calls, Codec } from './call.ts';
 import type { Protocol } from './monitoring/request-log.ts';
 import { entryOf, textOf } from './operations/entry.ts';
 import {
   bytesOf,
-  type ContentFields,
   consistencyOf,
+  type ContentFields,
   contentOf,
   type KeyWriteFields,
   keyWriteOf,
@@ -16,7 +16,14 @@ import {
   type ReadFields,
   revisionOf,
 } from './operations/fields.ts';
-import type { Call, DeleteInput, GetInput, InputOf, OutputOf } from './operations/operation.ts';
+import type {
+  Call,
+  DeleteInput,
+  Endpoint,
+  GetInput,
+  InputOf,
+  OutputOf,
+} from './operations/operation.ts';
 import { writtenReply } from './operations/written.ts';
 import { isApart } from './values/value-parts.ts';
 

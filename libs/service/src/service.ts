@@ -1,6 +1,7 @@
 /** The public API over one client of the cluster: all that a protocol needs. */
 import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { Instances } from '@kvstore/std';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
@@ -15,11 +16,15 @@ import { StoreIdentity } from './status/store-identity.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface ServiceParts
-  extends RestoreAccessParts, Pick<CallsParts, 'identity' | 'monitor' | 'audit' | 'log'> {
+  extends
+    RestoreAccessParts,
+    Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
   readonly client: KvClient & FeedSource;
   /** Undefined: sinks have no destinations here. */
   readonly sinks?: { readonly destinations: readonly string[] } | undefined;
   readonly metrics: MetricRegistry;
+  /** Objects of the features' background work that their handlers need. See `ApiHooks.state`. */
+  readonly workers?: readonly object[];
 }
 
 export class Service {
@@ -38,6 +43,16 @@ export class Service {
   constructor(parts: ServiceParts) {
     const { client, access, authenticator, identity, monitor, metrics } = parts;
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
+    const { workers = [] } = parts;
+    const gateway = {
+      client,
+      identity,
+      metrics,
+      workers: new Instances(workers),
+      stopping: this.#stop.signal,
+    };
+    const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
+    const featureState = new Instances([...workers, ...hooks.flatMap(({ state }) => state ?? [])]);
     this.identity = identity;
     this.storeIdentity = new StoreIdentity(client, identity.mirror?.follower);
     this.monitor = monitor;
@@ -56,7 +71,7 @@ export class Service {
     const { stores } = this;
     const destinations = parts.sinks?.destinations ?? [];
     const sinks = { client, stores, destinations, stopping: this.#stop.signal };
-    this.calls = new Calls({ ...parts, stores, restoreAccess, sinks });
+    this.calls = new Calls({ ...parts, stores, restoreAccess, hooks, featureState, sinks });
     observeValues(metrics, this.kv.values, identity.gateway);
   }
 

@@ -3,9 +3,10 @@
  * take parts of batches, and history is compacted as far as the holds allow.
  */
 import { setImmediate as turn } from 'node:timers/promises';
+import { SinkTable } from '@kvstore/features/sinks/apply';
 import { MetricRegistry } from '@kvstore/metrics';
 import { RefusedError } from '@kvstore/outbound';
-import { type Change, putOperation, SINK_KIND } from '@kvstore/state-machine';
+import { type Change, putOperation, SINK_KIND, SINKS_LEVEL } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { SinkCopy } from '../../../clients/typescript/examples/sink-copy.ts';
@@ -91,6 +92,7 @@ class World {
       kind: 'change-definition',
       ...ORIGIN,
       id: sinkId(name),
+      level: SINKS_LEVEL,
       ifVersion: undefined,
       change,
     });
@@ -236,7 +238,7 @@ async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
     );
   };
   await world.pass(20_000, disturb);
-  expect(store.machine.sinks.filter(({ hasGap }) => hasGap)).toEqual([]);
+  expect(store.machine.table(SinkTable).all.filter(({ hasGap }) => hasGap)).toEqual([]);
   if (outlastsHold) {
     world.isReceiverDown = true;
     for (let n = 0; n < 30; n++) world.write();
@@ -254,13 +256,15 @@ async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
   store.skippedMs += 10_000;
   world.write();
   const isSettled = (): boolean =>
-    store.machine.sinks.every(({ name, revisions, hasGap }) =>
-      hasGap
-        ? SINKS[name as Name].onGap === 'stop'
-        : revisions === 0 && !world.get(name as Name).cursor.snapshot,
-    );
+    store.machine
+      .table(SinkTable)
+      .all.every(({ name, revisions, hasGap }) =>
+        hasGap
+          ? SINKS[name as Name].onGap === 'stop'
+          : revisions === 0 && !world.get(name as Name).cursor.snapshot,
+      );
   for (let seconds = 0; !isSettled(); seconds++) {
-    assert(seconds < 90, `not delivered: ${JSON.stringify(store.machine.sinks)}`);
+    assert(seconds < 90, `not delivered: ${JSON.stringify(store.machine.table(SinkTable).all)}`);
     // A cursor leaves its snapshot with the next change.
     if (seconds % 10 === 9) world.write();
     await world.pass(1_000);
@@ -270,7 +274,9 @@ async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
   expect(world.bugs).toEqual([]);
   const expected = expectedOf(store.history);
   const all = [...received.get('all')!.values()].map(({ id, data }) => ({ id, data }));
-  const isLost = store.machine.sinks.some(({ name, hasGap }) => name === 'all' && hasGap);
+  const isLost = store.machine
+    .table(SinkTable)
+    .all.some(({ name, hasGap }) => name === 'all' && hasGap);
   expect(all).toEqual(isLost ? expected.slice(0, all.length) : expected);
   expect(isLost && !outlastsHold).toBe(false);
   expect(received.get('idle')!.size).toBe(0);

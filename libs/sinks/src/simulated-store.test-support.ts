@@ -1,6 +1,7 @@
 /** For the model: the real state machine in virtual time, behind clients that are slow, fail, stall and die. */
 import type { FeedSource, KvClient, QueryAnswer } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   type Change,
   type Command,
@@ -24,7 +25,7 @@ export interface Life {
 
 export class SimulatedStore {
   readonly time = new VirtualTime(1_000_000);
-  readonly machine = new StateMachine(new MemoryOrderedStore());
+  readonly machine = new StateMachine(new MemoryOrderedStore(), APPLY_FEATURES);
   /** Every change that there ever was. */
   readonly history: Change[] = [];
   /** Added to the wall clock and to log time. */

@@ -1,3 +1,4 @@
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { invalidSession, isNamespace } from './command-validity.ts';
 import type { PutCommand } from './commands/put.ts';
 import { invalidReason } from './commands/writes.ts';
@@ -20,7 +21,7 @@ describe('a put or delete is valid', () => {
     ['with an idempotency key of 255 bytes', { idempotencyKey: 'é'.repeat(127) }],
     ['with any principal when nothing depends on it', { principal: 'é'.repeat(500) }],
   ])('%s', (_, fields) => {
-    expect(invalidReason(put('k', 'v', fields))).toBeUndefined();
+    expect(invalidReason(put('k', 'v', fields), DEFINITION_KINDS)).toBeUndefined();
   });
 });
 
@@ -48,12 +49,12 @@ describe('a put or delete is refused', () => {
     ['with a broken digest', { idempotencyKey: 'x', digest: 0.5 }, 'digest'],
     ['with a long principal', { idempotencyKey: 'x', principal: 'a'.repeat(256) }, 'principal'],
   ])('%s', (_, fields, reason) => {
-    expect(invalidReason(put('k', 'v', fields))).toContain(reason);
+    expect(invalidReason(put('k', 'v', fields), DEFINITION_KINDS)).toContain(reason);
   });
 
   test('also when it is a delete', () => {
-    expect(invalidReason(del('k', { key: bytes(0) }))).toContain('key');
-    expect(invalidReason(del('k'))).toBeUndefined();
+    expect(invalidReason(del('k', { key: bytes(0) }), DEFINITION_KINDS)).toContain('key');
+    expect(invalidReason(del('k'), DEFINITION_KINDS)).toBeUndefined();
   });
 });
 

@@ -1,8 +1,9 @@
 /** Evaluates the conditions of a command against the key as it was before the command. */
 import { assertNever, type Revision } from '@kvstore/std';
 import type { Condition } from './commands/write.ts';
-import type { KeyAtHand, Keyspace } from './keyspace.ts';
-import { rejected, RejectCode, type Rejected } from './outcome.ts';
+import type { KeyAtHand } from './key-change.ts';
+import type { Keyspace } from './keyspace.ts';
+import { RejectCode, type Rejected, rejected } from './outcome.ts';
 
 /** The attributes of a key that conditions use. Undefined stands for a missing key. */
 interface Subject {

@@ -47,6 +47,11 @@ export interface Definition {
   readonly body: Uint8Array;
 }
 
+export interface FoundDefinition extends Definition {
+  /** See `DefinitionKind.status`. Empty for most kinds. */
+  readonly state: Uint8Array;
+}
+
 export class DefinitionTable {
   readonly #store: OrderedStore;
   readonly #state: SystemState;

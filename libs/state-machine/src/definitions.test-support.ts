@@ -1,18 +1,24 @@
 /** For tests: commands that change definitions and quotas. */
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import { encodeQuotaLimits, quotaId, type QuotaLimits } from '@kvstore/features/quotas/apply';
 import { assert } from '@kvstore/std';
-import type { ChangeDefinitionCommand, DefinitionChange } from './commands/change-definition.ts';
+import {
+  type ChangeDefinitionCommand,
+  type DefinitionChange,
+  levelOfChange,
+} from './commands/change-definition.ts';
 import type { DefinitionId } from './definition-table.ts';
 import { type TestMachine, write } from './machine.test-support.ts';
 import type { DefinitionsResult } from './queries/definitions.ts';
 import { decodeResult } from './queries/query.ts';
-import { encodeQuotaLimits, quotaId, type QuotaLimits } from '../../features/src/quotas/apply/quota-table.ts';
 
 export function change(
   id: DefinitionId,
   what: DefinitionChange,
   ifVersion?: number,
 ): ChangeDefinitionCommand {
-  return { kind: 'change-definition', ...write, id, ifVersion, change: what };
+  const level = levelOfChange(DEFINITION_KINDS, { id, change: what });
+  return { kind: 'change-definition', ...write, id, ifVersion, change: what, level };
 }
 
 /** Without limits it deletes the quota. */

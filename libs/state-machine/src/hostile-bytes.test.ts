@@ -9,21 +9,21 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { hostileBytes } from '@kvstore/testing';
-import { DefinitionTable } from './definition-table.ts';
 import { ExpiryIndex } from './expiry-index.ts';
+import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry-keys.ts';
+import { FeatureLevelError } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { decodeLease, encodeLease } from './lease-table.ts';
 import { MemoryStore } from './memory-store.test-support.ts';
-import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry-keys.ts';
+import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './mirror/items.ts';
 import {
   decodeIdentity,
-  identityOf,
   idempotencyTableKey,
+  identityOf,
   META_KEY,
   newestVersionKey,
   RETENTION_KEY,
 } from './ordered-keys.ts';
-import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './mirror/items.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 import type { BatchOutcome } from './outcome.ts';
 import { Retention } from './retention.ts';
@@ -35,7 +35,6 @@ import {
   readVersion,
   type StoredRecord,
 } from './stored-record.ts';
-import { FeatureLevelError } from './feature-level.ts';
 import { SystemState } from './system-state.ts';
 import { decodeUpload, encodeUpload } from './upload-table.ts';
 
@@ -308,7 +307,8 @@ hostileBytes('stored retention', {
     const store = new MemoryStore();
     store.put(RETENTION_KEY, bytes.slice());
     const state = new SystemState();
-    return new Retention(store, state, new DefinitionTable(store, state)).retained;
+    return new Retention(store, state, () => ({ heldRevisions: () => [], historyDropped() {} }))
+      .retained;
   },
   corpus,
 });

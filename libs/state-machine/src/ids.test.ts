@@ -1,3 +1,4 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change } from './definitions.test-support.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
@@ -43,7 +44,11 @@ test.each<[string, (store: TestMachine, idBase: number) => unknown]>([
   [
     'a restore from files',
     ({ store }, idBase) => [
-      ...startOver(store, { revision: revision(FAR), idBase, logTime: logTimeMs(1) }),
+      ...startOver(store, APPLY_FEATURES, {
+        revision: revision(FAR),
+        idBase,
+        logTime: logTimeMs(1),
+      }),
     ],
   ],
   [
@@ -112,7 +117,7 @@ describe('with a clock that is set', () => {
       const lost = issueAt(original, NOW + 86_400_000);
       const idBase = idBaseAfter(restored.machine.lastId, () => 0);
       const start = { revision: revision(FAR), idBase, logTime: logTimeMs(time) };
-      Array.from(startOver(restored.store, start));
+      Array.from(startOver(restored.store, APPLY_FEATURES, start));
       restored.restart();
       expect(issueAt(restored, time)[0]).toBeGreaterThan(Math.max(...lost));
     },

@@ -7,6 +7,9 @@
  */
 export { ACCESS_DOCUMENT_BYTES_MAX } from './access-rules.ts';
 export type { StoredRules } from './access-rules.ts';
+export { runActiveQuery } from './active/active-query.ts';
+export { refusedAsActive } from './active/refusals.ts';
+export type { ApplyFeature } from './apply-feature.ts';
 export type {
   Batch,
   Command,
@@ -24,7 +27,7 @@ export {
 export type { CommandHeader } from './commands/command-codec.ts';
 export type { Content } from './commands/content.ts';
 export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
-export { definitionLevel, invalidDefinitionChange } from './commands/change-definition.ts';
+export { invalidDefinitionChange, levelOfChange } from './commands/change-definition.ts';
 export type { DefinitionChange } from './commands/change-definition.ts';
 export type { CompactCommand } from './commands/compact.ts';
 export type { DeleteCommand } from './commands/delete.ts';
@@ -49,7 +52,9 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { Condition, Tag } from './commands/write.ts';
 export type { Compare } from './compare.ts';
-export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
+export type { DefinitionKind } from './definition-kind.ts';
+export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './definition-kinds.ts';
+export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL, DefinitionTable } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
 export {
   ETCD_LEVEL,
@@ -61,13 +66,13 @@ export {
   RELEASED_LEVEL,
 } from './feature-level.ts';
 export type { ActiveAction } from './active/active-active.ts';
-export { ACTIVE_LEVEL } from './active/active-table.ts';
+export { ACTIVE_LEVEL, ActiveTable } from './active/active-table.ts';
 export type { ActivePosition, ActiveState } from './active/active-table.ts';
 export { encodeActiveParts } from './active/parts.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ArrayElements } from './indexes/array-elements.ts';
-export type { IndexQuery, IndexResult } from './indexes/index-query.ts';
-export { violatedIndex } from './indexes/index-refusals.ts';
+export { type IndexQuery, type IndexResult, runIndexQuery } from './indexes/index-query.ts';
+export { indexedOf, refusedByIndex, termText, violatedIndex } from './indexes/index-refusals.ts';
 export {
   decodeIndexSpec,
   encodeIndexSpec,
@@ -75,23 +80,34 @@ export {
   INDEX_KIND,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
+  INDEXES_PER_NAMESPACE_MAX,
   indexId,
+  invalidIndex,
   invalidIndexSpec,
+  levelOfIndex,
   parseField,
 } from './indexes/index-spec.ts';
 export type { IndexField, IndexSpec } from './indexes/index-spec.ts';
 export { decodeIndexState } from './indexes/index-state.ts';
-export type { IndexSummary } from './indexes/index-table.ts';
+export { setIndex, stepIndexes } from './indexes/index-steps.ts';
+export { type IndexSummary, IndexTable } from './indexes/index-table.ts';
 export { TermReader } from './indexes/terms.ts';
 export { JsonScanner } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
-export type { ReadResult } from './keyspace.ts';
+export { Keyspace, type ReadResult } from './keyspace.ts';
 export { decodeMirrorItems, writeMirrorItem } from './mirror/items.ts';
 export type { MirrorItem } from './mirror/items.ts';
-export { holdName, isHoldName, isLocalDefinition } from './mirror/hold-name.ts';
-export type { MirrorAction, Promotion } from './mirror/mirror-control.ts';
-export { MIRROR_CLAIM_MS, MIRROR_ROLES, MIRRORS_LEVEL } from './mirror/mirror-table.ts';
+export { holdName, isHoldName } from './mirror/hold-name.ts';
+export { become, type MirrorAction, type Promotion } from './mirror/mirror-control.ts';
+export {
+  MIRROR_CLAIM_MS,
+  MIRROR_ROLES,
+  MIRRORS_LEVEL,
+  MirrorTable,
+  writeMirrorState,
+} from './mirror/mirror-table.ts';
 export type { MirrorState } from './mirror/mirror-table.ts';
+export { refusedByRole } from './mirror/read-only.ts';
 export { NestedLimits, partsOf } from './nested/branch.ts';
 export type {
   Branch,
@@ -103,10 +119,10 @@ export type {
 } from './nested/branch.ts';
 export { invalidBranch } from './nested/nested-transaction.ts';
 export { spanCompareHolds } from './nested/span-compare.ts';
-export { KEY_RULES } from './ordered-keys.ts';
+export { KEY_RULES, namespaceKey, newestVersionKey, System } from './ordered-keys.ts';
 export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
-export { RejectCode } from './outcome.ts';
+export { RejectCode, rejected } from './outcome.ts';
 export type {
   AccessSetOutcome,
   BatchOutcome,
@@ -128,7 +144,8 @@ export type {
 } from './outcome.ts';
 export type { Change, ChangePosition, ChangesQuery, ChangesResult } from './queries/changes.ts';
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
-export type { DefinitionsResult, FoundDefinition } from './queries/definitions.ts';
+export type { DefinitionsResult } from './queries/definitions.ts';
+export type { FoundDefinition } from './definition-table.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
 export type { LeasesQuery, LeasesResult } from './queries/leases.ts';
@@ -144,27 +161,30 @@ export { levelOfQuery } from './queries/query-level.ts';
 export { RangeItems } from './queries/range-result.ts';
 export type { RangeResult } from './queries/range-result.ts';
 export type { RangeGive, RangeQuery } from './queries/range.ts';
+export type { PreviewedKey, RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
 export { compareStamps, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
 export type { Stamp } from './stamps.ts';
-export { USAGE_LEVEL } from './queries/usage.ts';
+export { runUsage, USAGE_LEVEL } from './queries/usage.ts';
 export type { UsageGroup, UsageQuery, UsageResult } from './queries/usage.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
-export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from '../../features/src/quotas/apply/quota-table.ts';
-export type { Quota } from '../../features/src/quotas/apply/quota-table.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
-export type { Retained, RetentionRule, SinkLag } from './retention.ts';
+export type { Retained, RetentionRule } from './retention.ts';
 export {
   EXEMPT,
+  levelOfSchema,
   namesSchemas,
   NO_SCHEMAS,
   SCHEMA_KIND,
   schemaDigest,
+  SchemaDigests,
   SCHEMAS_LEVEL,
 } from './schema-digests.ts';
 export {
   decodeSinkBody,
   encodeSinkBody,
+  HOLD_MAX,
+  invalidSink,
   restoredSink,
   SINK_CLAIM_MS,
   SINK_KIND,
@@ -175,7 +195,7 @@ export { AppliedResult, StateMachine } from './state-machine.ts';
 export type { AppliedEntry, StateMachineOptions, Statistics } from './state-machine.ts';
 export { hasNoRevision, STATE_START, StateSum } from './state-sum.ts';
 export type { SumLimits, SumPoint } from './state-sum.ts';
-export { decodeRecord, encodeValueRecord } from './stored-record.ts';
+export { decodeRecord, encodeValueRecord, readVersion } from './stored-record.ts';
 export { CHUNK_BYTES_MAX } from './upload-table.ts';
 export { JOINED_BYTES_MAX, UPLOADED_BYTES } from './uploaded-values.ts';
 export type { Uploaded } from './uploaded-values.ts';
@@ -190,3 +210,4 @@ export type {
 export { wideLeaseId } from './wide-ids.ts';
 export { startOver } from './restore/start-over.ts';
 export type { NewStart, StartedOver } from './restore/start-over.ts';
+export type { Growth } from './key-change.ts';

@@ -6,28 +6,26 @@
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
  *      state.revision.
- *   2. state.keys and state.bytes count exactly the keys whose newest version is a value. The
- *      usage of a quota changes with them.
+ *   2. state.keys and state.bytes count exactly the keys whose newest version is a value. The hook
+ *      `usageChanged` reports every change of them.
  *   3. A live version with an expiry has exactly one entry in the expiry index, at that time.
  *   4. A live version with a lease is listed by that lease, and has no expiry of its own.
  *   5. All changes of one command share a revision. No key changes twice in a revision.
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
- *   7. The rows of a key in indexes change in the same revision as the key.
+ *   7. The derived data of a key changes in the same revision as the key.
  */
-import { assert, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
+import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
-import { ActiveTable } from './active/active-table.ts';
 import { isKey, isNamespace } from './command-validity.ts';
-import type { Content } from './commands/content.ts';
 import { CompactionMarks } from './compaction-marks.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
+import { ExpiryKind } from './expiry-keys.ts';
 import { encodeBareRecord } from './indexes/index-rows.ts';
-import { type IndexedKey, IndexTable } from './indexes/index-table.ts';
+import type { KeyAtHand, NewValue } from './key-change.ts';
+import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
-import { MirrorTable } from './mirror/mirror-table.ts';
-import { ExpiryKind } from './expiry-keys.ts';
 import {
   changeKey,
   CHANGES_END,
@@ -48,13 +46,10 @@ import type { DeletedOutcome, PutOutcome } from './outcome.ts';
 import { CountCache } from './queries/count-cache.ts';
 import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
-import { QuotaTable } from '../../features/src/quotas/apply/quota-table.ts';
 import { Retention } from './retention.ts';
-import { SchemaDigests } from './schema-digests.ts';
 import { Scratch } from './scratch.ts';
 import { Slab } from './slab.ts';
 import {
-  type Chunks,
   decodeRecord,
   encodeTombstone,
   encodeValueRecord,
@@ -85,23 +80,13 @@ const CHANGES_READ_MAX = 50_000;
 /** The key whose versions give a time to the revisions that change no key of a user. */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
-/** The new value of a key. If it consists of chunks, its own bytes are empty. */
-export interface NewValue extends Content {
-  readonly chunks?: Chunks;
-  readonly checksum?: number;
-}
-
-export class Keyspace {
+export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
-  readonly active: ActiveTable;
   readonly counts: CountCache;
   readonly definitions: DefinitionTable;
-  readonly indexes: IndexTable;
+  readonly features: Features;
   readonly marks: CompactionMarks;
-  readonly mirror: MirrorTable;
-  readonly quotas: QuotaTable;
   readonly retention: Retention;
-  readonly schemas: SchemaDigests;
   readonly uploads: UploadTable;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
@@ -116,7 +101,13 @@ export class Keyspace {
   /** Number of changes in the newest revision while further ones may join it (`atOnce`). */
   #joined: number | undefined;
 
-  constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex, leases: LeaseTable) {
+  constructor(
+    store: OrderedStore,
+    state: SystemState,
+    expiry: ExpiryIndex,
+    leases: LeaseTable,
+    openFeatures: (keyspace: Keyspace) => Features,
+  ) {
     this.#store = store;
     this.#state = state;
     this.#expiry = expiry;
@@ -124,14 +115,15 @@ export class Keyspace {
     this.access = new AccessRules(store, state);
     this.counts = new CountCache(store);
     this.definitions = new DefinitionTable(store, state);
-    this.indexes = new IndexTable(store, this.definitions);
     this.marks = new CompactionMarks(store, state);
-    this.mirror = new MirrorTable(store, state);
-    this.active = new ActiveTable(store, state, this.mirror);
-    this.quotas = new QuotaTable(store, this.definitions);
-    this.retention = new Retention(store, state, this.definitions);
-    this.schemas = new SchemaDigests(this.definitions);
-    this.uploads = new UploadTable(store, state, expiry, this.quotas);
+    this.retention = new Retention(store, state, () => this.features);
+    this.uploads = new UploadTable(store, state, expiry, () => this.features);
+    this.features = openFeatures(this);
+  }
+
+  /** Finds the table of a feature. */
+  table<Table>(type: ClassOf<Table>): Table {
+    return this.features.tables.get(type);
   }
 
   /**
@@ -143,8 +135,8 @@ export class Keyspace {
     const { live } = at;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
     this.#remove(at, live, 'expire');
-    const indexed = this.indexes.lookUp(namespace, key, undefined);
-    return { namespace, key, live: undefined, stored: undefined, indexed };
+    const derived = this.features.lookUpDerived(namespace, key, undefined);
+    return { namespace, key, live: undefined, stored: undefined, derived };
   }
 
   /**
@@ -191,7 +183,7 @@ export class Keyspace {
     return result;
   }
 
-  /** Takes a revision for a step of an index. Its change is that of a reserved key, which no reader sees. */
+  /** Takes a revision for a step of a feature. Its change is that of a reserved key, which no reader sees. */
   takeRevision(): Revision {
     const revision = this.#nextRevision();
     const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));
@@ -266,8 +258,8 @@ export class Keyspace {
     else this.#count(at, versionKey, 0, valueLength - live.valueLength);
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease);
-    if (at.indexed !== undefined) this.indexes.changed(at.indexed, at.key, revision, content);
-    this.active.written(at.namespace, at.key);
+    if (at.derived !== undefined) this.features.updateDerived(at, revision, content);
+    this.features.keyWritten(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
@@ -275,7 +267,7 @@ export class Keyspace {
   delete(at: KeyAtHand, cause: TombstoneCause = 'delete'): DeletedOutcome {
     const existed = at.live !== undefined;
     if (at.live !== undefined) this.#remove(at, at.live, cause);
-    this.active.written(at.namespace, at.key);
+    this.features.keyWritten(at.namespace, at.key);
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 
@@ -357,7 +349,7 @@ export class Keyspace {
     );
     this.#moveEnd(identity, live.expiresAt, expiresAt);
     this.leases.move(identity, live.lease, lease);
-    this.active.written(at.namespace, at.key);
+    this.features.keyWritten(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
@@ -408,8 +400,8 @@ export class Keyspace {
   #lookUp(namespace: string, key: Uint8Array): KeyAtHand {
     const stored = this.#newest(namespace, key);
     const live = stored && readVersion(stored);
-    const indexed = this.indexes.lookUp(namespace, key, live && stored);
-    return { namespace, key, live, stored, indexed };
+    const derived = this.features.lookUpDerived(namespace, key, live && stored);
+    return { namespace, key, live, stored, derived };
   }
 
   #remove(at: KeyAtHand, live: Version, cause: TombstoneCause): void {
@@ -425,14 +417,14 @@ export class Keyspace {
     this.#moveEnd(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
-    if (at.indexed !== undefined) this.indexes.changed(at.indexed, at.key, revision);
+    if (at.derived !== undefined) this.features.updateDerived(at, revision, undefined);
   }
 
   #count({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
     if (keys !== 0) this.counts.invalidate(versionKey);
-    this.quotas.changed(namespace, versionKey, keys, bytes);
+    this.features.usageChanged(namespace, versionKey, keys, bytes);
   }
 
   /** Valid until the next key is looked up or written. */
@@ -474,14 +466,4 @@ export interface StoredKey {
   readonly isLive: boolean;
   /** Of its newest version. A view. */
   readonly record: Uint8Array | undefined;
-}
-
-/** A key that was looked up and may be written next. */
-export interface KeyAtHand extends UserKey {
-  /** The newest version. Undefined if there is none or it is a tombstone. */
-  readonly live: Version | undefined;
-  /** The record of `live`: a view, valid until the next write of any key. */
-  readonly stored: Uint8Array | undefined;
-  /** Its rows. Undefined: no index covers it. */
-  readonly indexed: readonly IndexedKey[] | undefined;
 }

@@ -1,7 +1,8 @@
 /** Adds keys to leases, and removes them with their lease. */
-import type { KeyAtHand, Keyspace } from './keyspace.ts';
+import type { KeyAtHand } from './key-change.ts';
+import type { Keyspace } from './keyspace.ts';
 import { keysMaxOf, type Lease } from './lease-table.ts';
-import { type LeasedOutcome, rejected, RejectCode, type Rejected } from './outcome.ts';
+import { type LeasedOutcome, RejectCode, type Rejected, rejected } from './outcome.ts';
 import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {

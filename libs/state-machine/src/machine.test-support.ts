@@ -1,20 +1,21 @@
 /**
  * Helpers for tests: commands, batches and entries, and a machine that numbers the entries itself.
  */
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   assert,
   decodeUtf8,
   encodeUtf8,
   logIndex,
   logTimeMs,
-  revision,
   type Revision,
+  revision,
   term,
 } from '@kvstore/std';
 import type { Batch, Command } from './commands/command.ts';
 import type { DeleteCommand } from './commands/delete.ts';
-import type { PutCommand } from './commands/put.ts';
 import type { PutUploadCommand } from './commands/put-upload.ts';
+import type { PutCommand } from './commands/put.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { MemoryStore } from './memory-store.test-support.ts';
 import { decodeOutcomes } from './outcome-codec.ts';
@@ -80,12 +81,12 @@ export class TestMachine {
 
   constructor(store = new MemoryStore()) {
     this.store = store;
-    this.machine = new StateMachine(store);
+    this.machine = new StateMachine(store, APPLY_FEATURES);
   }
 
   /** A new machine over the same store, as after a crash. */
   restart(): void {
-    this.machine = new StateMachine(this.store);
+    this.machine = new StateMachine(this.store, APPLY_FEATURES);
   }
 
   entry(batches: readonly Batch[], options: EntryOptions = {}): readonly BatchOutcome[] {

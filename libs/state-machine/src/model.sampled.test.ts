@@ -1,12 +1,12 @@
 /** Compares random logs with the model, with another store, and across crashes. */
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeUtf8, logIndex, logTimeMs, type Revision, term } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import * as fc from 'fast-check';
 import type { Batch, Command } from './commands/command.ts';
 import type { Condition } from './commands/write.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
-import { del, put } from './machine.test-support.ts';
 import { keptPairs } from './kept-pairs.ts';
+import { del, put } from './machine.test-support.ts';
 import { hex, MemoryStore } from './memory-store.test-support.ts';
 import { Model, type ModelValue } from './model.test-support.ts';
 import { decodeOutcomes } from './outcome-codec.ts';
@@ -14,6 +14,7 @@ import { decodeResult } from './queries/query.ts';
 import { type AppliedEntry, StateMachine } from './state-machine.ts';
 import { checkStore } from './store-check.test-support.ts';
 import { decodeRecord, type StoredRecord } from './stored-record.ts';
+import * as fc from 'fast-check';
 
 const NAMESPACES = ['a', 'a.b'];
 const KEYS = ['k', 'k\0', 'k\0\u0001', 'kk', '\0'];
@@ -350,7 +351,7 @@ describe('random logs', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const store = new MemoryStore();
-        const machine = new StateMachine(store);
+        const machine = new StateMachine(store, APPLY_FEATURES);
         const model = new Model();
         for (const entry of entries) {
           const result = machine.apply(entry);
@@ -370,9 +371,9 @@ describe('random logs', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;
-        const lasting = new StateMachine(stores[0]);
+        const lasting = new StateMachine(stores[0], APPLY_FEATURES);
         for (const entry of entries) {
-          const fresh = new StateMachine(stores[1], { sessionCacheEntriesMax: 0 });
+          const fresh = new StateMachine(stores[1], APPLY_FEATURES, { sessionCacheEntriesMax: 0 });
           expect(fresh.apply(entry).encoded).toEqual(lasting.apply(entry).encoded);
           expect(stores[1].dump()).toEqual(stores[0].dump());
         }
@@ -385,7 +386,7 @@ describe('random logs', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;
-        const [whole, cut] = stores.map((store) => new StateMachine(store)) as [
+        const [whole, cut] = stores.map((store) => new StateMachine(store, APPLY_FEATURES)) as [
           StateMachine,
           StateMachine,
         ];
@@ -415,7 +416,7 @@ describe('random logs', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const store = new MemoryStore();
-        const machine = new StateMachine(store);
+        const machine = new StateMachine(store, APPLY_FEATURES);
         const durable = [store.clone()];
         const outcomes = entries.map((entry) => {
           const { encoded } = machine.apply(entry);
@@ -423,7 +424,7 @@ describe('random logs', () => {
           return encoded;
         });
         durable.forEach((checkpoint, crash) => {
-          const recovered = new StateMachine(checkpoint);
+          const recovered = new StateMachine(checkpoint, APPLY_FEATURES);
           for (const [i, entry] of entries.entries()) {
             if (i >= crash) expect(recovered.apply(entry).encoded).toEqual(outcomes[i]);
           }

@@ -312,15 +312,12 @@ export function definitionBounds(parts: readonly string[]): { from: Uint8Array; 
   return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
 }
 
-export function quotaUsageKey(namespace: string): Uint8Array {
-  return namespaceKey(System.quotaUsage, namespace);
-}
-
 export function compactionMarkKey(namespace: string): Uint8Array {
   return namespaceKey(System.compactionMark, namespace);
 }
 
-function namespaceKey(kind: number, namespace: string): Uint8Array {
+/** The key of a namespace in a table of `System`. */
+export function namespaceKey(kind: number, namespace: string): Uint8Array {
   const bytes = new Uint8Array(2 + asciiTextLength(namespace));
   bytes[1] = kind;
   writeAsciiText(bytes, 2, namespace);

@@ -66,6 +66,16 @@ export const RejectCode = {
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
+/**
+ * An idempotency key does not remember these refusals. The same request has to succeed once their cause
+ * is gone, and the refusals of a full namespace must not take space themselves.
+ */
+export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
+  RejectCode.quotaExceeded,
+  RejectCode.valueChanged,
+  RejectCode.indexBuilding,
+]);
+
 /** Attributes of a key after a write. */
 export interface Written {
   /** 1 if this write created the key. */

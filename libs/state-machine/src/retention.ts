@@ -12,20 +12,16 @@
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets one.
- *   5. The watermark does not pass the cursor of a sink that is within `HOLD_MAX`, except by `beginAt`,
- *      which pauses every sink. The hold of a standby has no limit of age: a primary that was down for
- *      days must still have the writes that were not copied.
+ *   5. The watermark does not pass a revision that a feature holds, except by `beginAt`.
  *   6. From feature level 17 on, the rule for the age keeps one revision more. So the change that made the
  *      oldest state can be watched, also in an idle store: clients of etcd's API do that.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
-import type { DefinitionTable } from './definition-table.ts';
 import { ETCD_LEVEL } from './feature-level.ts';
+import type { KeyspaceHooks } from './keyspace-hooks.ts';
 import { after } from './log-time.ts';
-import { isHoldName } from './mirror/hold-name.ts';
-import { MIRRORS_LEVEL } from './mirror/mirror-table.ts';
 import {
   changeKey,
   newestVersionKeyOf,
@@ -34,13 +30,6 @@ import {
   versionPrefixLength,
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
-import {
-  decodeSinkBody,
-  HOLD_MAX,
-  restoredSink,
-  SINK_KIND,
-  type SinkBody,
-} from './sink-cursors.ts';
 import { readWrittenAt } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
@@ -83,27 +72,19 @@ export interface Retained extends RetentionRule {
   readonly oldestAt: LogTimeMs;
 }
 
-/** How far a sink is behind. */
-export interface SinkLag extends Pick<SinkBody, 'mode' | 'cursor'> {
-  readonly name: string;
-  /** After its cursor. */
-  readonly revisions: number;
-  /** Log time of the first of them. Undefined: there is none, or it is gone. */
-  readonly since: LogTimeMs | undefined;
-  /** Changes after its cursor are gone. */
-  readonly hasGap: boolean;
-}
+/** A function, because the features are opened after this table. */
+type Hooks = () => Pick<KeyspaceHooks, 'heldRevisions' | 'historyDropped'>;
 
 export class Retention {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  readonly #definitions: DefinitionTable;
+  readonly #hooks: Hooks;
   #rule = DEFAULT_RETENTION;
   #oldestAt = 0 as LogTimeMs;
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, state: SystemState, definitions: DefinitionTable) {
-    this.#definitions = definitions;
+  constructor(store: OrderedStore, state: SystemState, hooks: Hooks) {
+    this.#hooks = hooks;
     this.#store = store;
     this.#state = state;
     const stored = store.get(RETENTION_KEY);
@@ -118,19 +99,6 @@ export class Retention {
     const { revision, watermark: oldest, featureLevel } = this.#state;
     const rule = featureLevel < HISTORY_LEVEL ? KEEP_ALL : this.#rule;
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
-  }
-
-  get sinks(): readonly SinkLag[] {
-    const { revision, watermark } = this.#state;
-    const stored = Array.from(this.#definitions.ofKind(SINK_KIND), ({ id, body }) => {
-      const { mode, cursor } = decodeSinkBody(body);
-      return { name: id.name, mode, cursor };
-    });
-    return stored.map(({ name, mode, cursor }) => {
-      const [revisions, hasGap] = [Math.max(revision - cursor, 0), cursor < watermark];
-      const since = hasGap || revisions === 0 ? undefined : this.#timeOf((cursor + 1) as Revision);
-      return { name, mode, cursor, revisions, since, hasGap };
-    });
   }
 
   /** Log time has moved on from `before`. Applies the rule once in each period. */
@@ -150,7 +118,7 @@ export class Retention {
     const { logTime, revision: present } = this.#state;
     const decisive = (revision + this.#spared) as Revision;
     if (ageMs === 0 || decisive > present) return undefined;
-    const at = decisive === revision ? writtenAt : this.#timeOf(decisive);
+    const at = decisive === revision ? writtenAt : this.timeOf(decisive);
     const period = Math.max(Math.ceil((at + ageMs) / LOOK_EVERY_MS), periodOf(logTime) + 1);
     return after(0 as LogTimeMs, period * LOOK_EVERY_MS);
   }
@@ -159,7 +127,7 @@ export class Retention {
   levelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
     if (before >= HISTORY_LEVEL || featureLevel < HISTORY_LEVEL || revision === watermark) return;
-    const first = this.#timeOf((watermark + 1) as Revision);
+    const first = this.timeOf((watermark + 1) as Revision);
     if (logTime - first > NEW_STORE_MS_MAX) this.setRule(KEEP_ALL);
   }
 
@@ -169,16 +137,16 @@ export class Retention {
     this.#applyRule();
   }
 
-  /** Drops the history before `wanted`, which must exist, as far as sinks and the last two minutes allow. */
+  /** Drops the history before `wanted`, which must exist, as far as held revisions and the last two minutes allow. */
   compact(wanted: Revision): void {
     const { watermark, logTime } = this.#state;
     if (wanted <= watermark) return;
-    const oldest = Math.min(wanted, ...this.#holds()) as Revision;
+    const oldest = Math.min(wanted, ...this.#hooks().heldRevisions()) as Revision;
     if (oldest <= watermark) return;
     const youngest = logTime - HISTORY_AGE_MS_MIN;
-    const to = this.#timeOf(oldest) <= youngest ? oldest : this.#presentAt(youngest);
+    const to = this.timeOf(oldest) <= youngest ? oldest : this.#presentAt(youngest);
     if (to <= watermark) return;
-    this.#oldestAt = this.#timeOf(to);
+    this.#oldestAt = this.timeOf(to);
     this.#state.watermark = to;
     this.#save();
   }
@@ -194,22 +162,7 @@ export class Retention {
     this.#state.watermark = revision;
     this.#oldestAt = logTime;
     this.#save();
-    const definitions = this.#definitions;
-    const sinks = Array.from(definitions.ofKind(SINK_KIND), (sink) => ({
-      sink,
-      body: restoredSink(sink.body),
-    }));
-    for (const { sink, body } of sinks) definitions.set(sink.id, body, sink);
-  }
-
-  /** The cursors that hold history. */
-  #holds(): readonly Revision[] {
-    const { logTime, featureLevel } = this.#state;
-    return this.sinks.flatMap(({ name, cursor, revisions, since }) => {
-      if (since === undefined || revisions > HOLD_MAX.revisions) return [];
-      const isOfStandby = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
-      return isOfStandby || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
-    });
+    this.#hooks().historyDropped();
   }
 
   get #spared(): number {
@@ -230,19 +183,19 @@ export class Retention {
     let later = this.#state.revision + 1;
     // Why growing steps: usually little can be dropped, and it begins at the watermark.
     for (let step = 1; known + step < later; step *= 2) {
-      if (this.#timeOf((known + step) as Revision) > time) later = known + step;
+      if (this.timeOf((known + step) as Revision) > time) later = known + step;
       else known += step;
     }
     while (later - known > 1) {
       const middle = Math.floor((known + later) / 2);
-      if (this.#timeOf(middle as Revision) > time) later = middle;
+      if (this.timeOf(middle as Revision) > time) later = middle;
       else known = middle;
     }
     return known as Revision;
   }
 
   /** Log time of a revision above the watermark. */
-  #timeOf(revision: Revision): LogTimeMs {
+  timeOf(revision: Revision): LogTimeMs {
     const from = changeKey(revision, 0);
     const [change] = this.#store.scan({ from, to: changeKey(revision, 1) });
     assert(change !== undefined, 'a revision without a change');

@@ -1,10 +1,14 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { SinkTable } from '@kvstore/features/sinks/apply';
 import { logTimeMs, revision } from '@kvstore/std';
-import { DefinitionTable } from './definition-table.ts';
 import { change } from './definitions.test-support.ts';
+import { ExpiryIndex } from './expiry-index.ts';
+import { Keyspace } from './keyspace.ts';
+import { LeaseTable } from './lease-table.ts';
 import { put, TestMachine, write } from './machine.test-support.ts';
+import { openFeatures } from './open-features.ts';
 import { RejectCode } from './outcome.ts';
 import { startOver } from './restore/start-over.ts';
-import { Retention } from './retention.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND, type SinkBody } from './sink-cursors.ts';
 import { SystemState } from './system-state.ts';
 
@@ -39,10 +43,14 @@ test('the lowest cursor holds history against the rule and against a command, al
 test('a hold ends when the first change after its cursor is too old, and history is freed', () => {
   const store = storeOf(9, sink('a', 2), sink('b', 6));
   store.clock(3 * HOUR_MS + HOLD_MAX.ageMs);
-  expect(store.machine.sinks[0]).toMatchObject({ hasGap: false, revisions: 7, since: 3 * HOUR_MS });
+  expect(store.machine.table(SinkTable).all[0]).toMatchObject({
+    hasGap: false,
+    revisions: 7,
+    since: 3 * HOUR_MS,
+  });
   store.clock(3 * HOUR_MS + HOLD_MAX.ageMs + 10_000);
   expect(store.machine.retained.oldest).toBe(6);
-  expect(store.machine.sinks).toMatchObject([{ hasGap: true }, { hasGap: false }]);
+  expect(store.machine.table(SinkTable).all).toMatchObject([{ hasGap: true }, { hasGap: false }]);
 });
 
 test.each([
@@ -52,7 +60,12 @@ test.each([
   const { store } = storeOf(9, sink('a', 2));
   const state = SystemState.load(store);
   state.revision = revision(2 + lag);
-  new Retention(store, state, new DefinitionTable(store, state)).compact(revision(8));
+  const expiry = new ExpiryIndex(store);
+  const leases = new LeaseTable(store, state, expiry);
+  const keyspace = new Keyspace(store, state, expiry, leases, (own) =>
+    openFeatures(APPLY_FEATURES, own, store, state),
+  );
+  keyspace.retention.compact(revision(8));
   expect(state.watermark).toBe(oldest);
 });
 
@@ -60,7 +73,11 @@ test.each<[string, (store: TestMachine) => unknown]>([
   [
     'of a restore from files',
     ({ store }) => [
-      ...startOver(store, { revision: revision(1e9), idBase: 0, logTime: logTimeMs(1) }),
+      ...startOver(store, APPLY_FEATURES, {
+        revision: revision(1e9),
+        idBase: 0,
+        logTime: logTimeMs(1),
+      }),
     ],
   ],
   ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost(revision(1e9), 0)],
@@ -73,7 +90,7 @@ test.each<[string, (store: TestMachine) => unknown]>([
   startAgain(store);
   store.restart();
   const restored = { mode: 'restored', cursor: 0, hasGap: true };
-  expect(store.machine.sinks).toMatchObject([restored, restored]);
+  expect(store.machine.table(SinkTable).all).toMatchObject([restored, restored]);
 });
 
 test('a sink needs feature level 11, a mode and a cursor', () => {

@@ -1,3 +1,4 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, logTimeMs, term } from '@kvstore/std';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { applied, put, TestMachine } from './machine.test-support.ts';
@@ -18,7 +19,7 @@ function entry(index: number, fields: Partial<AppliedEntry> = {}): AppliedEntry 
 
 describe('entries', () => {
   test('are applied in order, each once, without a gap (I13)', () => {
-    const machine = new StateMachine(new MemoryStore());
+    const machine = new StateMachine(new MemoryStore(), APPLY_FEATURES);
     expect(() => machine.apply(entry(2))).toThrow('in order');
     machine.apply(entry(1));
     expect(() => machine.apply(entry(1))).toThrow('in order');
@@ -28,15 +29,15 @@ describe('entries', () => {
   });
 
   test('never go down in term', () => {
-    const machine = new StateMachine(new MemoryStore());
+    const machine = new StateMachine(new MemoryStore(), APPLY_FEATURES);
     machine.apply(entry(1, { term: term(3) }));
     expect(() => machine.apply(entry(2, { term: term(2) }))).toThrow('terms');
   });
 
   test('are known to be applied from the store alone (M26)', () => {
     const store = new MemoryStore();
-    new StateMachine(store).apply(entry(1, { stamp: logTimeMs(50) }));
-    const restarted = new StateMachine(store);
+    new StateMachine(store, APPLY_FEATURES).apply(entry(1, { stamp: logTimeMs(50) }));
+    const restarted = new StateMachine(store, APPLY_FEATURES);
     expect(restarted.appliedIndex).toBe(1);
     expect(restarted.logTime).toBe(50);
     expect(() => restarted.apply(entry(1))).toThrow('in order');
@@ -44,7 +45,7 @@ describe('entries', () => {
 
   test('that are empty write the positions and nothing else', () => {
     const store = new MemoryStore();
-    new StateMachine(store).apply(entry(1));
+    new StateMachine(store, APPLY_FEATURES).apply(entry(1));
     expect(store.pairs().map(({ key }) => key)).toEqual([META_KEY]);
     expect(store.writes).toBe(1);
   });
@@ -129,7 +130,7 @@ describe('a broken command', () => {
 
 describe('the state', () => {
   test('of an empty store is before everything', () => {
-    const machine = new StateMachine(new MemoryStore());
+    const machine = new StateMachine(new MemoryStore(), APPLY_FEATURES);
     expect(machine.revision).toBe(0);
     expect(machine.logTime).toBe(0);
     expect(machine.appliedIndex).toBe(0);
@@ -139,11 +140,11 @@ describe('the state', () => {
 
   test('of another feature level is refused', () => {
     const store = new MemoryStore();
-    new StateMachine(store).apply(entry(1));
+    new StateMachine(store, APPLY_FEATURES).apply(entry(1));
     const meta = store.get(META_KEY)?.slice() as Uint8Array;
     meta[1] = FEATURE_LEVEL + 1;
     store.put(META_KEY, meta);
-    expect(() => new StateMachine(store)).toThrow('feature level');
+    expect(() => new StateMachine(store, APPLY_FEATURES)).toThrow('feature level');
   });
 
   test('depends on stamps alone, whatever the replica does meanwhile (M34)', () => {

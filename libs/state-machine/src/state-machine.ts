@@ -20,6 +20,7 @@
 import {
   assert,
   ByteWriter,
+  type ClassOf,
   isCount,
   type LogIndex,
   logIndex,
@@ -27,24 +28,24 @@ import {
   type Revision,
   type Term,
 } from '@kvstore/std';
-import { refusedAsActive } from './active/refusals.ts';
+import type { ApplyFeature } from './apply-feature.ts';
 import { invalidSession } from './command-validity.ts';
+import { levelOfChange } from './commands/change-definition.ts';
 import { levelOf } from './commands/command-codec.ts';
 import type { Batch, Command, WriteCommand } from './commands/command.ts';
 import type { RaiseLevelCommand } from './commands/raise-level.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
 import { invalidReason, writeTypeOf } from './commands/writes.ts';
+import { DefinitionKinds } from './definition-kinds.ts';
 import { Expirer } from './expirer.ts';
 import { ExpiryIndex } from './expiry-index.ts';
+import { ExpiryOf } from './expiry-keys.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { IDS_PER_ENTRY } from './ids.ts';
-import { stepIndexes } from './indexes/index-steps.ts';
-import type { IndexSummary } from './indexes/index-table.ts';
 import { Keyspace, type ReadResult } from './keyspace.ts';
 import { LeaseTable } from './lease-table.ts';
-import { refusedByRole } from './mirror/read-only.ts';
-import { ExpiryOf } from './expiry-keys.ts';
+import { type OpenFeatures, openFeatures } from './open-features.ts';
 import { idempotencyTableKey } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import {
@@ -54,12 +55,17 @@ import {
   SESSION_EXPIRED,
   STALE,
 } from './outcome-codec.ts';
-import { accessChanged, type BatchOutcome, type Outcome, rejected, RejectCode } from './outcome.ts';
+import {
+  accessChanged,
+  type BatchOutcome,
+  type Outcome,
+  RejectCode,
+  rejected,
+  TRANSIENT_REFUSALS,
+} from './outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
-import type { Quota } from '../../features/src/quotas/apply/quota-table.ts';
-import { countUsage } from '../../features/src/quotas/apply/counting.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
-import type { Retained, SinkLag } from './retention.ts';
+import type { Retained } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
@@ -99,7 +105,8 @@ export class StateMachine {
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
   readonly #leaseExpiry: ExpiryIndex;
-  readonly #keyspace: Keyspace;
+  readonly #keyspace: Keyspace<OpenFeatures>;
+  readonly #kinds: DefinitionKinds;
   readonly #sessions: SessionTable;
   readonly #idempotency: IdempotencyTable;
   readonly #expirer: Expirer;
@@ -108,7 +115,11 @@ export class StateMachine {
   readonly #outcomes = new ByteWriter(4096);
 
   /** Continues from the state in the store. An empty store is the state before entry 1. */
-  constructor(stored: OrderedStore, options: StateMachineOptions = {}) {
+  constructor(
+    stored: OrderedStore,
+    features: readonly ApplyFeature[],
+    options: StateMachineOptions = {},
+  ) {
     const store = withRestoredRecords(stored);
     this.#lastRevision = options.lastRevision ?? Infinity;
     const cacheEntriesMax = options.sessionCacheEntriesMax ?? SESSION_CACHE_ENTRIES_MAX;
@@ -117,7 +128,10 @@ export class StateMachine {
     this.#expiry = new ExpiryIndex(store);
     this.#leaseExpiry = new ExpiryIndex(store, ExpiryOf.leases);
     const leases = new LeaseTable(store, this.#state, this.#leaseExpiry);
-    this.#keyspace = new Keyspace(store, this.#state, this.#expiry, leases);
+    this.#keyspace = new Keyspace(store, this.#state, this.#expiry, leases, (keyspace) =>
+      openFeatures(features, keyspace, store, this.#state),
+    );
+    this.#kinds = this.table(DefinitionKinds);
     this.#sessions = new SessionTable(store, this.#state, this.#expiry, cacheEntriesMax);
     this.#idempotency = new IdempotencyTable(store, this.#state, this.#expiry);
     this.#expirer = new Expirer({
@@ -180,23 +194,9 @@ export class StateMachine {
     return this.#keyspace.uploads.totals;
   }
 
-  /** With their usage, in no order. */
-  get quotas(): readonly Quota[] {
-    return this.#keyspace.quotas.all;
-  }
-
-  /** In no order. */
-  get indexes(): readonly IndexSummary[] {
-    return this.#keyspace.indexes.all;
-  }
-
-  /** By name. It reads the store. */
-  get sinks(): readonly SinkLag[] {
-    return this.#keyspace.retention.sinks;
-  }
-
-  get isPrimary(): boolean {
-    return this.#keyspace.mirror.state.role === 'primary';
+  /** Finds the table of a feature. The caller must only read it. */
+  table<Table>(type: ClassOf<Table>): Table {
+    return this.#keyspace.table(type);
   }
 
   get retained(): Retained {
@@ -205,16 +205,11 @@ export class StateMachine {
 
   /** When something expires next: log time should reach this. Undefined if nothing expires. */
   get nextDue(): LogTimeMs | undefined {
-    if (this.#hasSteps) return this.#state.logTime;
+    if (this.#keyspace.features.hasWork()) return this.#state.logTime;
     const { earliest: other = Infinity } = this.#expiry;
     const { earliest: lease = Infinity } = this.#leaseExpiry;
     const earliest = Math.min(other, lease, this.#chunksDue ?? Infinity);
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
-  }
-
-  get #hasSteps(): boolean {
-    const { quotas, indexes, active } = this.#keyspace;
-    return quotas.nextToCount !== undefined || indexes.hasWork || active.hasWork;
   }
 
   /** When the history ends that needs the first of the chunks that were replaced. */
@@ -243,7 +238,7 @@ export class StateMachine {
    * called periodically; true ends the page early.
    */
   query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
-    const { leases, retention, uploads, access, quotas, mirror, indexes, active } = this.#keyspace;
+    const { leases, retention, uploads, access } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -254,10 +249,8 @@ export class StateMachine {
       access,
       counts: this.#keyspace.counts,
       marks: this.#keyspace.marks,
-      mirror,
-      quotas,
-      indexes,
-      active,
+      features: this.#keyspace.features,
+      keyspace: this.#keyspace,
     };
     runQuery(source, query, isTimeUp, writer);
     return writer.view();
@@ -281,21 +274,21 @@ export class StateMachine {
     const { logTime: before } = state;
     if (entry.stamp !== undefined && entry.stamp > before) state.logTime = entry.stamp;
     if (entry.opening) state.openedAt = state.logTime;
-    this.#isBehind = this.#expirer.expireDue(entry.batches.length > 0);
+    const { features } = this.#keyspace;
+    const hasCommands = entry.batches.length > 0;
+    this.#isBehind = this.#expirer.expireDue(hasCommands);
     this.#keyspace.retention.timePassed(before);
-    countUsage(this.#keyspace, entry.batches.length > 0);
-    if (entry.batches.length === 0) stepIndexes(this.#keyspace);
+    features.beginEntry(hasCommands);
     const encoded: Uint8Array[] = [];
     let position = 0;
     for (const batch of entry.batches) {
       encoded.push(this.#applyBatch(batch, position));
       position += batch.commands.length;
     }
-    this.#keyspace.active.endEntry(entry.batches.length > 0);
+    features.endEntry(hasCommands);
     // Why here: the watermark may have risen in this entry.
-    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || this.#hasSteps;
-    this.#keyspace.quotas.flush();
-    this.#keyspace.indexes.flush();
+    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
+    features.flush();
     this.#sessions.flush();
     state.save(this.#store);
     return new AppliedResult(encoded, state.revision);
@@ -312,8 +305,7 @@ export class StateMachine {
     this.#raiseLevel({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
     this.#keyspace.skipIdsTo(idBase);
     this.#keyspace.retention.beginAt(first);
-    this.#keyspace.mirror.startsOver();
-    this.#keyspace.active.stopAll();
+    this.#keyspace.features.startedOver('recovery');
     state.save(this.#store);
   }
 
@@ -370,11 +362,11 @@ export class StateMachine {
   #applyOnce(command: WriteCommand): void {
     const writer = this.#outcomes;
     const type = writeTypeOf(command.kind);
-    if (this.#state.featureLevel < FEATURE_LEVEL && levelOf(command) > this.#state.featureLevel) {
+    if (this.#isAboveLevel(command)) {
       encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, BELOW_LEVEL));
       return;
     }
-    const invalid = invalidReason(command);
+    const invalid = invalidReason(command, this.#kinds);
     if (invalid !== undefined) {
       encodeOutcome(writer, this.#invalid(invalid));
       return;
@@ -384,10 +376,7 @@ export class StateMachine {
       encodeOutcome(writer, accessChanged(this.#state.revision, access));
       return;
     }
-    const refusal =
-      refusedByRole(this.#keyspace, command) ??
-      refusedAsActive(this.#keyspace, command) ??
-      this.#keyspace.schemas.refusal(command, this.#state.revision);
+    const refusal = this.#keyspace.features.refuseCommand(command);
     if (command.idempotencyKey === undefined) {
       encodeOutcome(writer, refusal ?? type.apply(this.#keyspace, command));
       return;
@@ -395,19 +384,14 @@ export class StateMachine {
     const { principal, namespace, idempotencyKey, digest } = command;
     const tableKey = idempotencyTableKey(principal, namespace, idempotencyKey);
     const remembered = this.#idempotency.find(tableKey);
-    // Why only now: the retry of an applied write gets its outcome, whatever role and schemas have become.
+    // Why only now: the retry of an applied write gets its outcome, even if a feature would refuse it now.
     if (remembered === undefined && refusal !== undefined) {
       encodeOutcome(writer, refusal);
     } else if (remembered === undefined) {
       const start = writer.length;
       const outcome = type.apply(this.#keyspace, command);
       encodeOutcome(writer, outcome);
-      // Why not remembered: the same request has to succeed once there is room, and the refusals of a
-      // full namespace must not take space themselves.
-      if (outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded) return;
-      // The gateway validates the patch again, and sends it with the same idempotency key.
-      if (outcome.kind === 'rejected' && outcome.code === RejectCode.valueChanged) return;
-      if (outcome.kind === 'rejected' && outcome.code === RejectCode.indexBuilding) return;
+      if (outcome.kind === 'rejected' && TRANSIENT_REFUSALS.has(outcome.code)) return;
       this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
     } else if (remembered.digest === digest) {
       writer.raw(remembered.outcome);
@@ -415,6 +399,14 @@ export class StateMachine {
       const detail = 'the idempotency key was used for another request';
       encodeOutcome(writer, this.#rejected(RejectCode.idempotencyConflict, detail));
     }
+  }
+
+  #isAboveLevel(command: WriteCommand): boolean {
+    const { featureLevel } = this.#state;
+    if (featureLevel >= FEATURE_LEVEL) return false;
+    if (command.kind !== 'change-definition') return levelOf(command) > featureLevel;
+    const level = levelOfChange(this.#kinds, command);
+    return levelOf({ ...command, level }) > featureLevel;
   }
 
   #registerSession(command: RegisterSessionCommand, position: number): Outcome {

@@ -27,10 +27,10 @@ import { EndedChunks } from './ended-chunks.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { readU64, u64Bytes } from './fixed-fields.ts';
+import type { KeyspaceHooks } from './keyspace-hooks.ts';
 import { after } from './log-time.ts';
 import { chunkKey, UPLOAD_TOTALS_KEY, uploadKey, UPLOADS_END } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
-import type { QuotaTable } from '../../features/src/quotas/apply/quota-table.ts';
 import type { Chunks } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
@@ -52,11 +52,11 @@ export interface Upload {
   readonly chunks: number;
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
-  /** Size of the value that its key had when it began. Absent if that is 0, or the namespace had no quota. */
+  /** Size of the value that its key had when it began. Absent if that is 0, or the namespace was not metered. */
   readonly replaces?: number;
 }
 
-/** What an upload adds to the usage of a quota. So a full namespace can still replace a large value. */
+/** What an upload adds to the usage of its namespace. So a full namespace can still replace a large value. */
 export function chargeOf({ bytes, replaces = 0 }: Pick<Upload, 'bytes' | 'replaces'>): number {
   return Math.max(0, bytes - replaces);
 }
@@ -71,22 +71,25 @@ export interface StagedTotals {
   readonly chunks: number;
 }
 
+/** A function, because the features are opened after this table. */
+type Hooks = () => Pick<KeyspaceHooks, 'isMetered' | 'uploadCharged'>;
+
 export class UploadTable {
   readonly ended: EndedChunks;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
-  readonly #quotas: QuotaTable;
+  readonly #hooks: Hooks;
   /** The last id that was assigned. */
   #last = 0;
   #totals: StagedTotals = { uploads: 0, bytes: 0, chunks: 0 };
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex, quotas: QuotaTable) {
+  constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex, hooks: Hooks) {
     this.#store = store;
     this.#state = state;
     this.#expiry = expiry;
-    this.#quotas = quotas;
+    this.#hooks = hooks;
     this.ended = new EndedChunks(store, state);
     const stored = store.get(UPLOAD_TOTALS_KEY);
     if (stored === undefined) return;
@@ -121,7 +124,7 @@ export class UploadTable {
   begin(namespace: string, replaces: number): Upload {
     const id = Math.max(this.#last + 1, this.#state.nextId());
     this.#last = id;
-    const credit = replaces > 0 && this.#quotas.has(namespace) && { replaces };
+    const credit = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };
     this.#write(upload);
     this.#count({ uploads: 1 });
@@ -145,7 +148,7 @@ export class UploadTable {
     const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#dueAt };
     this.#write(grown);
     this.#count({ bytes: chunk.length, chunks: 1 });
-    this.#quotas.uploaded(upload.namespace, chargeOf(grown) - chargeOf(upload));
+    this.#hooks().uploadCharged(upload.namespace, chargeOf(grown) - chargeOf(upload));
     return grown;
   }
 
@@ -223,7 +226,7 @@ export class UploadTable {
 
   #forget(upload: Upload): void {
     const { id, bytes, dueAt } = upload;
-    this.#quotas.uploaded(upload.namespace, -chargeOf(upload));
+    this.#hooks().uploadCharged(upload.namespace, -chargeOf(upload));
     this.#store.delete(uploadKey(id));
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     this.#count({ uploads: -1, bytes: -bytes });

@@ -10,8 +10,9 @@
  * Invariant: after a transaction that was carried out, none of its uploads is staged.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
-import type { Keyspace, NewValue } from './keyspace.ts';
-import { type Rejected, rejected, RejectCode } from './outcome.ts';
+import type { NewValue } from './key-change.ts';
+import type { Keyspace } from './keyspace.ts';
+import { RejectCode, type Rejected, rejected } from './outcome.ts';
 import type { Chunks } from './stored-record.ts';
 import { chargeOf, type Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';

@@ -25,6 +25,7 @@ export type { Disk, DiskFile } from './disk.ts';
 export { asDiskError, DiskError, systemCodeOf } from './disk-error.ts';
 export type { DiskErrorCode } from './disk-error.ts';
 export { editDistance, nearestName } from './edit-distance.ts';
+export { type ClassOf, Instances } from './instances.ts';
 export { nearestCommand } from './nearest-command.ts';
 export { Semaphore } from './semaphore.ts';
 export { sizeText } from './size-text.ts';

@@ -3,7 +3,9 @@
  * once more from the beginning by a store that never crashed (I14 to I17, S3).
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { EMPTY_MANIFEST, lsmConfig, LsmEngine } from '@kvstore/lsm';
+import type { Entry } from '@kvstore/raft';
 import { type Change, decodeRecord, KEY_RULES, StateMachine } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision, revision } from '@kvstore/std';
 import {
@@ -17,11 +19,10 @@ import {
   MemorySegmentStore,
   type Operation,
 } from '@kvstore/testing';
-import type { Entry } from '@kvstore/raft';
 import {
-  CHANGES_END,
   changeKey,
   changeOf,
+  CHANGES_END,
   decodeIdentity,
   newestVersionKey,
   newestVersionKeyOf,
@@ -76,7 +77,7 @@ export class HistoryInvariants {
     this.#ledger = ledger;
     this.#leases = leases;
     this.#store = store;
-    this.#machine = new StateMachine(store);
+    this.#machine = new StateMachine(store, APPLY_FEATURES);
   }
 
   get hash(): string {

@@ -127,7 +127,9 @@ export class EtcdRoutes implements EtcdRegistry {
   ): void {
     const serve = this.#streaming(name, true, async (request, stream) => {
       const { call, client } = stream.context;
-      const audited = this.#audit?.operation('etcd', name, this.#subjectOf).begin(call);
+      const audited = this.#audit
+        ?.operation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
+        .begin(call);
       audited?.decoded(request, client);
       await open(request as RequestOf<Name>, stream);
       void stream.failed.then((why) => audited?.interrupted(why));

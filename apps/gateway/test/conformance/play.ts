@@ -1,7 +1,7 @@
 /** Plays a case through one protocol. */
 import { Definitions } from '@kvstore/cluster-client';
+import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { KvApi } from '@kvstore/service';
-import { encodeQuotaLimits, quotaId } from '@kvstore/state-machine';
 import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import type { Fields, OperationCases, Step, Write } from './case.ts';
 import type { Driver, Result } from './drivers.ts';

@@ -1,4 +1,5 @@
 import { newMessage, operationOf } from '@kvstore/api';
+import { API_FEATURES } from '@kvstore/features/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { Access, type Call, RequestMonitor, Service, TokenAuthenticator } from '@kvstore/service';
@@ -11,6 +12,7 @@ async function call(credentials: string | undefined, broken?: string) {
   const log = new KvLogger('fatal');
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
+    features: API_FEATURES,
     metrics,
     log,
     client: new MemoryKvClient(),

@@ -1,6 +1,12 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, failure } from '@kvstore/contract';
-import { encodeQuotaLimits, type FoundDefinition, quotaId } from '@kvstore/state-machine';
+import {
+  decodeQuota,
+  encodeQuotaLimits,
+  QUOTA_KIND,
+  quotaId,
+} from '@kvstore/features/quotas/apply';
+import type { FoundDefinition } from '@kvstore/state-machine';
 import { crc32c, encodeUtf8, logTimeMs, type NodeId, revision } from '@kvstore/std';
 import {
   eventually,
@@ -176,7 +182,9 @@ test('a definition of the cluster stays, and a cluster that is held at an older 
     state: new Uint8Array(0),
   });
   for (const keys of [1, 2]) expect(await target.addDefinition(definition(keys))).toBeUndefined();
-  expect(await target.quotas()).toMatchObject([{ namespace: 'limited', limits: { keys: 1 } }]);
+  expect((await target.definitions(QUOTA_KIND)).map(decodeQuota)).toMatchObject([
+    { namespace: 'limited', limits: { keys: 1 } },
+  ]);
 
   const held = async () => failure('UNAVAILABLE', 'Upgrade node-2.');
   const calls = { write: held, query: held, get: held, advanceRevision: held };
@@ -186,7 +194,7 @@ test('a definition of the cluster stays, and a cluster that is held at an older 
     retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
   });
   expect(await older.skipAhead(revision(9), 9)).toBe(false);
-  expect(await older.quotas()).toEqual([]);
+  expect(await older.definitions(QUOTA_KIND)).toEqual([]);
   expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
 });
 

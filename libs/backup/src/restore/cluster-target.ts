@@ -2,20 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Change,
   type Condition,
-  decodeQuota,
   type DefinitionId,
-  definitionLevel,
   type FoundDefinition,
   ID_BASE_LEVEL,
   MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
   type PutOutcome,
-  type Quota,
-  QUOTA_KIND,
   type RangeResult,
   restoredSink,
   type RetentionRule,
@@ -24,7 +21,7 @@ import {
   SINKS_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { type Clock, revision, type Revision } from '@kvstore/std';
+import { type Clock, type Revision, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { presentReader } from '../scratch/cluster-reader.ts';
 import { countQuery } from '../scratch/count-live.ts';
@@ -43,8 +40,8 @@ import {
   write,
   writeIf,
 } from './cluster-writes.ts';
-import type { Retrier } from './retry.ts';
 import { END_MS_MAX, type PresentKey, type RestoreTarget } from './restore-target.ts';
+import type { Retrier } from './retry.ts';
 import type { Settings } from './settings-plan.ts';
 
 export interface ClusterTargetOptions {
@@ -175,15 +172,11 @@ export class ClusterTarget implements RestoreTarget {
     await this.#retrier.until(() => write(this.#client, request, 'retained'));
   }
 
-  async quotas(): Promise<readonly Quota[]> {
-    return (await this.definitions(QUOTA_KIND)).map(decodeQuota);
-  }
-
   definitions(kind: string): Promise<readonly FoundDefinition[]> {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
-      if (this.#isBelow(definitionLevel({ kind, namespace: '', name: '' }))) return [];
+      if (this.#isBelow(DEFINITION_KINDS.of(kind).level(undefined))) return [];
       throw unavailable(found);
     });
   }
@@ -203,7 +196,7 @@ export class ClusterTarget implements RestoreTarget {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
-      if (isFinal || this.#isBelow(definitionLevel(id, body))) return done.detail;
+      if (isFinal || this.#isBelow(DEFINITION_KINDS.of(id.kind).level(body))) return done.detail;
       throw unavailable(done);
     });
   }

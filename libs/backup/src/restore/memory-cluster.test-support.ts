@@ -4,14 +4,12 @@ import { setImmediate } from 'node:timers/promises';
 import {
   DEFAULT_RETENTION,
   type FoundDefinition,
-  type Quota,
   type RetentionRule,
 } from '@kvstore/state-machine';
 import { chain, logIndex, type Revision, SeededRandom, term } from '@kvstore/std';
-import type { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
-import { type BackupRecord, backupIdOf } from '../repository/backup-record.ts';
+import { backupIdOf, type BackupRecord } from '../repository/backup-record.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
 import { Repository } from '../repository/repository.ts';
 import {
@@ -22,6 +20,7 @@ import {
   wholeOf,
 } from '../scratch/history.test-support.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
+import type { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
@@ -86,11 +85,7 @@ export class MemoryCluster implements RestoreTarget {
     this.retention = rule;
   }
 
-  /** Quotas and definitions are tested with a real cluster. */
-  async quotas(): Promise<readonly Quota[]> {
-    return [];
-  }
-
+  /** Definitions are tested with a real cluster. */
   async definitions(): Promise<readonly never[]> {
     return [];
   }

@@ -7,28 +7,24 @@
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
  *   3. A warning names those that the cluster refuses, or has with other content.
  */
-import { isDeepStrictEqual } from 'node:util';
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type DefinitionId,
   type FoundDefinition,
-  INDEX_KIND,
   isHoldName,
-  QUOTA_KIND,
-  restoredSink,
-  SCHEMA_KIND,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import { decodeUtf8, equalBytes, parseJsonText } from '@kvstore/std';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
 
-/** The kinds that a restore reports, by their names in `RestoredSettings`. */
-const KINDS = { quotas: QUOTA_KIND, indexes: INDEX_KIND, schemas: SCHEMA_KIND } as const;
-const SETTINGS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[];
+/** The kinds that the result of a restore mentions. */
+const REPORTED = DEFINITION_KINDS.all.flatMap(({ name, restore: { report } }) =>
+  report === undefined ? [] : { kind: name, report },
+);
 
-export type DefinitionOutcomes = Pick<RestoredSettings, keyof typeof KINDS>;
+export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'limits' | 'retention'>;
 
 const WRITES_AT_ONCE = 64;
 const NAMED_MAX = 20;
@@ -40,11 +36,11 @@ export async function planDefinitions(
   isWhole: boolean,
 ): Promise<DefinitionOutcomes> {
   const outcomes: Record<string, SettingOutcome> = {};
-  for (const setting of SETTINGS) {
-    const own = byId(await cluster.definitions(KINDS[setting]));
-    const old = [...pagesOf(scratch, [KINDS[setting]])].flat();
+  for (const { kind, report } of REPORTED) {
+    const own = byId(await cluster.definitions(kind));
+    const old = [...pagesOf(scratch, [kind])].flat();
     const added = old.filter(({ id }) => !own.has(describe(id)));
-    outcomes[setting] = outcomeOf(added.length, own.size, isWhole);
+    outcomes[report.setting] = outcomeOf(added.length, own.size, isWhole);
   }
   return outcomes;
 }
@@ -62,18 +58,17 @@ export async function copyDefinitions(
   });
   const outcomes: Record<string, SettingOutcome> = {};
   const differing: FoundDefinition[] = [];
-  for (const setting of SETTINGS) {
-    const kind = KINDS[setting];
+  for (const { kind, report } of REPORTED) {
     const present = byId(await cluster.definitions(kind));
     let same = 0;
     for (const old of [...pagesOf(scratch, [kind])].flat()) {
       const own = present.get(describe(old.id));
       if (own === undefined) continue;
-      if (isEquivalent(old, own)) same += 1;
+      if (report.isEquivalent(old.body, own.body)) same += 1;
       else differing.push(old);
     }
     if (same === 0 && refused.some(({ id }) => id.kind === kind)) {
-      outcomes[setting] = present.size > 0 ? 'kept' : 'skipped';
+      outcomes[report.setting] = present.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {
@@ -99,30 +94,24 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   return refused;
 }
 
-/** The body of a schema is a JSON list of its versions. Only the first one is enforced. */
-function isEquivalent(old: FoundDefinition, own: FoundDefinition): boolean {
-  if (old.id.kind !== SCHEMA_KIND) return equalBytes(old.body, own.body);
-  const enforced = ({ body }: FoundDefinition): unknown =>
-    (parseJsonText(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
-  return isDeepStrictEqual(enforced(old), enforced(own));
-}
-
 function byId(all: readonly FoundDefinition[]): ReadonlyMap<string, FoundDefinition> {
   return new Map(all.map((each) => [describe(each.id), each]));
 }
 
 /** No two ids have the same description. */
-function describe({ kind, namespace, name }: DefinitionId): string {
-  const where = namespace === '' ? '' : ` of the namespace ${namespace}`;
-  if (kind === QUOTA_KIND) return `the quota${where}`;
-  if (kind === SCHEMA_KIND) return `the schema for ${JSON.stringify(name)}${where}`;
-  return `the ${kind === SINK_KIND ? 'sink' : kind} ${name}${where}`;
+function describe(id: DefinitionId): string {
+  const where = id.namespace === '' ? '' : ` of the namespace ${id.namespace}`;
+  return `${DEFINITION_KINDS.of(id.kind).describe(id)}${where}`;
 }
 
 function listOf(all: readonly { readonly id: DefinitionId }[]): string {
   const named = all.slice(0, NAMED_MAX).map(({ id }) => describe(id));
   const more = all.length > NAMED_MAX ? `, and ${all.length - NAMED_MAX} more` : '';
   return `${named.join(', ')}${more}`;
+}
+
+export function sinksOf(scratch: ScratchStore): readonly DefinitionId[] {
+  return [...pagesOf(scratch, [SINK_KIND])].flat().map(({ id }) => id);
 }
 
 export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]): readonly string[] {
@@ -135,7 +124,8 @@ export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]):
 }
 
 function asRestored(found: FoundDefinition): FoundDefinition {
-  return found.id.kind === SINK_KIND ? { ...found, body: restoredSink(found.body) } : found;
+  const { convert } = DEFINITION_KINDS.of(found.id.kind).restore;
+  return convert === undefined ? found : { ...found, body: convert(found.body) };
 }
 
 function* pagesOf(

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { openLsmStore } from '@kvstore/sqlite';
 import { decodeResult, KEY_RULES, type RangeResult, StateMachine } from '@kvstore/state-machine';
 import { logIndex, SeededRandom } from '@kvstore/std';
@@ -79,7 +80,7 @@ async function fromFiles(
     onFatal: (error) => expect(error).toBeUndefined(),
   });
   try {
-    const machine = new StateMachine(store);
+    const machine = new StateMachine(store, APPLY_FEATURES);
     expect(store.applied).toEqual(restored.position);
     expect(machine.appliedIndex).toBe(restored.position.index);
     expect([machine.leases, machine.liveSessions(1)]).toEqual([0, []]);

@@ -2,7 +2,6 @@
 import type {
   DefinitionId,
   FoundDefinition,
-  Quota,
   RetentionRule,
   ValueRecord,
 } from '@kvstore/state-machine';
@@ -43,7 +42,6 @@ export interface RestoreTarget {
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
-  quotas(): Promise<readonly Quota[]>;
   entries(namespace: string, prefix: Uint8Array): AsyncIterable<PresentKey>;
   /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { appendCommand, beginBatch, encodeEntryBody, type LogEntry } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import type { LsmConfig, LsmStore } from '@kvstore/lsm';
 import { Applier } from '@kvstore/replica';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
@@ -105,7 +106,7 @@ export class TestHistory {
   private constructor(store: LsmStore, seed: number) {
     this.#random = new SeededRandom(seed);
     this.#store = store;
-    this.#machine = new StateMachine(store);
+    this.#machine = new StateMachine(store, APPLY_FEATURES);
     this.#applier = new Applier(store, this.#machine);
   }
 

@@ -10,9 +10,10 @@
  *   3. After an entry that was applied only in part, the content is never used again.
  */
 import { createHash } from 'node:crypto';
-import { NodeDisk } from '@kvstore/disk';
 import type { LogEntry } from '@kvstore/contract';
+import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import type { LsmConfig, LsmStore, ReceivedSnapshot } from '@kvstore/lsm';
 import { Applier, DivergedError } from '@kvstore/replica';
 import {
@@ -162,11 +163,13 @@ export class ScratchStore {
         await removeOrigin(this.#disk);
         this.#content = undefined;
         await snapshot.install();
-        const { revision, logTime } = new StateMachine(this.#store);
+        const { revision, logTime } = new StateMachine(this.#store, APPLY_FEATURES);
         origin = { manifest: id, revision, logTime };
         await writeOrigin(this.#disk, origin);
       }
-      const machine = new StateMachine(this.#store, { lastRevision: this.#options.lastRevision });
+      const machine = new StateMachine(this.#store, APPLY_FEATURES, {
+        lastRevision: this.#options.lastRevision,
+      });
       this.#content = { origin, machine, applier: new Applier(this.#store, machine) };
     });
   }
@@ -212,7 +215,7 @@ export class ScratchStore {
     const store = this.#store;
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
-    const steps = startOver(store, start);
+    const steps = startOver(store, APPLY_FEATURES, start);
     // Why in the chain: two restores of one backup are different histories.
     const body = encodeUtf8(`restored at ${start.revision}`);
     try {

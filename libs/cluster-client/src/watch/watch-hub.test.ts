@@ -1,5 +1,6 @@
 /** Watchers over two replicas of one log: what each is told is compared with the log itself. */
 import { type Failure, failure } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   type ChangePosition,
   type ChangesQuery,
@@ -24,8 +25,8 @@ import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
 import type { ChangeSource, NextChanges } from './change-source.ts';
 import { WatchHub } from './watch-hub.ts';
 import type { WatchRange } from './watch-range.ts';
-import type { WatchedRevision } from './watched-revision.ts';
 import type { Watch, WatchSink } from './watch.ts';
+import type { WatchedRevision } from './watched-revision.ts';
 
 type Edit = readonly [key: string, value: string | undefined];
 
@@ -43,7 +44,7 @@ class Replicas implements ChangeSource {
 
   constructor(count = 1) {
     this.machines = Array.from({ length: count }, () => {
-      const machine = new StateMachine(new MemoryOrderedStore());
+      const machine = new StateMachine(new MemoryOrderedStore(), APPLY_FEATURES);
       apply(machine, 0, [{ kind: 'register-session', ttlMs: 1e12 }]);
       apply(machine, SESSION, [{ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' }]);
       return machine;

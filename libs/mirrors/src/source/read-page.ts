@@ -12,9 +12,9 @@ import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { clusterOf, type Sink } from '@kvstore/sinks';
 import {
-  definitionLevel,
   type FoundDefinition,
   type MirrorState,
   REGION_CHECKS_LEVEL,
@@ -170,10 +170,12 @@ async function settingsOf(
   request: Request,
   definitions: readonly FoundDefinition[],
 ): Promise<Page> {
-  const unknown = definitions.find(({ id, body }) => definitionLevel(id, body) > request.level);
+  const unknown = definitions.find(
+    ({ id, body }) => DEFINITION_KINDS.of(id.kind).level(body) > request.level,
+  );
   if (unknown !== undefined) {
     refuse(
-      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${definitionLevel(unknown.id, unknown.body)}, and the standby has ${request.level}: upgrade the standby.`,
+      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${DEFINITION_KINDS.of(unknown.id.kind).level(unknown.body)}, and the standby has ${request.level}: upgrade the standby.`,
     );
   }
   const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));

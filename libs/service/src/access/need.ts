@@ -3,8 +3,9 @@
  * which every protocol makes in the same way: so no protocol can forget it, and it holds for exactly
  * the keys that are read or written.
  */
-import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
+import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Branch,
   type IndexQuery,
@@ -91,8 +92,11 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'mirror-apply':
     case 'mirror-control':
     case 'active-active':
-    case 'change-definition':
       return [CLUSTER_WRITE];
+    case 'change-definition':
+      return [
+        { service: 'cluster', verb: DEFINITION_KINDS.of(request.id.kind).permissions.change },
+      ];
     case 'set-access':
       return [CLUSTER_ACCESS];
   }
@@ -172,8 +176,9 @@ export function needsOfQuery(query: Query): readonly Need[] {
       return NOTHING;
     case 'retention':
     case 'mirror':
-    case 'definitions':
       return [CLUSTER_READ];
+    case 'definitions':
+      return ofDefinitions(query.prefix[0]);
     case 'active':
       return query.after === undefined
         ? [CLUSTER_READ]
@@ -181,6 +186,13 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'access':
       return [CLUSTER_ACCESS];
   }
+}
+
+/** Without a kind, the query reads the definitions of all kinds. */
+function ofDefinitions(kind: string | undefined): readonly Need[] {
+  const kinds = kind === undefined ? DEFINITION_KINDS.all : [DEFINITION_KINDS.of(kind)];
+  const verbs = new Set(kinds.map(({ permissions }) => permissions.read));
+  return Array.from(verbs, (verb) => ({ service: 'cluster', verb }));
 }
 
 function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {

@@ -2,9 +2,9 @@
 import type { Anchor, AnchorStore } from '@kvstore/audit';
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { FailureException } from '@kvstore/contract';
+import { AUDIT_ANCHORS_KIND } from '@kvstore/state-machine';
 import type { Handler } from '../operations/operation.ts';
 
-const KIND = 'audit-anchors';
 const TIMEOUT_MS = 10_000;
 
 /** `client`: of the gateway itself. */
@@ -12,7 +12,7 @@ export function anchorStore(client: KvClient): AnchorStore {
   const definitions = new Definitions(client, 'audit');
   return {
     async list() {
-      const found = await definitions.list(KIND, TIMEOUT_MS);
+      const found = await definitions.list(AUDIT_ANCHORS_KIND, TIMEOUT_MS);
       if ('code' in found) throw new FailureException(found);
       return found.map(({ id, version, body }) => ({
         gateway: id.name,
@@ -21,7 +21,7 @@ export function anchorStore(client: KvClient): AnchorStore {
       }));
     },
     async set(gateway, version, anchors) {
-      const id = { kind: KIND, namespace: '', name: gateway };
+      const id = { kind: AUDIT_ANCHORS_KIND, namespace: '', name: gateway };
       const done = await (anchors === undefined
         ? definitions.delete(id, version, TIMEOUT_MS)
         : definitions.set(id, Buffer.from(JSON.stringify(anchors)), version, TIMEOUT_MS));
@@ -32,7 +32,7 @@ export function anchorStore(client: KvClient): AnchorStore {
 
 export const auditAnchors: Handler<'AuditAnchors'> = async (_request, context) => {
   const { client, principal, timeoutMs } = context;
-  const found = await new Definitions(client, principal).list(KIND, timeoutMs);
+  const found = await new Definitions(client, principal).list(AUDIT_ANCHORS_KIND, timeoutMs);
   if ('code' in found) return found;
   return { anchors: found.flatMap(({ body }) => anchorsIn(body)) };
 };

@@ -12,6 +12,7 @@ import type { Access } from '../access/access.ts';
 import type { Caller, Credentials } from '../auth/authenticator.ts';
 import { readCredentials } from '../auth/credentials.ts';
 import { clientAddressOf, type RequestFacts } from '../monitoring/request-log.ts';
+import type { AuditTraits } from '../operations/traits.ts';
 import type { WatchOutput } from '../watch/watch-output.ts';
 import { deniedKeysOf, KEYS_MAX, parametersOf, type Subject, subjectOf } from './subject.ts';
 
@@ -32,7 +33,7 @@ interface Operation {
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
   readonly isChange: boolean;
-  /** Set for an operation that our API does not declare. */
+  /** Default: `subjectOf` of `subject.ts`. */
   readonly subjectOf?: ((input: object, output?: object) => Subject) | undefined;
 }
 
@@ -58,14 +59,15 @@ export class RequestAudit {
     this.#access = access;
   }
 
-  operation(protocol: string, name: string, ownSubjectOf?: Operation['subjectOf']): OperationAudit {
-    const declared = ownSubjectOf ? undefined : operationNames.find((each) => each === name);
+  operation(protocol: string, handlerName: string, traits: AuditTraits = {}): OperationAudit {
+    const { name = handlerName } = traits;
+    const declared = operationNames.find((each) => each === name);
     const route = declared && operationOf(declared).routes[0];
-    const isAdministrative = route?.path.startsWith('/api/v1/admin/') === true || name === 'WhoAmI';
+    const isAdministrative =
+      traits.isAdministrative ?? route?.path.startsWith('/api/v1/admin/') === true;
     const kind = isAdministrative ? 'admin_operations' : 'data_access';
-    // Every gateway of the other region asks for it once a second.
-    const event = this.log.events.has(kind) && name !== 'FailoverStatus' ? kind : undefined;
-    const isRead = route?.method === 'GET' || name === 'SchemaCheck';
+    const event = this.log.events.has(kind) && traits.isRoutine !== true ? kind : undefined;
+    const isRead = traits.isRead ?? route?.method === 'GET';
     const isChange = event === 'admin_operations' && !isRead;
     const operation = {
       protocol,
@@ -73,7 +75,7 @@ export class RequestAudit {
       event,
       isAdministrative,
       isChange,
-      subjectOf: ownSubjectOf,
+      subjectOf: traits.subjectOf,
     } as const;
     return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
   }

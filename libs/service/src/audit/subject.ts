@@ -2,7 +2,7 @@
  * What the audit log says about the input of an operation. Fields are selected by name, so text in a
  * field that is added to the API later is not recorded until it is listed here.
  */
-import type { RequestOf } from '@kvstore/api';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { textOf } from '../operations/entry.ts';
 import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
@@ -60,13 +60,8 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   'prefix',
   'from',
   'name',
-  'destination',
-  'after',
-  'on_gap',
-  'reader',
   'if_cluster',
-  'compatibility',
-  'fields',
+  ...DEFINITION_KINDS.all.flatMap(({ audit }) => audit.textFields),
 ]);
 
 /** Of an operation on keys, leases or locks. */
@@ -74,22 +69,6 @@ export function subjectOf(operation: string, input: object): Subject {
   if (operation === 'Put') return oneKey(input as PutInput);
   if (operation === 'Get') return oneKey((input as GetInput).read);
   if (operation === 'Delete') return oneKey((input as DeleteInput).command);
-  if (operation === 'IndexQuery') {
-    // What it searches for is a part of a value, and values are never recorded.
-    const { namespace, name } = input as { namespace: string; name: string };
-    return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
-  }
-  if (operation === 'Traverse') {
-    // Its `start` has fields of values, not the first key of a range.
-    const { namespace, index, revision } = input as RequestOf<'Traverse'>;
-    const parameters = { index, revision: revision || undefined };
-    return { namespace: namespace || DEFAULT_NAMESPACE, parameters };
-  }
-  if (operation === 'SeriesGet' || operation === 'SeriesDelete') {
-    const { namespace, name, from, to, revision } = input as RequestOf<'SeriesGet'>;
-    const given = Object.entries({ from, to, revision }).filter(([, value]) => value);
-    return { namespace: namespace || DEFAULT_NAMESPACE, keys: [name], parameters: objectOf(given) };
-  }
   const message = input as Message;
   const items = KEY_FIELDS.flatMap((field) => message[field] || []) as (string | { key: string })[];
   const keys = [...new Set(items.map((item) => (typeof item === 'string' ? item : item.key)))];
@@ -126,6 +105,6 @@ export function deniedKeysOf(output: object): readonly string[] | undefined {
   return denied?.length ? denied.map(({ key }) => key) : undefined;
 }
 
-function objectOf(fields: readonly (readonly [string, unknown])[]): object | undefined {
+export function objectOf(fields: readonly (readonly [string, unknown])[]): object | undefined {
   return fields.length === 0 ? undefined : Object.fromEntries(fields);
 }

@@ -1,15 +1,11 @@
-/** The handler of each operation. The build fails until a declared method is registered here. */
+/** The handlers that belong to no feature. The build fails until a declared method is registered here or by a feature. */
 import { auditAnchors } from '../audit/anchor-store.ts';
 import { accessHandlers } from './access.ts';
-import { activeHandlers } from './active.ts';
-import { analyticsHandlers } from './analytics.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
 import { encryptionHandlers } from './encryption.ts';
-import { failoverStatus } from './failover.ts';
 import { history } from './history.ts';
-import { indexHandlers } from './indexes.ts';
 import { init } from './init.ts';
 import { invite } from './invite.ts';
 import { deleteKey, get, put } from './key.ts';
@@ -19,30 +15,22 @@ import { list } from './list.ts';
 import { lockHandlers } from './locks.ts';
 import { memberHandlers } from './members.ts';
 import { metrics } from './metrics.ts';
-import { mirrorHandlers } from './mirrors.ts';
 import { namespaces } from './namespaces.ts';
 import type { Handlers } from './operation.ts';
-import { quotaHandlers } from '../../../features/src/quotas/api/handlers.ts';
-import { compact, retention, setRetention } from './retention.ts';
-import { schemaHandlers } from './schemas.ts';
-import { seriesHandlers } from './series.ts';
 import { patch } from './patch.ts';
+import { compact, retention, setRetention } from './retention.ts';
 import { setTtl } from './set-ttl.ts';
-import { sinkHandlers } from './sinks.ts';
 import { status } from './status.ts';
 import { transaction } from './transaction.ts';
 
-export const handlers: Handlers = {
+export const coreHandlers = {
   Put: put,
   Get: get,
   Delete: deleteKey,
   List: list,
   ListAll: listAll,
   History: history,
-  ...indexHandlers,
   Namespaces: namespaces,
-  ...analyticsHandlers,
-  ...seriesHandlers,
   Status: status,
   Metrics: metrics,
   Advice: async (...call) => (await import('../advice/advice.ts')).advice(...call),
@@ -59,17 +47,10 @@ export const handlers: Handlers = {
   SetRetention: setRetention,
   Compact: compact,
   AuditAnchors: auditAnchors,
-  ...quotaHandlers,
-  ...schemaHandlers,
-  Traverse: async (...call) => (await import('../graphs/traverse.ts')).traverse(...call),
-  ...sinkHandlers,
-  ...mirrorHandlers,
-  FailoverStatus: failoverStatus,
-  ...activeHandlers,
   ...memberHandlers,
   Init: init,
   Invite: invite,
   ...encryptionHandlers,
   ...backupHandlers,
   ...accessHandlers,
-};
+} satisfies Partial<Handlers>;

@@ -14,4 +14,5 @@ export const indexHandlers = {
   IndexGet: async (...call) => (await admin()).get(...call),
   IndexList: async (...call) => (await admin()).list(...call),
   IndexRemove: async (...call) => (await admin()).remove(...call),
-} satisfies Pick<Handlers, Extract<keyof Handlers, `Index${string}`>>;
+  Traverse: async (...call) => (await import('../graphs/traverse.ts')).traverse(...call),
+} satisfies Pick<Handlers, 'Traverse' | Extract<keyof Handlers, `Index${string}`>>;

@@ -8,7 +8,7 @@ import type { NodeId } from '@kvstore/std';
 import { membersDocument } from '../status/members-document.ts';
 import type { Handler, Handlers, OperationContext } from './operation.ts';
 
-interface MemberFields {
+export interface MemberFields {
   readonly node: string;
   readonly priority: number;
 }

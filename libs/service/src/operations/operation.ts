@@ -9,11 +9,12 @@ import type {
   FeedSource,
   GetRequest,
   KvClient,
+  NodeStatus,
   PutRequest,
 } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import type { Instances, Revision } from '@kvstore/std';
 import type { Logins } from '../access/logins.ts';
 import type { RestoreAccess } from '../access/restore-access.ts';
 import type { Store, Stores } from '../access/stores.ts';
@@ -83,6 +84,9 @@ export interface OperationContext extends Store {
   /** See `Authenticator`. */
   readonly logins?: Logins | undefined;
   readonly restoreAccess: RestoreAccess;
+  readonly features: readonly StatusSource[];
+  /** What the features keep for this gateway. */
+  readonly featureState: Instances;
   readonly sinks: SinkContext;
   readonly schemas: SchemaGate;
   /** Time limit for the whole operation. Already checked. */
@@ -97,6 +101,13 @@ export type Handler<Name extends HandlerName> = (
   request: InputOf<Name>,
   context: OperationContext,
 ) => Promise<OutputOf<Name> | Failure>;
+
+export interface StatusSource {
+  /** Returns its members of the reply to `Status`. */
+  status?(nodes: readonly NodeStatus[], context: OperationContext): ReplyOf<'Status'>;
+}
+
+export type Endpoint<C extends Call, Answer = void> = (call: C) => Promise<Answer>;
 
 export type Handlers = { readonly [Name in HandlerName]: Handler<Name> };
 

@@ -103,7 +103,7 @@ export class Watches {
     output: WatchOutput,
     subjectOf: () => Subject,
   ): Watching {
-    const audited = this.#audit?.operation('etcd', 'Watch', subjectOf).begin(call);
+    const audited = this.#audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
     audited?.decoded(target, client);
     const open = this.#open.etcd;
     const to = audited?.watching(output) ?? output;

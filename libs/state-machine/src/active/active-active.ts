@@ -18,18 +18,20 @@ import {
   DecodeError,
   decodeUtf8,
   encodeUtf8,
-  revision,
   type Revision,
+  revision,
 } from '@kvstore/std';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import { utf8Length } from '../fixed-fields.ts';
+import { IndexTable } from '../indexes/index-table.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
-import { rejected, RejectCode } from '../outcome.ts';
-import { ACTIVE_LEVEL, type ActiveState } from './active-table.ts';
+import { MirrorTable } from '../mirror/mirror-table.ts';
+import { RejectCode, rejected } from '../outcome.ts';
+import { ACTIVE_LEVEL, type ActiveState, ActiveTable } from './active-table.ts';
 import { merge, slotOf } from './merge.ts';
 
 export type ActiveAction =
@@ -86,7 +88,7 @@ export const activeActive: WriteType<ActiveActiveCommand> = {
     return isLong ? `a problem has at most ${PROBLEM_BYTES_MAX} bytes` : undefined;
   },
   apply(keyspace, { namespace, action }) {
-    const { active } = keyspace;
+    const active = keyspace.table(ActiveTable);
     const state = active.find(namespace);
     if ('step' in action && (state?.phase !== 'running' || state.step !== action.step)) {
       return rejected(RejectCode.conditionFailed, keyspace.revision, 'another step came first');
@@ -106,7 +108,7 @@ function carryOut(
   state: ActiveState,
   action: Exclude<ActiveAction, Add>,
 ): string | undefined {
-  const { active } = keyspace;
+  const active = keyspace.table(ActiveTable);
   const { namespace, step } = state;
   if (action.kind === 'offer') {
     active.update(namespace, { offered: state.clock });
@@ -132,7 +134,10 @@ function carryOut(
 }
 
 function add(keyspace: Keyspace, namespace: string, action: Add): string | undefined {
-  const { active, leases, indexes, mirror } = keyspace;
+  const { leases } = keyspace;
+  const active = keyspace.table(ActiveTable);
+  const indexes = keyspace.table(IndexTable);
+  const mirror = keyspace.table(MirrorTable);
   const { epoch, peer, winsTies, backlogMax, emptyAt } = action;
   const before = active.find(namespace);
   if (before?.phase === 'removed') return 'its former backlog is still being freed: try again';

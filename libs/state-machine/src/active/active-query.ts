@@ -20,6 +20,7 @@ import { decodeRecord, readModRevision, readVersion, type StoredRecord } from '.
 import {
   type ActivePosition,
   type ActiveState,
+  type ActiveTable,
   readActivePosition,
   readActiveState,
   writeActivePosition,
@@ -32,6 +33,10 @@ export interface ActiveQuery {
   readonly namespace: string;
   /** Undefined: no writes. */
   readonly after: ActivePosition | undefined;
+}
+
+interface ActiveSource extends Pick<Source, 'store' | 'state' | 'uploads'> {
+  readonly active: ActiveTable;
 }
 
 export interface ActiveResult {
@@ -76,7 +81,7 @@ export function readActiveResult(reader: ByteReader): ActiveResult {
 
 /** Appends the result. */
 export function runActiveQuery(
-  source: Source,
+  source: ActiveSource,
   { namespace, after }: ActiveQuery,
   slice: Slice,
   writer: ByteWriter,
@@ -101,10 +106,10 @@ class Page {
   readonly writes: StampedWrite<Uint8Array>[] = [];
   next: ActivePosition;
   more = false;
-  readonly #source: Source;
+  readonly #source: ActiveSource;
   #room: number = RESULT_MAX.bytes;
 
-  constructor(source: Source, after: ActivePosition) {
+  constructor(source: ActiveSource, after: ActivePosition) {
     this.#source = source;
     this.next = after;
   }

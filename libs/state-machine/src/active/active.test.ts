@@ -1,10 +1,11 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, revision } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { change } from '../definitions.test-support.ts';
 import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts';
 import { del, put, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
-import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
 import { startOver } from '../restore/start-over.ts';
 import { SCHEMA_KIND } from '../schema-digests.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';
@@ -166,7 +167,7 @@ test.each<[string, (side: Side) => unknown]>([
   [
     'a restore from files',
     (side) => [
-      ...startOver(side.store, {
+      ...startOver(side.store, APPLY_FEATURES, {
         revision: revision(9e9),
         idBase: 0,
         logTime: side.machine.logTime,

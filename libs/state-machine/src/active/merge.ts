@@ -9,7 +9,7 @@ import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
 import type { MirroredChange, MirrorItem } from '../mirror/items.ts';
-import { type ActiveState, STAMP_MAX } from './active-table.ts';
+import { type ActiveState, ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
@@ -20,7 +20,7 @@ export function merge(
   state: ActiveState,
   bytes: Uint8Array,
 ): string | undefined {
-  const { active } = keyspace;
+  const active = keyspace.table(ActiveTable);
   const { namespace } = state;
   const part = partOf(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
@@ -55,7 +55,8 @@ export function merge(
   return undefined;
 }
 
-export function slotOf({ active }: Keyspace, { namespace }: ActiveState): UploadSlot {
+export function slotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
+  const active = keyspace.table(ActiveTable);
   return {
     get state() {
       const id = active.find(namespace)?.upload;

@@ -41,7 +41,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   }),
   invalidReason: ({ to }) =>
     to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,
-  apply({ retention, revision: present, keys: all, leases, mirror, featureLevel }, { to }) {
+  apply({ retention, revision: present, keys: all, leases, features, featureLevel }, { to }) {
     if (to <= present) {
       const detail = `revision ${to} is not above the present one, ${present}`;
       return rejected(RejectCode.invalidArgument, present, detail);
@@ -51,7 +51,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     if (keys > 0)
       return rejected(RejectCode.notEmpty, present, `the store is not empty (keys: ${keys})`);
     retention.beginAt(to);
-    mirror.startsOver();
+    features.startedOver('restore');
     return { kind: 'retained', ...retention.retained };
   },
 };

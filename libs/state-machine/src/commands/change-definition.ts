@@ -15,28 +15,17 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { invalidTtl, isNamespace } from '../command-validity.ts';
+import { DefinitionKinds } from '../definition-kinds.ts';
 import {
   DEFINITION_BYTES_MAX,
   type DefinitionId,
-  DEFINITIONS_LEVEL,
   DEFINITIONS_PER_KIND_MAX,
   readDefinitionId,
   writeDefinitionId,
 } from '../definition-table.ts';
 import { utf8Length } from '../fixed-fields.ts';
-import {
-  INDEX_KIND,
-  INDEXES_LEVEL,
-  INDEXES_PER_NAMESPACE_MAX,
-  invalidIndex,
-  levelOfIndex,
-} from '../indexes/index-spec.ts';
-import { setIndex } from '../indexes/index-steps.ts';
-import { type Outcome, rejected, RejectCode } from '../outcome.ts';
-import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../../../features/src/quotas/apply/quota-table.ts';
-import { setQuota } from '../../../features/src/quotas/apply/counting.ts';
-import { levelOfSchema, SCHEMA_KIND } from '../schema-digests.ts';
-import { invalidSink, SINK_KIND, SINKS_LEVEL } from '../sink-cursors.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { type Outcome, RejectCode, rejected } from '../outcome.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
@@ -54,6 +43,8 @@ export interface ChangeDefinitionCommand extends Write {
   /** The version that it must have. 0: it must not exist. Undefined: any. */
   readonly ifVersion: number | undefined;
   readonly change: DefinitionChange;
+  /** The result of `levelOfChange`, for the header of the command. Apply computes it again. */
+  readonly level: number;
 }
 
 const Action = { set: 1, delete: 2, claim: 3 } as const;
@@ -64,7 +55,7 @@ const NOTHING = new Uint8Array(0);
 
 export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   number: 20,
-  level: ({ id, change }) => definitionLevel(id, change.kind === 'set' ? change.body : undefined),
+  level: ({ level }) => level,
   bytesMax: ({ change }) =>
     onKeyBytesMax(change.kind === 'set' ? change.body : NOTHING, []) + FIELDS_BYTES_MAX,
   encode(writer, { id, ifVersion, change }) {
@@ -73,7 +64,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
     else writer.u8(1).u64(ifVersion);
     writeChange(writer, change);
   },
-  decode: (reader, origin) => ({
+  decode: (reader, origin, level) => ({
     kind: 'change-definition',
     ...origin,
     idempotencyKey: undefined,
@@ -81,10 +72,12 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
     id: readDefinitionId(reader),
     ifVersion: reader.flag() ? reader.u64() : undefined,
     change: readChange(reader),
+    level,
   }),
-  invalidReason: invalidDefinitionChange,
+  invalidReason: (command, kinds) => invalidDefinitionChange(kinds, command),
   apply(keyspace, { id, ifVersion, change }) {
-    const { definitions, indexes, quotas, revision } = keyspace;
+    const { definitions, revision } = keyspace;
+    const { effects } = keyspace.table(DefinitionKinds).of(id.kind);
     const present = definitions.find(id);
     const version = present?.version ?? 0;
     const unmet = (detail: string): Outcome =>
@@ -100,27 +93,16 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
     }
     switch (change.kind) {
       case 'set': {
-        if (present === undefined && !definitions.hasRoom(id.kind)) {
-          const detail = `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
-          return rejected(RejectCode.definitionsFull, revision, detail);
-        }
-        if (present === undefined && id.kind === INDEX_KIND && !indexes.hasRoom(id.namespace)) {
-          const detail = `a namespace has at most ${INDEXES_PER_NAMESPACE_MAX} indexes`;
-          return rejected(RejectCode.definitionsFull, revision, detail);
-        }
-        if (id.kind === QUOTA_KIND)
-          setQuota(keyspace, id.namespace, decodeQuotaLimits(change.body));
-        if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, change.body);
+        const full = present === undefined ? fullReason(keyspace, id) : undefined;
+        if (full !== undefined) return rejected(RejectCode.definitionsFull, revision, full);
         const next = definitions.set(id, change.body, present);
-        if (id.kind === INDEX_KIND) setIndex(keyspace, id, change.body, next);
+        effects?.set(keyspace, id, change.body, next);
         return changed(next);
       }
       case 'delete':
         if (present === undefined) return changed(0);
         definitions.delete(present);
-        if (id.kind === QUOTA_KIND) quotas.delete(id.namespace);
-        if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, undefined);
-        if (id.kind === INDEX_KIND) indexes.delete(id);
+        effects?.delete(keyspace, id);
         return changed(0);
       case 'claim':
         if (present === undefined) return unmet('there is no such definition');
@@ -133,18 +115,26 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   },
 };
 
-/** The feature level from which a definition can be stored. Without a body: the lowest of its kind. */
-export function definitionLevel({ kind }: DefinitionId, body?: Uint8Array): number {
-  if (kind === SCHEMA_KIND) return levelOfSchema(body);
-  if (kind === INDEX_KIND) return body === undefined ? INDEXES_LEVEL : levelOfIndex(body);
-  return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
+function fullReason(keyspace: Keyspace, id: DefinitionId): string | undefined {
+  if (!keyspace.definitions.hasRoom(id.kind)) {
+    return `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
+  }
+  return keyspace.table(DefinitionKinds).of(id.kind).effects?.fullReason?.(keyspace, id);
+}
+
+/** The lowest feature level that allows the change. */
+export function levelOfChange(
+  kinds: DefinitionKinds,
+  { id, change }: Pick<ChangeDefinitionCommand, 'id' | 'change'>,
+): number {
+  return kinds.of(id.kind).level(change.kind === 'set' ? change.body : undefined);
 }
 
 /** Why the change is invalid. A gateway checks this first, because only valid ones can be encoded. */
-export function invalidDefinitionChange({
-  id,
-  change,
-}: Pick<ChangeDefinitionCommand, 'id' | 'change'>): string | undefined {
+export function invalidDefinitionChange(
+  kinds: DefinitionKinds,
+  { id, change }: Pick<ChangeDefinitionCommand, 'id' | 'change'>,
+): string | undefined {
   if (!isNamespace(id.kind) || (id.namespace !== '' && !isNamespace(id.namespace))) {
     return 'the kind and namespace of a definition must match [a-z0-9][a-z0-9._-]{0,62}';
   }
@@ -157,9 +147,7 @@ export function invalidDefinitionChange({
   if (change.body.length > DEFINITION_BYTES_MAX) {
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
-  if (id.kind === INDEX_KIND) return invalidIndex(id, change.body);
-  if (id.kind === SINK_KIND) return invalidSink(id, change.body);
-  return id.kind === QUOTA_KIND ? invalidQuota(id, change.body) : undefined;
+  return kinds.of(id.kind).invalidReason(id, change.body);
 }
 
 function writeChange(writer: ByteWriter, change: DefinitionChange): void {

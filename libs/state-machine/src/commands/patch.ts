@@ -8,9 +8,8 @@
 import { invalidKey, invalidTtl } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
 import { PATCH_LEVEL } from '../feature-level.ts';
-import { putRefusedByIndex } from '../indexes/index-refusals.ts';
-import { rejected, RejectCode } from '../outcome.ts';
-import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
+import { RejectCode, rejected } from '../outcome.ts';
+import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import { invalidPatch, mergePatch } from './merge-patch.ts';
 import {
@@ -22,8 +21,8 @@ import {
   writeConditions,
   writeOnce,
 } from './wire-fields.ts';
-import type { OnKey } from './write.ts';
 import type { WriteType } from './write-type.ts';
+import type { OnKey } from './write.ts';
 
 const NUMBER = 31;
 
@@ -94,8 +93,7 @@ export const patch: WriteType<PatchCommand> = {
     const { contentType, tags } = before;
     const content = { value: merged.value, contentType, tags, ttlMs };
     return (
-      putRefusedByIndex(keyspace, at, content) ??
-      putRefusedByQuota(keyspace, at, content.value.length) ??
+      refusedByChecks(keyspace, command.namespace, [{ at, lease: undefined, content }]) ??
       keyspace.put(at, content)
     );
   },

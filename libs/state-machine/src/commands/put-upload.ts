@@ -5,15 +5,15 @@
  *   u16+key · once · conditions · content with an empty value · more · u64 bytes · u32 CRC-32C of the
  *   value · u64 upload · u32 chunks
  */
+import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
-import { putRefusedByIndex } from '../indexes/index-refusals.ts';
-import { refusedByLease } from '../leased-keys.ts';
-import { rejected, RejectCode } from '../outcome.ts';
-import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { RejectCode, rejected, type Rejected } from '../outcome.ts';
 import type { Chunks } from '../stored-record.ts';
-import { chargeOf } from '../upload-table.ts';
+import { chargeOf, type Upload } from '../upload-table.ts';
 import { uploadNotFound } from '../uploads.ts';
+import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,
@@ -29,8 +29,8 @@ import {
   writeMore,
   writeOnce,
 } from './wire-fields.ts';
-import type { OnKey } from './write.ts';
 import type { WriteType } from './write-type.ts';
+import type { OnKey } from './write.ts';
 
 const NUMBER = 16;
 
@@ -77,20 +77,28 @@ export const putUpload: WriteType<PutUploadCommand> = {
   apply(keyspace, command) {
     const { namespace, key, conditions, lease, chunks } = command;
     const at = keyspace.touch(namespace, key);
+    const upload = keyspace.uploads.find(namespace, chunks.upload);
     const refusal =
       refusedBy(keyspace, conditions, at) ??
-      refusedByLease(keyspace, namespace, [{ at, lease }]) ??
-      putRefusedByIndex(keyspace, at, command);
+      refusedByChecks(keyspace, namespace, [{ at, lease, content: command }], {
+        checkUpload: () => refusedByUpload(keyspace, upload, chunks),
+        chargedBytes: () => upload && chargeOf(upload),
+      });
     if (refusal !== undefined) return refusal;
-    const upload = keyspace.uploads.find(namespace, chunks.upload);
-    if (upload === undefined) return uploadNotFound(keyspace);
-    if (upload.chunks !== chunks.count || upload.bytes !== chunks.bytes || chunks.count === 0) {
-      const has = `${upload.chunks} chunks with ${upload.bytes} bytes`;
-      return rejected(RejectCode.invalidArgument, keyspace.revision, `the upload has ${has}`);
-    }
-    const excess = putRefusedByQuota(keyspace, at, upload.bytes, chargeOf(upload));
-    if (excess !== undefined) return excess;
+    assert(upload !== undefined, 'a missing upload has passed the checks');
     keyspace.uploads.take(upload);
     return keyspace.put(at, command);
   },
 };
+
+function refusedByUpload(
+  keyspace: Keyspace,
+  upload: Upload | undefined,
+  expected: Chunks,
+): Rejected | undefined {
+  if (upload === undefined) return uploadNotFound(keyspace);
+  const isComplete = upload.chunks === expected.count && upload.bytes === expected.bytes;
+  if (isComplete && upload.chunks > 0) return undefined;
+  const detail = `the upload has ${upload.chunks} chunks with ${upload.bytes} bytes`;
+  return rejected(RejectCode.invalidArgument, keyspace.revision, detail);
+}

@@ -3,12 +3,9 @@
  *
  *   u16+key · once · conditions · content · (from level 2 on) more
  */
-import type { OnKey } from './write.ts';
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
-import { putRefusedByIndex } from '../indexes/index-refusals.ts';
-import { refusedByLease } from '../leased-keys.ts';
-import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
+import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,
@@ -26,6 +23,7 @@ import {
   writeOnce,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
+import type { OnKey } from './write.ts';
 
 const NUMBER = 1;
 
@@ -75,12 +73,11 @@ export const put: WriteType<PutCommand> = {
   },
   invalidReason: (command) => invalidKey(command.key) ?? invalidContent(command),
   apply(keyspace, command) {
-    const at = keyspace.touch(command.namespace, command.key);
+    const { namespace, lease } = command;
+    const at = keyspace.touch(namespace, command.key);
     return (
       refusedBy(keyspace, command.conditions, at) ??
-      refusedByLease(keyspace, command.namespace, [{ at, lease: command.lease }]) ??
-      putRefusedByIndex(keyspace, at, command) ??
-      putRefusedByQuota(keyspace, at, command.value.length) ??
+      refusedByChecks(keyspace, namespace, [{ at, lease, content: command }]) ??
       keyspace.put(at, command)
     );
   },

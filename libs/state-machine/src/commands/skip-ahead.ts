@@ -44,7 +44,7 @@ export const skipAhead: WriteType<SkipAheadCommand> = {
     keyspace.skipIdsTo(command.idBase);
     if (command.revision > keyspace.revision) {
       keyspace.retention.beginAt(command.revision);
-      keyspace.mirror.startsOver();
+      keyspace.features.startedOver('restore');
     }
     return { kind: 'retained', ...keyspace.retention.retained };
   },

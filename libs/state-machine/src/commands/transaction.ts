@@ -18,18 +18,16 @@ import {
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { type Compare, compareLevel, holds, readCompare, writeCompare } from '../compare.ts';
 import { ETCD_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
-import { refusedByIndex } from '../indexes/index-refusals.ts';
-import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
+import type { KeyAtHand, NewValue } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
 import {
   type FailedCompare,
   type OperationResult,
   type Outcome,
+  RejectCode,
   type Rejected,
   rejected,
-  RejectCode,
 } from '../outcome.ts';
-import { refusedByLease } from '../leased-keys.ts';
-import { type Growth, growthOf, refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { STAMPS_LEVEL, stampTags } from '../stamps.ts';
 import type { ValueRecord } from '../stored-record.ts';
 import {
@@ -42,7 +40,7 @@ import {
   writeUploaded,
   writeUploadIds,
 } from '../uploaded-values.ts';
-import type { Write } from './write.ts';
+import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import { earlierWrites } from './earlier-writes.ts';
 import {
@@ -61,6 +59,7 @@ import {
   writeOnce,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
 
 const NUMBER = 7;
 /** Limit for the operations of both lists together, and for the comparisons. */
@@ -228,14 +227,12 @@ function carryOut(
   // Why first: an expired key is removed here, with its own revision before that of the
   // transaction.
   const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
-  const refusal =
-    refusedByLease(keyspace, namespace, steps) ??
-    addUp(keyspace, steps) ??
-    (uploads && fillIn(uploads, steps)) ??
-    (steps.some(isIndexed) ? refusedByIndex(keyspace, steps.map(writeOf)) : undefined) ??
-    (keyspace.quotas.has(namespace)
-      ? refusedByQuota(keyspace, namespace, netGrowth(steps), uploads?.charged)
-      : undefined);
+  const refusal = refusedByChecks(keyspace, namespace, steps, {
+    resolveValues: () => addUp(keyspace, steps) ?? (uploads && fillIn(uploads, steps)),
+    changes: () => steps.map(writeOf),
+    namesOperations: steps.length > 1,
+    chargedBytes: () => uploads?.charged,
+  });
   if (refusal !== undefined) return refusal;
   uploads?.end();
   const results = keyspace.atOnce(() => runSteps(keyspace, steps, earlierWrites(operations)));
@@ -264,10 +261,6 @@ function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): St
   }
   const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
   return { operation, at, lease: content?.lease, record, content, sum: 0 };
-}
-
-function isIndexed({ at }: Step): boolean {
-  return at.indexed !== undefined;
 }
 
 function writeOf(step: Step): Step | undefined {
@@ -302,17 +295,6 @@ function fillIn(uploads: UploadedValues, steps: readonly Step[]): Rejected | und
     step.content = content;
   }
   return undefined;
-}
-
-function netGrowth(steps: readonly Step[]): Growth {
-  let [keys, bytes] = [0, 0];
-  for (const { operation, at, content } of steps) {
-    if (operation.kind === 'get') continue;
-    const growth = growthOf(at, content?.chunks?.bytes ?? content?.value.length);
-    keys += growth.keys;
-    bytes += growth.bytes;
-  }
-  return { keys, bytes };
 }
 
 /** A result leaves out its record if the earlier ones have left no room for it. */

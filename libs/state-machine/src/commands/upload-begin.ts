@@ -1,6 +1,6 @@
 /**
  * Begins an upload of a value that is too large for one command, and assigns its id. If a condition
- * of the write to come does not hold, or the quota has no room, the command is refused, and the client
+ * of the write to come does not hold, or the namespace has no room, the command is refused, and the client
  * need not send the value. The last command of the upload decides again.
  *
  * Retrying it begins another upload. One that is not completed is removed after an hour.
@@ -9,11 +9,11 @@
  */
 import { invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
-import { putRefusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
+import { growthOf } from '../key-change.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
-import type { OnKey } from './write.ts';
 import type { WriteType } from './write-type.ts';
+import type { OnKey } from './write.ts';
 
 export interface UploadBeginCommand extends OnKey {
   readonly kind: 'upload-begin';
@@ -41,7 +41,9 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
     const at = keyspace.touch(namespace, key);
-    const refusal = refusedBy(keyspace, conditions, at) ?? putRefusedByQuota(keyspace, at, bytes);
+    const refusal =
+      refusedBy(keyspace, conditions, at) ??
+      keyspace.features.refuseGrowth(namespace, growthOf(at, bytes), 0);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
     return uploadOutcome(keyspace.uploads.begin(namespace, at.live?.valueLength ?? 0));

@@ -5,12 +5,11 @@
  *
  *   u64 upload · u32 n · u32+bytes
  */
-import { refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
 import { chargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
-import type { Write } from './write.ts';
 import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
 
 const NO_KEY = new Uint8Array(0);
 
@@ -46,7 +45,7 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     if (upload === undefined) return uploadNotFound(keyspace);
     if (n !== upload.chunks) return uploadOutcome(upload);
     const added = chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
-    const refusal = refusedByQuota(keyspace, namespace, { keys: 0, bytes: added });
+    const refusal = keyspace.features.refuseGrowth(namespace, { keys: 0, bytes: added }, 0);
     if (refusal !== undefined) return refusal;
     if (!uploads.hasRoom(0, bytes.length)) return uploadsFull(keyspace);
     return uploadOutcome(uploads.add(upload, bytes));

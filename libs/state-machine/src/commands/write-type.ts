@@ -3,6 +3,7 @@
  * begin with the same fields, the others belong to the kind.
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
+import type { DefinitionKinds } from '../definition-kinds.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Outcome } from '../outcome.ts';
 import type { Write } from './write.ts';
@@ -21,7 +22,7 @@ export interface WriteType<Command extends Write> {
   /** Throws `DecodeError`. */
   decode(reader: ByteReader, origin: Origin, level: number): Command;
   /** Why the command is invalid. Undefined if it is valid. */
-  invalidReason(command: Command): string | undefined;
+  invalidReason(command: Command, kinds: DefinitionKinds): string | undefined;
   /** Carries the command out. Never throws because of its content. */
   apply(keyspace: Keyspace, command: Command): Outcome;
 }

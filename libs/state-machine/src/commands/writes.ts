@@ -2,6 +2,7 @@
 import { assert } from '@kvstore/std';
 import { activeActive } from '../active/active-active.ts';
 import { invalidWrite } from '../command-validity.ts';
+import type { DefinitionKinds } from '../definition-kinds.ts';
 import { mirrorApply } from '../mirror/mirror-apply.ts';
 import { mirrorControl } from '../mirror/mirror-control.ts';
 import { nestedTransaction } from '../nested/nested-transaction.ts';
@@ -9,16 +10,16 @@ import { advanceRevision } from './advance-revision.ts';
 import { changeDefinition } from './change-definition.ts';
 import type { WriteCommand } from './command.ts';
 import { compact } from './compact.ts';
-import { del } from './delete.ts';
 import { deleteRange } from './delete-range.ts';
+import { del } from './delete.ts';
 import { leaseGrant } from './lease-grant.ts';
 import { leaseImport } from './lease-import.ts';
 import { leaseKeepAlive } from './lease-keep-alive.ts';
 import { leaseRevoke } from './lease-revoke.ts';
 import { markCompacted } from './mark-compacted.ts';
 import { patch } from './patch.ts';
-import { put } from './put.ts';
 import { putUpload } from './put-upload.ts';
+import { put } from './put.ts';
 import { setAccess } from './set-access.ts';
 import { setRetention } from './set-retention.ts';
 import { setTtl } from './set-ttl.ts';
@@ -73,6 +74,6 @@ export function writeTypeByNumber(number: number): WriteType<WriteCommand> | und
 }
 
 /** Why a write is invalid. Undefined if it is valid. */
-export function invalidReason(command: WriteCommand): string | undefined {
-  return invalidWrite(command) ?? writeTypeOf(command.kind).invalidReason(command);
+export function invalidReason(command: WriteCommand, kinds: DefinitionKinds): string | undefined {
+  return invalidWrite(command) ?? writeTypeOf(command.kind).invalidReason(command, kinds);
 }

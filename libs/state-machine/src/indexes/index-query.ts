@@ -18,14 +18,10 @@ import {
   type Revision,
   sharesPrefix,
 } from '@kvstore/std';
+import type { OrderedStore } from '../ordered-store.ts';
 import { ItemWriter } from '../queries/item-writer.ts';
 import { RangeResult } from '../queries/range-result.ts';
-import {
-  type ReadPoint,
-  readReadPoint,
-  type Source,
-  writeReadPoint,
-} from '../queries/read-point.ts';
+import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
 import { RESULT_BYTES_MAX } from '../queries/result.ts';
 import type { Slice } from '../queries/slice.ts';
 import type { RowBounds } from './index-rows.ts';
@@ -39,7 +35,8 @@ import type { Index, IndexTable } from './index-table.ts';
 import { MatchWalk } from './match-walk.ts';
 
 /** Why not a part of `Source`: indexes are built on the walks that queries have. */
-export interface IndexedSource extends Source {
+interface IndexedSource {
+  readonly store: OrderedStore;
   readonly indexes: IndexTable;
 }
 

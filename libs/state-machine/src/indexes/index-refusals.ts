@@ -5,10 +5,11 @@
  * A refusal names no other key and no term: the writer may not be allowed to read them.
  */
 import { equalBytes } from '@kvstore/std';
-import type { KeyAtHand, Keyspace } from '../keyspace.ts';
-import { rejected, RejectCode, type Rejected } from '../outcome.ts';
+import type { KeyAtHand } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../outcome.ts';
 import { termsOnlyIn } from './index-rows.ts';
-import { type Index, nextRow } from './index-table.ts';
+import { type Index, type IndexedKey, IndexTable, nextRow } from './index-table.ts';
 import type { Indexable } from './terms.ts';
 
 export interface IndexedWrite {
@@ -17,13 +18,9 @@ export interface IndexedWrite {
   readonly content: Indexable | undefined;
 }
 
-/** For a write of one key. */
-export function putRefusedByIndex(
-  keyspace: Keyspace,
-  at: KeyAtHand,
-  content: Indexable,
-): Rejected | undefined {
-  return at.indexed && refusedByIndex(keyspace, [{ at, content }]);
+/** The rows of a key, as `IndexTable.lookUp` has found them. */
+export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
+  return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 
 /**
@@ -34,13 +31,13 @@ export function putRefusedByIndex(
 export function refusedByIndex(
   keyspace: Keyspace,
   writes: readonly (IndexedWrite | undefined)[],
-  namesPlaces = writes.length > 1,
+  namesPlaces: boolean,
 ): Rejected | undefined {
   const claims = new Set<string>();
   for (const [place, write] of writes.entries()) {
     if (write?.content === undefined) continue;
     const where = namesPlaces ? `operation ${place}: ` : '';
-    for (const indexed of write.at.indexed ?? []) {
+    for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
       const row = nextRow(indexed, write.content);
       if (typeof row === 'string') {
@@ -97,7 +94,8 @@ export function holderOf(
   term: Uint8Array,
   writes: readonly (IndexedWrite | undefined)[],
 ): Uint8Array | undefined {
-  const { indexes, revision } = keyspace;
+  const { revision } = keyspace;
+  const indexes = keyspace.table(IndexTable);
   return indexes.rows
     .holders(index.rows, term, revision, writes.length + 1)
     .filter((key) => !writes.some((write) => write && equalBytes(write.at.key, key)))

@@ -9,11 +9,12 @@
 import { prefixEnd } from '@kvstore/std';
 import type { DefinitionId } from '../definition-table.ts';
 import type { Keyspace } from '../keyspace.ts';
+import { MirrorTable } from '../mirror/mirror-table.ts';
 import { decodeRecord } from '../stored-record.ts';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
 import type { IndexState } from './index-state.ts';
-import { type Index, rowFor } from './index-table.ts';
+import { type Index, IndexTable, rowFor } from './index-table.ts';
 
 /** Keys or rows in one step. These must never change. A unique index also searches for each term. */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
@@ -41,13 +42,13 @@ export function setIndex(
   body: Uint8Array,
   version: number,
 ): void {
-  const index = keyspace.indexes.set(id, body, version, keyspace.featureLevel);
+  const index = keyspace.table(IndexTable).set(id, body, version, keyspace.featureLevel);
   if (index !== undefined) build(keyspace, index);
 }
 
 /** Takes the step of an entry without commands. Builds come first: users wait for them. */
 export function stepIndexes(keyspace: Keyspace): void {
-  const { indexes } = keyspace;
+  const indexes = keyspace.table(IndexTable);
   if (!indexes.hasWork) return;
   const { nextToBuild: index, nextToDrop: dropped } = indexes;
   if (index !== undefined) build(keyspace, index);
@@ -58,12 +59,13 @@ export function stepIndexes(keyspace: Keyspace): void {
  * A standby gets only the indexes that are ready at its source. Its keys may violate one for a moment,
  * during a resync or while they are older than the definition, and that must not fail its build.
  */
-function isCopy({ mirror }: Keyspace, { state }: Index): boolean {
+function isCopy(keyspace: Keyspace, { state }: Index): boolean {
+  const mirror = keyspace.table(MirrorTable);
   return mirror.state.role === 'standby' || state.isInherited === true;
 }
 
 function build(keyspace: Keyspace, index: Index): void {
-  const { indexes } = keyspace;
+  const indexes = keyspace.table(IndexTable);
   const { rows, expired, leftOut, unreadable, next } = readPage(keyspace, index);
   for (const key of expired) keyspace.touch(index.namespace, key);
   const failed = isCopy(keyspace, index)
@@ -131,6 +133,6 @@ function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
     if (isLive) live.push(key);
   }
   const at = live.length > 0 ? keyspace.takeRevision() : keyspace.revision;
-  for (const key of live) keyspace.indexes.rows.remove(rows, key, at);
-  keyspace.indexes.droppedUpTo(id, next);
+  for (const key of live) keyspace.table(IndexTable).rows.remove(rows, key, at);
+  keyspace.table(IndexTable).droppedUpTo(id, next);
 }

@@ -1,5 +1,6 @@
 /** Single cases of indexes. `model.sampled.test.ts` mixes everything. */
 import { join } from 'node:path';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
@@ -10,6 +11,7 @@ import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
 import { startOver } from '../restore/start-over.ts';
 import { INDEXES_LEVEL } from './index-spec.ts';
+import { IndexTable } from './index-table.ts';
 import {
   addIndex,
   ask,
@@ -174,7 +176,7 @@ test('an index needs its feature level, a valid definition, and room', () => {
 test('after a restore from files an index works, and a build goes on', () => {
   machine.run([UNIQUE, ...users(300), user('brief', 'b', { ttlMs: 1_000 })]);
   machine.run([addIndex('again', ['/mail'])]);
-  const steps = startOver(machine.store, {
+  const steps = startOver(machine.store, APPLY_FEATURES, {
     revision: revision(5_000_000_000),
     idBase: 0,
     logTime: logTimeMs(50_000),
@@ -185,7 +187,7 @@ test('after a restore from files an index works, and a build goes on', () => {
   machine.entry([]);
   const outcomes = machine.run([user('a', 'm1000'), user('a', 'b'), del('k1001')]);
   expect(outcomes).toMatchObject([TAKEN, WRITTEN, {}]);
-  expect(machine.machine.indexes).toMatchObject([{ rows: 300 }, { rows: 300 }]);
+  expect(machine.machine.table(IndexTable).all).toMatchObject([{ rows: 300 }, { rows: 300 }]);
   expect(found(machine, indexQuery('again'))).toEqual(found(machine, indexQuery('mail')));
   const { page } = ask(machine, indexQuery('mail', { equal: ['m1000'] }));
   expect(page?.entries).toMatchObject([{ modRevision: 5_000_000_000 }]);

@@ -5,10 +5,11 @@
 import { compareBytes } from '@kvstore/std';
 import { invalidContent, isNamespace } from '../command-validity.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
+import type { KeyAtHand, NewValue } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
 import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { decodeMirrorItems, type MirroredChange, type MirroredContent } from './items.ts';
-import type { MirrorState } from './mirror-table.ts';
+import { type MirrorState, MirrorTable } from './mirror-table.ts';
 
 /** Remembers the upload that takes the chunks of the next large value. */
 export interface UploadSlot {
@@ -20,7 +21,7 @@ export interface UploadSlot {
 export function applyChanges(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
-  slot: UploadSlot = keyspace.mirror,
+  slot: UploadSlot = keyspace.table(MirrorTable),
 ): string | undefined {
   const invalid = invalidChanges(keyspace, changes, slot);
   if (invalid !== undefined) return invalid;
@@ -37,7 +38,7 @@ export function addChunk(
   keyspace: Keyspace,
   namespace: string,
   bytes: Uint8Array,
-  slot: UploadSlot = keyspace.mirror,
+  slot: UploadSlot = keyspace.table(MirrorTable),
 ): string | undefined {
   const { uploads } = keyspace;
   if (!isNamespace(namespace) || bytes.length === 0 || bytes.length > CHUNK_BYTES_MAX) {
@@ -52,9 +53,10 @@ export function addChunk(
 
 /** The change with the chunks that have come. The next chunk begins another value. */
 export function withItsChunks(
-  { mirror }: Keyspace,
+  keyspace: Keyspace,
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
 ): MirroredChange {
+  const mirror = keyspace.table(MirrorTable);
   const upload = mirror.state.upload?.id ?? 0;
   mirror.update({ upload: undefined });
   return { ...change, kind: 'put-upload', upload };
@@ -62,11 +64,12 @@ export function withItsChunks(
 
 /** Drops what has come of a revision without its end. */
 export function discardIncomplete(keyspace: Keyspace): void {
-  for (const item of keyspace.mirror.takeStaged().flatMap(decodeMirrorItems)) {
-    const upload = item.kind === 'put-upload' && chunksOf(keyspace, item, keyspace.mirror);
+  for (const item of keyspace.table(MirrorTable).takeStaged().flatMap(decodeMirrorItems)) {
+    const upload =
+      item.kind === 'put-upload' && chunksOf(keyspace, item, keyspace.table(MirrorTable));
     if (upload) keyspace.uploads.discard(upload);
   }
-  discardUpload(keyspace, keyspace.mirror);
+  discardUpload(keyspace, keyspace.table(MirrorTable));
 }
 
 export function discardUpload(keyspace: Keyspace, slot: UploadSlot): void {
@@ -112,7 +115,9 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
  * Whether a new key that has expired on its way is written all the same. No read of the present sees it, and it expires with an event.
  * A demoted source reports no expiry, so the sinks that continue at its standby need this one.
  */
-function recordsExpiry({ mirror, featureLevel }: Keyspace, { live }: KeyAtHand): boolean {
+function recordsExpiry(keyspace: Keyspace, { live }: KeyAtHand): boolean {
+  const { featureLevel } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
   return (
     live === undefined && mirror.state.role === 'standby' && featureLevel >= REGION_CHECKS_LEVEL
   );

@@ -12,21 +12,18 @@
  */
 import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
 import { isNamespace } from '../command-validity.ts';
-import {
-  changeDefinition,
-  type DefinitionChange,
-  definitionLevel,
-} from '../commands/change-definition.ts';
+import { changeDefinition, type DefinitionChange } from '../commands/change-definition.ts';
 import { deleteRange } from '../commands/delete-range.ts';
 import { setAccess } from '../commands/set-access.ts';
 import { setRetention } from '../commands/set-retention.ts';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
+import { DefinitionKinds } from '../definition-kinds.ts';
 import { ETCD_LEVEL } from '../feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { after } from '../log-time.ts';
-import { type Outcome, rejected, RejectCode } from '../outcome.ts';
+import { type Outcome, RejectCode, rejected } from '../outcome.ts';
 import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
 import {
   decodeMirrorItems,
@@ -34,8 +31,7 @@ import {
   type MirrorItem,
   writeMirrorItem,
 } from './items.ts';
-import { isLocalDefinition } from './hold-name.ts';
-import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState } from './mirror-table.ts';
+import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState, MirrorTable } from './mirror-table.ts';
 
 export interface MirrorApplyCommand extends Write {
   readonly kind: 'mirror-apply';
@@ -72,7 +68,8 @@ export const mirrorApply: WriteType<MirrorApplyCommand> = {
   }),
   invalidReason: () => undefined,
   apply(keyspace, { turn, step, items }) {
-    const { mirror, revision, logTime } = keyspace;
+    const { revision, logTime } = keyspace;
+    const mirror = keyspace.table(MirrorTable);
     const { state } = mirror;
     if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
       const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
@@ -94,8 +91,8 @@ class Step {
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
-    this.#cursor = keyspace.mirror.state.cursor;
-    this.#outcome = { kind: 'mirrored', turn: keyspace.mirror.state.turn };
+    this.#cursor = keyspace.table(MirrorTable).state.cursor;
+    this.#outcome = { kind: 'mirrored', turn: keyspace.table(MirrorTable).state.turn };
   }
 
   apply(bytes: Uint8Array): Outcome {
@@ -105,7 +102,8 @@ class Step {
       if (invalid !== undefined) break;
     }
     invalid ??= this.#stage();
-    const { mirror, revision } = this.#keyspace;
+    const { revision } = this.#keyspace;
+    const mirror = this.#keyspace.table(MirrorTable);
     mirror.update({ cursor: this.#cursor });
     if (invalid === undefined) return this.#outcome;
     return rejected(RejectCode.invalidArgument, revision, invalid);
@@ -114,7 +112,7 @@ class Step {
   /** Returns why it is invalid. */
   #applyItem(item: MirrorItem): string | undefined {
     const keyspace = this.#keyspace;
-    const { mirror } = keyspace;
+    const mirror = keyspace.table(MirrorTable);
     const { copy } = mirror.state;
     switch (item.kind) {
       case 'put':
@@ -171,11 +169,13 @@ class Step {
         return this.#run(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
       case 'definition': {
         const { id, body } = item;
-        if (isLocalDefinition(id) || definitionLevel(id, body) > keyspace.featureLevel) {
+        const kind = keyspace.table(DefinitionKinds).of(id.kind);
+        const level = kind.level(body);
+        if (!kind.mirror.isCopied(id) || level > keyspace.featureLevel) {
           return `a definition of the kind ${id.kind} cannot be copied`;
         }
         const change: DefinitionChange = body ? { kind: 'set', body } : { kind: 'delete' };
-        const command = { ...ORIGIN, id, ifVersion: undefined, change };
+        const command = { ...ORIGIN, id, ifVersion: undefined, change, level };
         return this.#run(changeDefinition, { kind: 'change-definition', ...command });
       }
       default:
@@ -184,14 +184,14 @@ class Step {
   }
 
   #run<Command extends Write>(type: WriteType<Command>, command: Command): string | undefined {
-    const invalid = type.invalidReason(command);
+    const invalid = type.invalidReason(command, this.#keyspace.table(DefinitionKinds));
     if (invalid !== undefined) return invalid;
     const outcome = type.apply(this.#keyspace, command);
     return outcome.kind === 'rejected' ? outcome.detail : undefined;
   }
 
   #flush(): string | undefined {
-    const { mirror } = this.#keyspace;
+    const mirror = this.#keyspace.table(MirrorTable);
     let changes = this.#pending;
     this.#pending = [];
     if (mirror.state.stagedParts > 0) {
@@ -202,7 +202,8 @@ class Step {
   }
 
   #stage(): string | undefined {
-    const { mirror, featureLevel } = this.#keyspace;
+    const { featureLevel } = this.#keyspace;
+    const mirror = this.#keyspace.table(MirrorTable);
     const { stagedParts } = mirror.state;
     if (this.#pending.length === 0) return undefined;
     if (featureLevel < ETCD_LEVEL && stagedParts === StagedPartsMax.upToLevel16)

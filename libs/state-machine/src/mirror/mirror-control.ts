@@ -17,8 +17,8 @@ import {
   DecodeError,
   decodeUtf8,
   encodeUtf8,
-  revision,
   type Revision,
+  revision,
 } from '@kvstore/std';
 import { isNamespace } from '../command-validity.ts';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
@@ -26,11 +26,18 @@ import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import { TIMED_IDS_LEVEL } from '../ids.ts';
+import { IndexTable } from '../indexes/index-table.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { after } from '../log-time.ts';
-import { rejected, RejectCode } from '../outcome.ts';
+import { RejectCode, rejected } from '../outcome.ts';
 import { discardIncomplete } from './apply-changes.ts';
-import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState, NO_MIRROR } from './mirror-table.ts';
+import {
+  MIRROR_CLAIM_MS,
+  MIRRORS_LEVEL,
+  type MirrorState,
+  MirrorTable,
+  NO_MIRROR,
+} from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';
 
 export type MirrorAction =
@@ -95,7 +102,7 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
     return isValid ? undefined : 'an edge has a range, and a standby has none';
   },
   apply(keyspace, { action }) {
-    const { mirror } = keyspace;
+    const mirror = keyspace.table(MirrorTable);
     const { role } = mirror.state;
     if (action.kind === 'restore' && role !== 'primary') return notPrimary(keyspace, role);
     const refusal = carryOut(keyspace, action);
@@ -106,7 +113,8 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
 
 /** Returns why not. */
 function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined {
-  const { mirror, logTime } = keyspace;
+  const { logTime } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
   const { role, holder, claimExpiresAt, cursor } = mirror.state;
   const isMirror = role === 'standby' || role === 'edge';
   switch (action.kind) {
@@ -138,7 +146,8 @@ function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined 
 }
 
 function follow(keyspace: Keyspace, action: Follow): string | undefined {
-  const { keys, revision: present, retention, leases, mirror } = keyspace;
+  const { keys, revision: present, retention, leases } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
   const { role, source, sourceLineage, namespace, base } = action;
   const discards = action.discards && mirror.state.role !== 'primary';
   if (keys > 0 && !discards) return `the store is not empty (keys: ${keys})`;
@@ -155,7 +164,7 @@ function follow(keyspace: Keyspace, action: Follow): string | undefined {
 }
 
 function advance(keyspace: Keyspace, base: Revision): string | undefined {
-  if (keyspace.mirror.state.role !== 'primary') return 'this store is no primary';
+  if (keyspace.table(MirrorTable).state.role !== 'primary') return 'this store is no primary';
   if (base <= keyspace.revision) return undefined;
   keyspace.retention.beginAt(base);
   keyspace.leases.skipIdsTo(base);
@@ -165,7 +174,7 @@ function advance(keyspace: Keyspace, base: Revision): string | undefined {
 
 function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   const { role, source, sourceLineage, cursor, sourceRevision, syncedAt, drained, copy } =
-    keyspace.mirror.state;
+    keyspace.table(MirrorTable).state;
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (copy !== undefined && how.kind !== 'incomplete') return 'its copy of the keys is incomplete';
@@ -190,16 +199,18 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
 
 /** Of the former role it keeps only what `state` repeats. */
 export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
-  const { mirror, logTime: changedAt, revision: changedRevision } = keyspace;
+  const { logTime: changedAt, revision: changedRevision } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
   endTurn(keyspace);
   const { role, lineage, turn } = mirror.state;
   const isPromotion = role === 'standby' && state.role === 'primary';
-  if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL) keyspace.indexes.inheritBuilds();
+  if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL)
+    keyspace.table(IndexTable).inheritBuilds();
   mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...state });
 }
 
 function endTurn(keyspace: Keyspace): void {
-  const { mirror } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
   discardIncomplete(keyspace);
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });
 }

@@ -1,3 +1,5 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { change, quota } from '../definitions.test-support.ts';
@@ -5,11 +7,10 @@ import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts'
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
-import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
 import { startOver } from '../restore/start-over.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../sink-cursors.ts';
-import { type MirrorItem, writeMirrorItem } from './items.ts';
 import { holdName } from './hold-name.ts';
+import { type MirrorItem, writeMirrorItem } from './items.ts';
 import type { MirrorAction } from './mirror-control.ts';
 import { MIRROR_CLAIM_MS, type MirrorState } from './mirror-table.ts';
 
@@ -185,7 +186,7 @@ test('expiry is absolute, chunks become one value, and a quota refuses nothing',
   expect(store.machine.staged.uploads).toBe(0);
   // The key that had expired on its way is removed by the next entry.
   store.step();
-  expect(store.machine.quotas).toMatchObject([{ keys: 2 }]);
+  expect(store.machine.table(QuotaTable).all).toMatchObject([{ keys: 2 }]);
   expect(store.step(chunk('ab'), large('short'), commit(4))).toMatchObject(INVALID);
 });
 
@@ -275,7 +276,11 @@ test('a store that starts over has another lineage, and one from the files of a 
   expect(store.state.lineage).toBe(3);
   const copy = standby();
   Array.from(
-    startOver(copy.store, { revision: revision(BASE + 9), idBase: 0, logTime: logTimeMs(1) }),
+    startOver(copy.store, APPLY_FEATURES, {
+      revision: revision(BASE + 9),
+      idBase: 0,
+      logTime: logTimeMs(1),
+    }),
   );
   copy.restart();
   expect(copy.state).toMatchObject({ role: 'primary', source: '' });

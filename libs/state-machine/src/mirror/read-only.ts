@@ -1,20 +1,22 @@
 /** Which writes a store refuses unless it is a primary. A new kind of write does not compile until it is listed. */
 import type { WriteCommand } from '../commands/command.ts';
+import { DefinitionKinds } from '../definition-kinds.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Rejected } from '../outcome.ts';
-import { SINK_KIND } from '../sink-cursors.ts';
-import { isLocalDefinition } from './hold-name.ts';
+import type { MirrorState } from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';
 
-export function refusedByRole(keyspace: Keyspace, command: WriteCommand): Rejected | undefined {
-  const { role } = keyspace.mirror.state;
-  if (role === 'primary' || isAllowed(keyspace, command)) return undefined;
+export function refusedByRole(
+  keyspace: Keyspace,
+  { role }: MirrorState,
+  command: WriteCommand,
+): Rejected | undefined {
+  if (role === 'primary' || isAllowed(keyspace, role, command)) return undefined;
   return notPrimary(keyspace, role);
 }
 
 /** An edge has users and definitions of its own. A standby has those of its source. */
-function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean {
-  const { role } = mirror.state;
+function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: WriteCommand): boolean {
   const isEdge = role === 'edge';
   switch (command.kind) {
     case 'put':
@@ -40,11 +42,12 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
       return isEdge;
     // The first rules come from the configuration.
     case 'set-access':
-      return isEdge || access.revision === 0;
-    case 'change-definition':
-      // Without its cursor, a sink would send its last changes again and again.
-      if (role === 'demoted' && command.id.kind === SINK_KIND) return true;
-      return isEdge || command.change.kind === 'claim' || isLocalDefinition(command.id);
+      return isEdge || keyspace.access.revision === 0;
+    case 'change-definition': {
+      const policy = keyspace.table(DefinitionKinds).of(command.id.kind).mirror;
+      if (role === 'demoted' && policy.isWritableWhenDemoted) return true;
+      return isEdge || command.change.kind === 'claim' || !policy.isCopied(command.id);
+    }
     case 'upload-discard':
     case 'compact':
     case 'mark-compacted':

@@ -2,6 +2,7 @@
  * Random nested transactions, wide leases and marks, beside keys with a time to live, a quota and a unique
  * index. The model is a map that is copied for each transaction, and dropped if the copy breaks a rule.
  */
+import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, decodeUtf8, encodeUtf8, revision, SeededRandom } from '@kvstore/std';
 import { amount, range } from '@kvstore/testing';
 import { quota } from '../definitions.test-support.ts';
@@ -296,6 +297,6 @@ test.each(SEEDS)('nested transactions do what the model does, seed %i', (seed) =
   expect(found(machine, indexQuery('n')).toSorted()).toEqual(
     model.within(span('u', ''), model.keys.keys()).toSorted(),
   );
-  expect(machine.machine.quotas).toMatchObject([{ keys: model.keys.size }]);
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: model.keys.size }]);
   checkStore(machine.store);
 });

@@ -4,13 +4,19 @@
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import { earlierWrites } from '../commands/earlier-writes.ts';
-import { type IndexedWrite, refusedByIndex } from '../indexes/index-refusals.ts';
-import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
-import { leaseNotFound, refusedByLease } from '../leased-keys.ts';
-import { type NestedOutcome, type Rejected, rejected, RejectCode } from '../outcome.ts';
-import { growthOf, refusedByQuota } from '../../../features/src/quotas/apply/counting.ts';
+import {
+  growthOf,
+  type KeyAtHand,
+  type KeyChange,
+  type KeyChanges,
+  type NewValue,
+} from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { leaseNotFound } from '../leased-keys.ts';
+import { type NestedOutcome, RejectCode, type Rejected, rejected } from '../outcome.ts';
 import { readValueLength } from '../stored-record.ts';
 import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
+import { changesDerivedData, refusedByChecks } from '../write-checks.ts';
 import {
   type Branch,
   type Leaf,
@@ -68,9 +74,11 @@ export class NestedRun {
       this.#preparePuts(puts) ??
       this.#refusalOfReads(present) ??
       this.#prepareDeletes(deletes) ??
-      refusedByLease(keyspace, this.#namespace, this.#puts) ??
-      this.#refusalOfIndexes() ??
-      refusedByQuota(keyspace, this.#namespace, this.#growth, this.#uploads?.charged);
+      refusedByChecks(keyspace, this.#namespace, this.#puts, {
+        changes: () => this.#derivedChanges(),
+        growth: this.#growth,
+        chargedBytes: () => this.#uploads?.charged,
+      });
     if (refusal !== undefined) return refusal;
     // Why only now: the checks have removed expired keys, each with its own revision.
     const before = { revision: keyspace.revision, logTime: keyspace.logTime };
@@ -188,14 +196,13 @@ export class NestedRun {
     this.#growth.bytes += bytes;
   }
 
-  /** A key that keeps its value keeps its terms, as one that is not written. A deleted one frees them. */
-  #refusalOfIndexes(): Rejected | undefined {
-    const writes: IndexedWrite[] = this.#puts.filter(({ at, content }) => at.indexed && content);
-    if (writes.length === 0) return undefined;
+  /** Leaves out the keys that keep their value, because their derived data stays as it is. */
+  #derivedChanges(): KeyChanges {
+    const writes: KeyChange[] = this.#puts.filter(changesDerivedData);
     for (const key of this.#deletes.flat()) {
       writes.push({ at: this.#keyspace.touch(this.#namespace, key), content: undefined });
     }
-    return refusedByIndex(this.#keyspace, writes, false);
+    return writes;
   }
 
   /** In the order of the operations. Returns how many keys each delete has removed. */

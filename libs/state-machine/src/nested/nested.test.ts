@@ -1,4 +1,6 @@
 /** What the model leaves out: large values, limits, other namespaces, levels and roles. */
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, range } from '@kvstore/testing';
 import { quota } from '../definitions.test-support.ts';
@@ -46,7 +48,9 @@ describe('a large value', () => {
     const failure = [putOf('k', '', { uploaded: other })];
     const success = [putOf('k', '', { uploaded: taken }), putOf('l', HALF)];
     expect(machine.do(nested(success, { failure }))).toMatchObject({ kind: 'nested' });
-    expect(machine.machine.quotas).toMatchObject([{ bytes: 3 * HALF.length + 2, uploadBytes: 0 }]);
+    expect(machine.machine.table(QuotaTable).all).toMatchObject([
+      { bytes: 3 * HALF.length + 2, uploadBytes: 0 },
+    ]);
   });
 
   test('that is missing, or named twice, leaves the other writes undone', () => {
@@ -141,7 +145,11 @@ describe('a wide lease', () => {
     grant(7n);
     machine.do(nested([putOf('k', 'v', { lease: 7n })]));
     Array.from(
-      startOver(machine.store, { revision: revision(1e9), idBase: 0, logTime: logTimeMs(5_000) }),
+      startOver(machine.store, APPLY_FEATURES, {
+        revision: revision(1e9),
+        idBase: 0,
+        logTime: logTimeMs(5_000),
+      }),
     );
     machine.restart();
     const again = { kind: 'lease-grant', ...write, ttlMs: 5_000, wide: { id: 7n } } as const;

@@ -13,26 +13,22 @@ import {
   decodeUtf8,
   encodeUtf8,
 } from '@kvstore/std';
+import { DefinitionKinds } from '../definition-kinds.ts';
 import {
   decodeDefinition,
-  type Definition,
+  type FoundDefinition,
   readDefinition,
   writeDefinition,
 } from '../definition-table.ts';
-import type { IndexedSource } from '../indexes/index-query.ts';
-import { INDEX_KIND } from '../indexes/index-spec.ts';
+import type { Keyspace } from '../keyspace.ts';
 import { definitionBounds } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
 
 export interface DefinitionsQuery {
   readonly kind: 'definitions';
   /** What their ids begin with: nothing, a kind, a kind and a namespace, or a whole id. */
   readonly prefix: readonly string[];
   readonly resumeAt: Uint8Array | undefined;
-}
-
-export interface FoundDefinition extends Definition {
-  /** What apply maintains for it, such as the usage of a quota. Empty for most kinds. */
-  readonly state: Uint8Array;
 }
 
 export interface DefinitionsResult {
@@ -46,7 +42,8 @@ const PAGE = { definitions: 500, bytes: 128 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 
 export function runDefinitions(
-  source: IndexedSource,
+  store: OrderedStore,
+  keyspace: Keyspace,
   query: DefinitionsQuery,
   writer: ByteWriter,
 ): void {
@@ -56,15 +53,14 @@ export function runDefinitions(
   const page: FoundDefinition[] = [];
   let next: Uint8Array = NOTHING;
   let bytes = 0;
-  for (const pair of compareBytes(from, to) < 0 ? source.store.scan({ from, to }) : []) {
+  for (const pair of compareBytes(from, to) < 0 ? store.scan({ from, to }) : []) {
     if (page.length === PAGE.definitions || bytes >= PAGE.bytes) {
       next = pair.key;
       break;
     }
     const definition = decodeDefinition(pair.value);
     const { id } = definition;
-    const state =
-      id.kind === INDEX_KIND ? source.indexes.storedState(id) : source.quotas.storedUsage(id);
+    const state = keyspace.table(DefinitionKinds).of(id.kind).status?.(keyspace, id) ?? NOTHING;
     page.push({ ...definition, state });
     bytes += pair.value.length + state.length;
   }

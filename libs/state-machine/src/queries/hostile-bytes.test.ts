@@ -1,8 +1,8 @@
 /** Feeds damaged bytes to the decoders of queries and their results. */
 import { join } from 'node:path';
+import { decodeQuota } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
-import { decodeQuota } from '../../../features/src/quotas/apply/quota-table.ts';
 import { quota } from '../definitions.test-support.ts';
 import { indexQuery } from '../indexes/indexes.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';

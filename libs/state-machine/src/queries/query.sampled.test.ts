@@ -2,9 +2,9 @@
  * Compares random queries with plain arrays. Between their pages, keys are written, removed and
  * expire.
  */
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { compareBytes, encodeUtf8, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
 import { amount, history, range } from '@kvstore/testing';
-import * as fc from 'fast-check';
 import type { Command } from '../commands/command.ts';
 import { del, put } from '../machine.test-support.ts';
 import { hex, MemoryStore } from '../memory-store.test-support.ts';
@@ -16,6 +16,7 @@ import { decodeQuery, decodeResult, encodeQuery, type Query, type ResultOf } fro
 import type { RangeResult } from './range-result.ts';
 import type { RangeQuery } from './range.ts';
 import type { ReadPoint } from './read-point.ts';
+import * as fc from 'fast-check';
 
 const NAMESPACES = ['a', 'a.b'];
 /** Keys of bytes that matter for bounds, escaping and common prefixes. */
@@ -61,7 +62,7 @@ const asked = fc.record({
 });
 
 class Pair {
-  readonly machine = new StateMachine(new MemoryStore());
+  readonly machine = new StateMachine(new MemoryStore(), APPLY_FEATURES);
   readonly model = new Model();
   #now = 1_000_000;
   #batchNo = 0;

@@ -15,27 +15,25 @@ import {
   DecodeError,
   decodeUtf8,
   encodeUtf8,
+  type Revision,
 } from '@kvstore/std';
-import type { Revision } from '@kvstore/std';
 import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
 import {
   type ActiveQuery,
   type ActiveResult,
   readActiveQuery,
   readActiveResult,
-  runActiveQuery,
   writeActiveQuery,
 } from '../active/active-query.ts';
 import {
-  type IndexedSource,
   type IndexQuery,
   type IndexResult,
   readIndexQuery,
   readIndexResult,
-  runIndexQuery,
   writeIndexQuery,
 } from '../indexes/index-query.ts';
-import { type MirrorState, readMirrorState, writeMirrorState } from '../mirror/mirror-table.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { type MirrorState, readMirrorState } from '../mirror/mirror-table.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
 import {
   type ChangesQuery,
@@ -102,12 +100,11 @@ import {
   runRange,
   writeRangeQuery,
 } from './range.ts';
-import { readPointOf, type Unreadable } from './read-point.ts';
+import { type ReadPoint, readPointOf, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
 import {
   readUsageQuery,
   readUsageResult,
-  runUsage,
   type UsageQuery,
   type UsageResult,
   writeUsageQuery,
@@ -313,14 +310,27 @@ function readQuery(reader: ByteReader): Query {
   }
 }
 
+/** What a feature gets with a query. */
+export interface QueryRun {
+  /** The point that the query names, or else the present. It is readable. */
+  readonly at: ReadPoint;
+  readonly slice: Slice;
+  readonly writer: ByteWriter;
+}
+
+interface QuerySource extends RangeSource {
+  readonly keyspace: Keyspace;
+  readonly features: { query(query: Query, run: QueryRun): void };
+}
+
 /** Appends the encoded result. The page ends early when `isTimeUp` returns true. */
 export function runQuery(
-  source: IndexedSource & RangeSource,
+  source: QuerySource,
   query: Query,
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
-  const { store, state } = source;
+  const { store, state, keyspace, features } = source;
   if (
     query.kind === 'range' ||
     query.kind === 'namespaces' ||
@@ -331,10 +341,8 @@ export function runQuery(
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
-    if (query.kind === 'index')
-      return runIndexQuery(source, query, at, new Slice(isTimeUp), writer);
-    if (query.kind === 'usage') return runUsage(store, query, at, new Slice(isTimeUp), writer);
-    return runNamespaces(source, query, at, isTimeUp, writer);
+    if (query.kind === 'namespaces') return runNamespaces(source, query, at, isTimeUp, writer);
+    return features.query(query, { at, slice: new Slice(isTimeUp), writer });
   }
   const why = query.kind === 'changes' ? unreadableChanges(state, query.at) : undefined;
   if (why !== undefined) return writeUnreadable(writer, why);
@@ -355,13 +363,14 @@ export function runQuery(
     case 'chunk':
       return runChunk(source.uploads, query, writer);
     case 'mirror':
-      return writeMirrorState(writer.u64(source.access.revision), source.mirror.state);
-    case 'active':
-      return runActiveQuery(source, query, new Slice(isTimeUp), writer);
+    case 'active': {
+      const at = { revision: state.revision, logTime: state.logTime };
+      return features.query(query, { at, slice: new Slice(isTimeUp), writer });
+    }
     case 'access':
       return writeStoredRules(writer, source.access.stored);
     case 'definitions':
-      return runDefinitions(source, query, writer);
+      return runDefinitions(store, keyspace, query, writer);
     default:
       return assertNever(query);
   }

@@ -4,15 +4,12 @@
  *
  *   u8 flag: 0 the present · 1 then: u64 revision · u64 log time (0: none)
  */
-import { type ByteReader, type ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';
-import type { ActiveTable } from '../active/active-table.ts';
 import type { CompactionMarks } from '../compaction-marks.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
-import type { MirrorTable } from '../mirror/mirror-table.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import type { QuotaTable } from '../../../features/src/quotas/apply/quota-table.ts';
 import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
@@ -26,10 +23,7 @@ export interface Source {
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly access: AccessRules;
-  readonly active: ActiveTable;
   readonly marks: CompactionMarks;
-  readonly mirror: MirrorTable;
-  readonly quotas: QuotaTable;
 }
 
 export interface ReadPoint {

@@ -1,3 +1,5 @@
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change, definitionsOf } from '../definitions.test-support.ts';
 import { FEATURE_LEVEL } from '../feature-level.ts';
@@ -5,8 +7,7 @@ import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { Space, System } from '../ordered-keys.ts';
 import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
-import { encodeQuotaLimits, quotaId } from '../../../features/src/quotas/apply/quota-table.ts';
-import { startOver, type StartedOver } from './start-over.ts';
+import { type StartedOver, startOver } from './start-over.ts';
 
 const FIRST = 5_000_000_000;
 const NOW = 50_000;
@@ -17,7 +18,7 @@ beforeEach(() => {
 });
 
 function restore(first = FIRST, now = NOW): StartedOver {
-  const steps = startOver(machine.store, {
+  const steps = startOver(machine.store, APPLY_FEATURES, {
     revision: revision(first),
     idBase: 0,
     logTime: logTimeMs(now),

@@ -9,6 +9,7 @@
  * and the new log has to begin after it.
  */
 import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { ApplyFeature } from '../apply-feature.ts';
 import { decodeDefinition } from '../definition-table.ts';
 import { ExpiryIndex } from '../expiry-index.ts';
 import { decodeExpiryKey, ExpiryKind, ExpiryOf } from '../expiry-keys.ts';
@@ -17,7 +18,7 @@ import { readU64 } from '../fixed-fields.ts';
 import { Keyspace } from '../keyspace.ts';
 import { LeaseTable } from '../lease-table.ts';
 import { endLease } from '../leased-keys.ts';
-import { become } from '../mirror/mirror-control.ts';
+import { openFeatures } from '../open-features.ts';
 import { definitionBounds, Space, System } from '../ordered-keys.ts';
 import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
@@ -47,19 +48,21 @@ const PAGE_PAIRS = 128;
  */
 export function* startOver(
   store: OrderedStore,
+  features: readonly ApplyFeature[],
   { revision: first, idBase, logTime: now }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(store);
   const expiry = new ExpiryIndex(store);
   const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryOf.leases));
-  const keyspace = new Keyspace(store, state, expiry, leases);
-  const { retention, definitions, uploads, quotas, indexes } = keyspace;
+  const keyspace = new Keyspace(store, state, expiry, leases, (own) =>
+    openFeatures(features, own, store, state),
+  );
+  const { retention, definitions, uploads } = keyspace;
   const rule = retention.retained;
   // Why also backwards: the clock of the old cluster may have been wrong.
   state.logTime = state.openedAt = now;
   const endStep = (): void => {
-    quotas.flush();
-    indexes.flush();
+    keyspace.features.flush();
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     state.save(store);
   };
@@ -96,8 +99,7 @@ export function* startOver(
   keyspace.skipIdsTo(idBase);
   retention.beginAt(first);
   retention.setRule(rule);
-  if (keyspace.mirror.state.turn > 0) become(keyspace, { role: 'primary' });
-  keyspace.active.stopAll();
+  keyspace.features.startedOver('restore-from-files');
   markRestored(store, { revision: first, at: now });
   endStep();
   yield;

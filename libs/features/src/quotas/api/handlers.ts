@@ -2,11 +2,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure } from '@kvstore/contract';
-import { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId } from '@kvstore/state-machine';
+import {
+  count,
+  type Handlers,
+  knownNamespace,
+  type OperationContext,
+  refuseField,
+  TimeLeft,
+} from '@kvstore/service';
+import type { DefinitionId } from '@kvstore/state-machine';
+import {
+  decodeQuota,
+  encodeQuotaLimits,
+  QUOTA_KIND,
+  quotaId,
+  type QuotaLimits,
+} from '../apply/quota.ts';
 import { quotaDocument } from './quota-status.ts';
-import { count, knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handlers, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 
 const COUNTING_POLL_MS = 50;
 
@@ -37,18 +49,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     const time = new TimeLeft(context.timeoutMs);
     const done = await definitions.set(id, encodeQuotaLimits(limits), undefined, context.timeoutMs);
     if (done.kind === 'failure') return done;
-    for (;;) {
-      const found = await definitions.get(id, Math.max(time.ms, 1));
-      if (found === undefined || 'code' in found) {
-        const why = found?.detail ?? 'Another request has deleted it since.';
-        const warning = `The quota was set, but its usage cannot be read. ${why}`;
-        return { quota: { namespace: id.namespace, ...limits, warning } };
-      }
-      const quota = decodeQuota(found);
-      const isLate = time.ms < context.timeoutMs / 2;
-      if (!quota.isCounting || isLate) return { quota: quotaDocument(quota) };
-      await sleep(COUNTING_POLL_MS);
-    }
+    return { quota: await countedQuota(id, limits, time, context) };
   },
 
   QuotaDelete: async (request, context) => {
@@ -57,6 +58,28 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     return done.kind === 'failure' ? done : { existed: done.existed };
   },
 };
+
+/** Reads a quota that was just set. Waits until its keys are counted, for up to half of the time limit. */
+async function countedQuota(
+  id: DefinitionId,
+  limits: QuotaLimits,
+  time: TimeLeft,
+  context: OperationContext,
+) {
+  const definitions = definitionsOf(context);
+  for (;;) {
+    const found = await definitions.get(id, Math.max(time.ms, 1));
+    if (found === undefined || 'code' in found) {
+      const why = found?.detail ?? 'Another request has deleted it since.';
+      const warning = `The quota was set, but its usage cannot be read. ${why}`;
+      return { namespace: id.namespace, ...limits, warning };
+    }
+    const quota = decodeQuota(found);
+    const isLate = time.ms < context.timeoutMs / 2;
+    if (!quota.isCounting || isLate) return quotaDocument(quota);
+    await sleep(COUNTING_POLL_MS);
+  }
+}
 
 function definitionsOf({ client, principal }: OperationContext): Definitions {
   return new Definitions(client, principal);

@@ -1,8 +1,8 @@
 /** Quotas as the API shows them. */
 import type { Draft, Quota as Shown } from '@kvstore/api';
 import type { NodeStatus } from '@kvstore/cluster-client';
-import { type Quota, usedPercent } from '@kvstore/state-machine';
 import { sizeText } from '@kvstore/std';
+import { type Quota, usedPercent } from '../apply/quota.ts';
 
 /** The alert `KVStoreQuotaNearlyFull` has the same threshold. */
 const WARNING_PERCENT = 80;

@@ -1,11 +1,6 @@
 /**
- * The quotas of namespaces, with their usage. The limits are the body of a stored definition. The usage
- * is a record of its own, which exists only while the namespace has a quota.
- *
- *   limits  for keys, then for bytes: u8 is limited · [u64 limit]
- *   usage   u64 keys · u64 bytes · u64 bytes of uploads · u8 is counting · [u16+cursor]
- *
- * The keys that a namespace has when it gets a quota are counted in steps (`quotas.ts`).
+ * The quotas of namespaces, with their usage. The keys that a namespace already has when it gets a
+ * quota are counted in steps (`counting.ts`).
  *
  * Invariants
  *   1. `keys` and `bytes` count exactly the keys below the cursor whose newest version is a value, also
@@ -13,41 +8,26 @@
  *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
  *   3. Between two entries, the store has what memory has.
  */
-import { assert, ByteReader, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
-import type { DefinitionId, DefinitionTable } from '../../../../state-machine/src/definition-table.ts';
-import { newestVersionKey, quotaUsageKey } from '../../../../state-machine/src/ordered-keys.ts';
-import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
+import {
+  type DefinitionTable,
+  namespaceKey,
+  newestVersionKey,
+  type OrderedStore,
+  System,
+} from '@kvstore/state-machine';
+import { assert, compareBytes } from '@kvstore/std';
+import {
+  decodeQuotaLimits,
+  decodeUsage,
+  encodeUsage,
+  type Quota,
+  QUOTA_KIND,
+  type QuotaLimits,
+  quotaOf,
+  type QuotaUsage,
+} from './quota.ts';
 
-/** The kind of their definitions. */
-export const QUOTA_KIND = 'quota';
-
-/** Undefined: no limit. */
-export interface QuotaLimits {
-  readonly keys: number | undefined;
-  /** Of keys and values. */
-  readonly bytes: number | undefined;
-}
-
-export interface Quota {
-  readonly namespace: string;
-  readonly limits: QuotaLimits;
-  readonly keys: number;
-  readonly bytes: number;
-  /** What large values that are still arriving will add. */
-  readonly uploadBytes: number;
-  /** The usage is not complete yet, and nothing is refused. */
-  readonly isCounting: boolean;
-}
-
-interface Usage {
-  keys: number;
-  bytes: number;
-  uploadBytes: number;
-  /** The first key that is not counted yet. Undefined: all are. */
-  cursor: Uint8Array | undefined;
-}
-
-interface Entry extends Usage {
+interface Entry extends QuotaUsage {
   limits: QuotaLimits;
 }
 
@@ -64,7 +44,7 @@ export class QuotaTable {
   constructor(store: OrderedStore, definitions: DefinitionTable) {
     this.#store = store;
     for (const { id, body } of definitions.ofKind(QUOTA_KIND)) {
-      const usage = decodeUsage(this.storedUsage(id));
+      const usage = decodeUsage(this.storedUsage(id.namespace));
       this.#entries.set(id.namespace, { ...usage, limits: decodeQuotaLimits(body) });
       if (usage.cursor !== undefined) this.#counting.add(id.namespace);
     }
@@ -90,12 +70,12 @@ export class QuotaTable {
     return [...this.#counting].reduce((first, each) => (each < first ? each : first));
   }
 
-  /** As `decodeQuota` reads it. Empty for the definitions of other kinds. */
-  storedUsage({ kind, namespace }: DefinitionId): Uint8Array {
-    return (kind === QUOTA_KIND ? this.#store.get(quotaUsageKey(namespace)) : undefined) ?? NOTHING;
+  /** The encoded usage, as `decodeQuota` reads it. */
+  storedUsage(namespace: string): Uint8Array {
+    return this.#store.get(usageKey(namespace)) ?? NOTHING;
   }
 
-  /** A new quota begins with nothing counted. Another one keeps its usage. */
+  /** A new quota begins with nothing counted. An existing one keeps its usage. */
   set(namespace: string, limits: QuotaLimits): void {
     const present = this.#entries.get(namespace);
     if (present !== undefined) {
@@ -111,7 +91,7 @@ export class QuotaTable {
     this.#entries.delete(namespace);
     this.#counting.delete(namespace);
     this.#dirty.delete(namespace);
-    this.#store.delete(quotaUsageKey(namespace));
+    this.#store.delete(usageKey(namespace));
   }
 
   /** Undefined: the namespace is not being counted. */
@@ -128,7 +108,7 @@ export class QuotaTable {
     if (next === undefined) this.#counting.delete(namespace);
   }
 
-  /** A write has changed the key of `versionKey` by so much. */
+  /** Adds the growth of one key to the usage, unless counting has yet to reach that key. */
   changed(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
@@ -149,11 +129,7 @@ export class QuotaTable {
   flush(): void {
     if (this.#dirty.size === 0) return;
     for (const namespace of this.#dirty) {
-      const { keys, bytes, uploadBytes, cursor } = this.#entries.get(namespace) as Entry;
-      const writer = new ByteWriter(32).u64(keys).u64(bytes).u64(uploadBytes);
-      if (cursor === undefined) writer.u8(0);
-      else writer.u8(1).bytes16(cursor);
-      this.#store.put(quotaUsageKey(namespace), writer.finish());
+      this.#store.put(usageKey(namespace), encodeUsage(this.#entries.get(namespace) as Entry));
     }
     this.#dirty.clear();
   }
@@ -166,66 +142,6 @@ export class QuotaTable {
   }
 }
 
-export function quotaId(namespace: string): DefinitionId {
-  return { kind: QUOTA_KIND, namespace, name: '' };
-}
-
-export function encodeQuotaLimits({ keys, bytes }: QuotaLimits): Uint8Array {
-  const writer = new ByteWriter(18);
-  for (const limit of [keys, bytes]) {
-    if (limit === undefined) writer.u8(0);
-    else writer.u8(1).u64(limit);
-  }
-  return writer.finish();
-}
-
-/** Throws `DecodeError`. */
-export function decodeQuotaLimits(body: Uint8Array): QuotaLimits {
-  const reader = new ByteReader(body);
-  const limit = (): number | undefined => (reader.flag() ? reader.u64() : undefined);
-  const limits = { keys: limit(), bytes: limit() };
-  reader.end();
-  return limits;
-}
-
-/** Why this is not the definition of a quota. Undefined if it is one. */
-export function invalidQuota(id: DefinitionId, body: Uint8Array): string | undefined {
-  if (id.namespace === '' || id.name !== '') return 'a quota has a namespace and no name';
-  try {
-    decodeQuotaLimits(body);
-    return undefined;
-  } catch (error) {
-    if (error instanceof DecodeError) return `the limits of a quota: ${error.message}`;
-    throw error;
-  }
-}
-
-/** From a definition as its query returns it. Throws `DecodeError`. */
-export function decodeQuota(found: {
-  readonly id: DefinitionId;
-  readonly body: Uint8Array;
-  readonly state: Uint8Array;
-}): Quota {
-  return quotaOf(found.id.namespace, decodeQuotaLimits(found.body), decodeUsage(found.state));
-}
-
-/** How much of the tighter limit is used, rounded down. Above 100 if the quota is below the usage. */
-export function usedPercent({ limits, keys, bytes, uploadBytes }: Quota): number {
-  const percent = (used: number, limit = Infinity): number =>
-    limit === 0 ? 100 : Math.floor((100 * used) / limit);
-  return Math.max(percent(keys, limits.keys), percent(bytes + uploadBytes, limits.bytes));
-}
-
-function decodeUsage(stored: Uint8Array): Usage {
-  const reader = new ByteReader(stored);
-  const counts = { keys: reader.u64(), bytes: reader.u64(), uploadBytes: reader.u64() };
-  // Why a copy: the stored bytes are a view.
-  const cursor = reader.flag() ? new Uint8Array(reader.bytes16()) : undefined;
-  reader.end();
-  return { ...counts, cursor };
-}
-
-function quotaOf(namespace: string, limits: QuotaLimits, usage: Usage): Quota {
-  const { keys, bytes, uploadBytes, cursor } = usage;
-  return { namespace, limits, keys, bytes, uploadBytes, isCounting: cursor !== undefined };
+function usageKey(namespace: string): Uint8Array {
+  return namespaceKey(System.quotaUsage, namespace);
 }

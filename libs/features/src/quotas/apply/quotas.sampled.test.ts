@@ -1,14 +1,30 @@
+import {
+  type Command,
+  type Operation,
+  type Outcome,
+  readVersion,
+  RejectCode,
+  System,
+} from '@kvstore/state-machine';
 import { compareBytes, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
 import { amount, forSeeds } from '@kvstore/testing';
-import type { Command } from '../../../../state-machine/src/commands/command.ts';
-import type { Operation } from '../../../../state-machine/src/commands/transaction.ts';
 import { definitionsOf, quota } from '../../../../state-machine/src/definitions.test-support.ts';
-import { del, put, putUpload, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
-import { decodeIdentity, identityOf, isSameKey, Space, System } from '../../../../state-machine/src/ordered-keys.ts';
-import { type Outcome, RejectCode } from '../../../../state-machine/src/outcome.ts';
-import { decodeQuota, type Quota } from './quota-table.ts';
-import { readVersion } from '../../../../state-machine/src/stored-record.ts';
+import {
+  del,
+  put,
+  putUpload,
+  TestMachine,
+  write,
+} from '../../../../state-machine/src/machine.test-support.ts';
+import {
+  decodeIdentity,
+  identityOf,
+  isSameKey,
+  Space,
+} from '../../../../state-machine/src/ordered-keys.ts';
 import { decodeUpload } from '../../../../state-machine/src/upload-table.ts';
+import { QuotaTable } from './quota-table.ts';
+import { decodeQuota, type Quota } from './quota.ts';
 
 const EXCEEDED = { kind: 'rejected', code: RejectCode.quotaExceeded };
 const key = encodeUtf8;
@@ -53,7 +69,7 @@ test('above its quota a namespace can be changed in every way that does not grow
     { existed: true },
     { kind: 'put' },
   ]);
-  expect(machine.machine.quotas).toMatchObject([{ keys: 1, bytes: 5 }]);
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 1, bytes: 5 }]);
 });
 
 test('an idempotency key does not remember a refusal, and a success stays one', () => {
@@ -67,7 +83,7 @@ test('chunks count as they arrive, except for the size of the value that they re
   machine.run([put('k', '1234'), quota({ bytes: 8 })]);
   expect(machine.run([begin('k', 8), begin('new', 1)])).toMatchObject([EXCEEDED, EXCEEDED]);
   const upload = machine.upload(['1234', '567']);
-  expect(machine.machine.quotas).toMatchObject([{ bytes: 5, uploadBytes: 3 }]);
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ bytes: 5, uploadBytes: 3 }]);
   expect(
     machine.run([
       chunk(upload, 2, 1),
@@ -76,7 +92,7 @@ test('chunks count as they arrive, except for the size of the value that they re
     ]),
   ).toMatchObject([EXCEEDED, EXCEEDED, { kind: 'put' }]);
   machine.putChunks('k', ['1234567']);
-  expect(machine.machine.quotas).toMatchObject([{ bytes: 8, uploadBytes: 0 }]);
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ bytes: 8, uploadBytes: 0 }]);
 });
 
 test('a large namespace is counted by clock entries, and nothing is refused until then', () => {
@@ -88,7 +104,7 @@ test('a large namespace is counted by clock entries, and nothing is refused unti
     machine.clock(1_000);
   }
   expect(machine.machine.isBehind).toBe(false);
-  expect(machine.machine.quotas).toMatchObject([{ keys: 2_501, isCounting: false }]);
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 2_501, isCounting: false }]);
   expect(machine.run([put('b', '')])).toMatchObject([EXCEEDED]);
 });
 
@@ -186,7 +202,9 @@ test('after random commands, restarts and counting steps, the usage is that of a
         for (const each of [restarted, steady]) each.clock(stamp);
       }
       const before = recount(restarted, 'default');
-      const present = restarted.machine.quotas.find((each) => each.namespace === 'default');
+      const present = restarted.machine
+        .table(QuotaTable)
+        .all.find((each) => each.namespace === 'default');
       if (present?.isCounting === true) seen.counting += 1;
       const enforced = present?.isCounting === false ? present : undefined;
       if (enforced !== undefined) expect(enforced).toMatchObject(before);
@@ -195,7 +213,7 @@ test('after random commands, restarts and counting steps, the usage is that of a
       expect(steady.run([command])).toEqual([outcome]);
       workload.saw(outcome);
       const stored = definitionsOf(restarted, ['quota']).definitions.map(decodeQuota);
-      expect(new Set(stored)).toEqual(new Set(restarted.machine.quotas));
+      expect(new Set(stored)).toEqual(new Set(restarted.machine.table(QuotaTable).all));
       const other = stored.find((each) => each.namespace === 'other' && !each.isCounting);
       if (other !== undefined && step % 10 === 0) {
         expect(other).toMatchObject(recount(restarted, 'other'));

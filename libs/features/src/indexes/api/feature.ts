@@ -1,0 +1,24 @@
+/** Indexes and graphs in the public API. */
+import type { RequestOf } from '@kvstore/api';
+import { type ApiFeature, DEFAULT_NAMESPACE, indexHandlers, type Subject } from '@kvstore/service';
+
+export const indexesApi = {
+  handlers: indexHandlers,
+  traits: {
+    IndexQuery: { audit: { subjectOf: subjectOfLookup } },
+    Traverse: { audit: { subjectOf: subjectOfTraversal } },
+  },
+} satisfies ApiFeature;
+
+function subjectOfLookup(input: object): Subject {
+  // What it searches for is a part of a value, and values are never recorded.
+  const { namespace, name } = input as { namespace: string; name: string };
+  return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
+}
+
+function subjectOfTraversal(input: object): Subject {
+  // Its `start` has fields of values, not the first key of a range.
+  const { namespace, index, revision } = input as RequestOf<'Traverse'>;
+  const parameters = { index, revision: revision || undefined };
+  return { namespace: namespace || DEFAULT_NAMESPACE, parameters };
+}

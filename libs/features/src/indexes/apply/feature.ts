@@ -1,0 +1,34 @@
+/** Indexes in the state machine: it builds them, keeps their rows in step with the keys, and searches them. */
+import {
+  type ApplyFeature,
+  indexedOf,
+  IndexTable,
+  refusedByIndex,
+  runIndexQuery,
+  stepIndexes,
+} from '@kvstore/state-machine';
+import { indexKind } from './index-kind.ts';
+
+export const indexes: ApplyFeature = {
+  definitionKinds: [indexKind],
+  open(keyspace, store) {
+    const table = new IndexTable(store, keyspace.definitions);
+    return {
+      tables: [table],
+      queries: {
+        index: (query, { at, slice, writer }) =>
+          runIndexQuery({ store, indexes: table }, query, at, slice, writer),
+      },
+      beginEntry(hasCommands) {
+        if (!hasCommands) stepIndexes(keyspace);
+      },
+      flush: () => table.flush(),
+      hasWork: () => table.hasWork,
+      refuseValues: (changes, namesOperations) =>
+        refusedByIndex(keyspace, changes, namesOperations),
+      lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
+      updateDerived: (at, revision, content) =>
+        table.changed(indexedOf(at), at.key, revision, content),
+    };
+  },
+};

@@ -1,0 +1,83 @@
+/** Checks that an index of the cluster would take every key that a restore writes. */
+import {
+  decodeIndexSpec,
+  decodeIndexState,
+  type FoundDefinition,
+  type PreviewedKey,
+  type RestoreObstacle,
+  type RestorePreview,
+  TermReader,
+  termText,
+} from '@kvstore/state-machine';
+import { sharesPrefix, xxh32 } from '@kvstore/std';
+
+/** One pass searches about so many terms for duplicates, which take some hundred MB. */
+const TERMS_PER_PASS = 2_000_000;
+
+export async function checkIndexable(
+  index: FoundDefinition,
+  restore: RestorePreview,
+): Promise<RestoreObstacle | undefined> {
+  const conflict = await conflictWith(restore, index);
+  if (conflict === undefined) return undefined;
+  const { namespace, name } = index.id;
+  return {
+    cause: `the index ${name} of the namespace ${namespace} would refuse a key of the backup: ${conflict}`,
+    remedy: `Remove it with \`kvstore index remove ${name} -n ${namespace}\`, and restore again. Then add it again: its build names the key that does not fit.`,
+  };
+}
+
+/** Returns why the index would refuse a key, if it would. */
+async function conflictWith(
+  restore: RestorePreview,
+  { body, state }: FoundDefinition,
+): Promise<string | undefined> {
+  const { prefix: indexed, fields, isUnique } = decodeIndexSpec(body);
+  const { prefix: restored } = restore;
+  const overlaps = startsWith(indexed, restored) || startsWith(restored, indexed);
+  if (!overlaps || decodeIndexState(state).phase === 'failed') return undefined;
+  const prefix = indexed.length > restored.length ? indexed : restored;
+  const reader = new TermReader(fields);
+  let passes = 1;
+  if (isUnique) {
+    const count = fields.some(({ isArray }) => isArray)
+      ? await countTerms(reader, restore.writtenKeys(prefix))
+      : restore.writtenKeysMax(prefix);
+    passes = Math.ceil(count / TERMS_PER_PASS);
+  }
+  for (let pass = 0; pass < passes; pass++) {
+    const terms = new Set<string>();
+    for await (const key of restore.writtenKeys(prefix)) {
+      const own = reader.termsOf(key.record);
+      if (typeof own === 'string') return own;
+      if (!isUnique) continue;
+      for (const term of own) {
+        if (xxh32(term, 0) % passes !== pass) continue;
+        if (terms.has(termText(term))) return 'two keys have the same value';
+        terms.add(termText(term));
+      }
+    }
+    if (terms.size === 0) continue;
+    for await (const present of restore.presentKeys(indexed)) {
+      const held = present.stays ? reader.termsOf(present.record) : [];
+      if (typeof held !== 'string' && held.some((term) => terms.has(termText(term)))) {
+        return 'its value belongs to a key that stays, outside the restored range or with a lease';
+      }
+    }
+  }
+  return undefined;
+}
+
+/** A value that cannot be indexed counts as one, so that there is a pass which finds it. */
+async function countTerms(reader: TermReader, keys: AsyncIterable<PreviewedKey>): Promise<number> {
+  let count = 0;
+  for await (const key of keys) {
+    const terms = reader.termsOf(key.record);
+    count += typeof terms === 'string' ? 1 : terms.length;
+  }
+  return count;
+}
+
+function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
+  return bytes.length >= prefix.length && sharesPrefix(bytes, prefix, prefix.length);
+}

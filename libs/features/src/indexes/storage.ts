@@ -1,0 +1,24 @@
+/** What a storage reports about indexes. */
+import type { Labels, MetricRegistry } from '@kvstore/metrics';
+import type { Replica } from '@kvstore/replica';
+import { type IndexSummary, IndexTable } from '@kvstore/state-machine';
+import type { StorageFeature } from '../storage-feature.ts';
+
+export const indexReports: StorageFeature = { observe: observeIndexes };
+
+function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const observe = (
+    name: string,
+    help: string,
+    read: (of: IndexSummary) => number | boolean,
+  ): void =>
+    metrics.observe('gauge', `kvstore_storage_index_${name}`, help, () =>
+      replica.table(IndexTable).all.map((index) => ({
+        value: Number(read(index)),
+        labels: { ...labels, kv_namespace: index.namespace, index: index.name },
+      })),
+    );
+  observe('keys', 'Keys that an index has.', ({ rows }) => rows);
+  observe('building', '1 while an index is being built.', ({ phase }) => phase === 'building');
+  observe('failed', '1 if the build of an index has failed.', ({ phase }) => phase === 'failed');
+}

@@ -1,0 +1,27 @@
+/** Quotas in the state machine: it tracks the usage of a namespace, and refuses growth beyond its limits. */
+import type { ApplyFeature } from '@kvstore/state-machine';
+import { countUsage } from './counting.ts';
+import { quotaKind } from './quota-kind.ts';
+import { QuotaTable } from './quota-table.ts';
+import { refusedByQuota } from './refusal.ts';
+
+export const quotas: ApplyFeature = {
+  definitionKinds: [quotaKind],
+  open(keyspace, store) {
+    const table = new QuotaTable(store, keyspace.definitions);
+    return {
+      tables: [table],
+      beginEntry: (hasCommands) => countUsage(keyspace, table, hasCommands),
+      flush: () => table.flush(),
+      hasWork: () => table.nextToCount !== undefined,
+      isMetered: (namespace) => table.has(namespace),
+      refuseGrowth(namespace, growth, chargedBytes) {
+        const quota = table.find(namespace);
+        return quota && refusedByQuota(quota, growth, chargedBytes, keyspace.revision);
+      },
+      usageChanged: (namespace, versionKey, keys, bytes) =>
+        table.changed(namespace, versionKey, keys, bytes),
+      uploadCharged: (namespace, bytes) => table.uploaded(namespace, bytes),
+    };
+  },
+};

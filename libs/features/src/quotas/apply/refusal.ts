@@ -1,0 +1,22 @@
+/** Refuses net growth beyond a limit. Only what grows is compared, so a namespace above its quota can always shrink. */
+import { type Growth, RejectCode, rejected, type Rejected } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import type { Quota } from './quota.ts';
+
+export function refusedByQuota(
+  quota: Quota,
+  growth: Growth,
+  chargedBytes: number,
+  revision: Revision,
+): Rejected | undefined {
+  if (quota.isCounting) return undefined;
+  const used = { keys: quota.keys, bytes: quota.bytes + quota.uploadBytes - chargedBytes };
+  for (const resource of ['keys', 'bytes'] as const) {
+    const limit = quota.limits[resource] ?? Infinity;
+    const added = growth[resource];
+    if (added <= 0 || used[resource] + added <= limit) continue;
+    const detail = `the namespace ${quota.namespace} uses ${used[resource]} of the ${limit} ${resource} of its quota, and the write needs ${added} more`;
+    return rejected(RejectCode.quotaExceeded, revision, detail);
+  }
+  return undefined;
+}

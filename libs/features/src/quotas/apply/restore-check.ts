@@ -1,0 +1,55 @@
+/** Checks that the keys which a restore writes, and those that it leaves, fit the cluster's quota. */
+import type {
+  FoundDefinition,
+  PreviewedKey,
+  RestoreObstacle,
+  RestorePreview,
+} from '@kvstore/state-machine';
+import { decodeQuota, type Quota } from './quota.ts';
+
+interface Usage {
+  keys: number;
+  bytes: number;
+}
+
+export async function checkRoom(
+  definition: FoundDefinition,
+  restore: RestorePreview,
+): Promise<RestoreObstacle | undefined> {
+  const quota = decodeQuota(definition);
+  const needed = { keys: 0, bytes: quota.uploadBytes };
+  for await (const key of restore.writtenKeys(restore.prefix)) add(needed, key);
+  if (needed.keys === 0) return undefined;
+  const staying = await stayingUsage(quota, restore);
+  for (const resource of ['keys', 'bytes'] as const) {
+    const after = staying[resource] + needed[resource];
+    const limit = quota.limits[resource] ?? Infinity;
+    if (after <= limit) continue;
+    return {
+      cause: `the namespace ${quota.namespace} would have ${after} ${resource}, and its quota allows ${limit}`,
+      remedy: 'Raise the quota with `kvstore quota set`, or delete it, and restore again.',
+    };
+  }
+  return undefined;
+}
+
+async function stayingUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
+  // Why: a new quota does not know its usage yet, and may begin to refuse during the restore.
+  if (quota.isCounting) {
+    const staying = { keys: 0, bytes: 0 };
+    for await (const key of restore.presentKeys(new Uint8Array(0))) {
+      if (key.stays) add(staying, key);
+    }
+    return staying;
+  }
+  const removed = { keys: 0, bytes: 0 };
+  for await (const key of restore.presentKeys(restore.prefix)) {
+    if (!key.stays) add(removed, key);
+  }
+  return { keys: quota.keys - removed.keys, bytes: quota.bytes - removed.bytes };
+}
+
+function add(usage: Usage, { key, record }: PreviewedKey): void {
+  usage.keys += 1;
+  usage.bytes += key.length + (record.chunks?.bytes ?? record.value.length);
+}

@@ -1,0 +1,42 @@
+/** What a storage reports about quotas. */
+import type { Labels, MetricRegistry } from '@kvstore/metrics';
+import type { Replica } from '@kvstore/replica';
+import type { StorageFeature } from '../storage-feature.ts';
+import { QuotaTable } from './apply/quota-table.ts';
+import { type Quota, usedPercent } from './apply/quota.ts';
+
+/** A status has only the fullest quotas, so that it stays small. */
+const REPORTED_MAX = 20;
+
+export const quotaReports: StorageFeature = {
+  observe: observeQuotas,
+  status: (replica) => ({
+    quotas: replica.table(QuotaTable).all.toSorted(fullestFirst).slice(0, REPORTED_MAX),
+  }),
+};
+
+function fullestFirst(a: Quota, b: Quota): number {
+  return usedPercent(b) - usedPercent(a) || (a.namespace < b.namespace ? -1 : 1);
+}
+
+/** Why `kv_namespace`: in Kubernetes, Prometheus gives every series a label `namespace`. */
+function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void =>
+    metrics.observe('gauge', `kvstore_storage_quota_${name}`, help, () =>
+      replica
+        .table(QuotaTable)
+        .all.flatMap((quota) =>
+          Object.entries(read(quota)).flatMap(([resource, value]: [string, number | undefined]) =>
+            value === undefined
+              ? []
+              : { value, labels: { ...labels, kv_namespace: quota.namespace, resource } },
+          ),
+        ),
+    );
+  observe('limit', 'Keys or bytes that a namespace may hold.', ({ limits }) => limits);
+  observe(
+    'used',
+    'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
+    ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
+  );
+}

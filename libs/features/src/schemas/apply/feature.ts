@@ -1,0 +1,14 @@
+/** Schemas in the state machine: it refuses a write that was validated with outdated schemas. */
+import { type ApplyFeature, SchemaDigests } from '@kvstore/state-machine';
+import { schemaKind } from './schema-kind.ts';
+
+export const schemas: ApplyFeature = {
+  definitionKinds: [schemaKind],
+  open(keyspace) {
+    const digests = new SchemaDigests(keyspace.definitions);
+    return {
+      tables: [digests],
+      refuseCommand: (command) => digests.refusal(command, keyspace.revision),
+    };
+  },
+};

@@ -1,0 +1,50 @@
+/** How the store treats the definitions of schemas. */
+import {
+  type DefinitionKind,
+  levelOfSchema,
+  SCHEMA_KIND,
+  SchemaDigests,
+} from '@kvstore/state-machine';
+import { decodeUtf8, parseJsonText } from '@kvstore/std';
+
+export const schemaKind: DefinitionKind = {
+  name: SCHEMA_KIND,
+  level: levelOfSchema,
+  // Only gateways can compile a schema.
+  invalidReason: () => undefined,
+  describe: ({ name }) => `the schema for ${JSON.stringify(name)}`,
+  effects: {
+    set: (keyspace, id, body) => keyspace.table(SchemaDigests).changed(id, body),
+    delete: (keyspace, id) => keyspace.table(SchemaDigests).changed(id, undefined),
+  },
+  restore: {
+    convert: undefined,
+    report: {
+      setting: 'schemas',
+      isEquivalent: (a, b) => isSameJson(enforcedSchema(a), enforcedSchema(b)),
+    },
+    check: undefined,
+  },
+  mirror: { isCopied: () => true, isWritableWhenDemoted: false, unsupportedIfActive: undefined },
+  permissions: { read: 'read', change: 'write' },
+  audit: { textFields: ['namespace', 'prefix', 'compatibility'] },
+  status: undefined,
+};
+
+/** A body is a JSON list of versions. Only the first one is enforced. */
+function enforcedSchema(body: Uint8Array): unknown {
+  return (parseJsonText(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
+}
+
+/** The order of an object's members does not matter. */
+function isSameJson(a: unknown, b: unknown): boolean {
+  if (!isContainer(a) || !isContainer(b)) return Object.is(a, b);
+  if (Array.isArray(a) !== Array.isArray(b)) return false;
+  const names = Object.keys(a);
+  if (names.length !== Object.keys(b).length) return false;
+  return names.every((name) => Object.hasOwn(b, name) && isSameJson(a[name], b[name]));
+}
+
+function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
+}

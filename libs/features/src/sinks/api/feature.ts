@@ -1,0 +1,6 @@
+/** The change feed and sinks in the public API. */
+import { type ApiFeature, sinkHandlers } from '@kvstore/service';
+
+export const sinksApi = {
+  handlers: sinkHandlers,
+} satisfies ApiFeature;

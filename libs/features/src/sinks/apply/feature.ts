@@ -1,0 +1,16 @@
+/** Sinks in the state machine: their cursors hold history, and they pause when it is dropped. */
+import type { ApplyFeature } from '@kvstore/state-machine';
+import { sinkKind } from './sink-kind.ts';
+import { SinkTable } from './sink-table.ts';
+
+export const sinks: ApplyFeature = {
+  definitionKinds: [sinkKind],
+  open(keyspace) {
+    const table = new SinkTable(keyspace);
+    return {
+      tables: [table],
+      heldRevisions: () => table.heldRevisions(),
+      historyDropped: () => table.pauseAll(),
+    };
+  },
+};

@@ -1,0 +1,71 @@
+/**
+ * The cursors of all sinks, read from their definitions.
+ *
+ * Invariant: a cursor holds history while it is within `HOLD_MAX`. The hold of a standby has no limit of
+ * age: a primary that was down for days must still have the writes that were not copied.
+ */
+import {
+  decodeSinkBody,
+  HOLD_MAX,
+  isHoldName,
+  type Keyspace,
+  MIRRORS_LEVEL,
+  restoredSink,
+  SINK_KIND,
+  type SinkBody,
+} from '@kvstore/state-machine';
+import type { LogTimeMs, Revision } from '@kvstore/std';
+
+/** How far a sink is behind. */
+export interface SinkLag extends Pick<SinkBody, 'mode' | 'cursor'> {
+  readonly name: string;
+  /** After its cursor. */
+  readonly revisions: number;
+  /** Log time of the first of them. Undefined: there is none, or it is gone. */
+  readonly since: LogTimeMs | undefined;
+  /** Changes after its cursor are gone. */
+  readonly hasGap: boolean;
+}
+
+export class SinkTable {
+  readonly #keyspace: Keyspace;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  /** Sorted by name. It reads the store. */
+  get all(): readonly SinkLag[] {
+    const { definitions, retention } = this.#keyspace;
+    const { revision, oldest } = retention.retained;
+    const stored = Array.from(definitions.ofKind(SINK_KIND), ({ id, body }) => {
+      const { mode, cursor } = decodeSinkBody(body);
+      return { name: id.name, mode, cursor };
+    });
+    return stored.map(({ name, mode, cursor }) => {
+      const revisions = Math.max(revision - cursor, 0);
+      const hasGap = cursor < oldest;
+      const hasNext = revisions > 0 && !hasGap;
+      const since = hasNext ? retention.timeOf((cursor + 1) as Revision) : undefined;
+      return { name, mode, cursor, revisions, since, hasGap };
+    });
+  }
+
+  heldRevisions(): readonly Revision[] {
+    const { logTime, featureLevel } = this.#keyspace;
+    return this.all.flatMap(({ name, cursor, revisions, since }) => {
+      if (since === undefined || revisions > HOLD_MAX.revisions) return [];
+      const isOfStandby = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
+      return isOfStandby || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
+    });
+  }
+
+  pauseAll(): void {
+    const { definitions } = this.#keyspace;
+    const sinks = Array.from(definitions.ofKind(SINK_KIND), (sink) => ({
+      sink,
+      body: restoredSink(sink.body),
+    }));
+    for (const { sink, body } of sinks) definitions.set(sink.id, body, sink);
+  }
+}

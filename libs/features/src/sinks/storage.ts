@@ -1,0 +1,43 @@
+/** What a storage reports about sinks. */
+import type { Labels, MetricRegistry } from '@kvstore/metrics';
+import type { Replica } from '@kvstore/replica';
+import { isHoldName, MirrorTable } from '@kvstore/state-machine';
+import type { StorageFeature } from '../storage-feature.ts';
+import { type SinkLag, SinkTable } from './apply/sink-table.ts';
+
+export const sinkReports: StorageFeature = { observe: observeSinks };
+
+/** Why here: a storage knows every sink, also one that no gateway delivers. */
+function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const sinks = () => (replica.isReadable ? replica.table(SinkTable).all : []);
+  const isPrimary = () => replica.table(MirrorTable).state.role === 'primary';
+  const observe = (name: string, help: string, read: (sink: SinkLag) => number | boolean): void =>
+    metrics.observe('gauge', `kvstore_storage_sink_${name}`, help, () =>
+      sinks().map((sink) => ({
+        value: Number(read(sink)),
+        labels: { ...labels, sink: sink.name },
+      })),
+    );
+  observe(
+    'lag_revisions',
+    'Revisions after the stored cursor of a sink.',
+    // The cursor of a restored sink is of another history.
+    ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
+  );
+  observe(
+    'lag_seconds',
+    'Age of the first change after the stored cursor of a sink.',
+    ({ since }) => (since === undefined ? 0 : Math.max(Date.now() - since, 0) / 1_000),
+  );
+  observe('paused', '1 while a sink is paused.', ({ mode }) => mode !== 'active');
+  observe(
+    'needs_resync',
+    '1 while a sink of a primary is paused by a restore, a recovery or a promotion.',
+    ({ name, mode }) => mode === 'restored' && !isHoldName(name) && isPrimary(),
+  );
+  observe(
+    'lost',
+    '1 if changes were compacted before a sink had delivered them.',
+    ({ hasGap, mode }) => hasGap && mode !== 'restored',
+  );
+}

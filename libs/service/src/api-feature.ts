@@ -1,0 +1,56 @@
+/** What a feature adds to the public API (`libs/features/DESIGN.md`). */
+import type { FeedSource, KvClient } from '@kvstore/cluster-client';
+import type { MetricRegistry } from '@kvstore/metrics';
+import type { Instances } from '@kvstore/std';
+import type { coreHandlers } from './operations/handlers.ts';
+import type {
+  Call,
+  Endpoint,
+  Handler,
+  HandlerName,
+  Handlers,
+  StatusSource,
+} from './operations/operation.ts';
+import type { TraitsByOperation } from './operations/traits.ts';
+import type { GatewayIdentity } from './status/cluster-status.ts';
+
+export interface ApiFeature extends StatusSource {
+  readonly handlers: Partial<Handlers>;
+  readonly traits?: TraitsByOperation;
+  /** Called once for each gateway. */
+  open?(gateway: GatewayParts): ApiHooks;
+}
+
+export interface GatewayParts {
+  /** It makes no access checks. */
+  readonly client: KvClient & FeedSource;
+  readonly identity: GatewayIdentity;
+  readonly metrics: MetricRegistry;
+  /** The objects that the gateway's background work has provided. */
+  readonly workers: Instances;
+  /** Aborts when the gateway stops. */
+  readonly stopping: AbortSignal;
+}
+
+/** The wrappers are applied once for each route, so a feature that is off adds nothing to a call. */
+export interface ApiHooks {
+  /** Handlers find these objects by their class, in `OperationContext.featureState`. */
+  readonly state?: readonly object[];
+  /** Wraps the handler of each operation that our API declares. */
+  wrapHandler?<Name extends HandlerName>(name: Name, handler: Handler<Name>): Handler<Name>;
+  /** Wraps the whole pipeline of each route. */
+  wrapEndpoint?<C extends Call, Answer>(endpoint: Endpoint<C, Answer>): Endpoint<C, Answer>;
+}
+
+/** Accepts a list of features only if the core and they together handle every declared operation. */
+export type HandlingAll<Features extends readonly ApiFeature[]> = [Unhandled<Features>] extends [
+  never,
+]
+  ? Features
+  : { readonly missingHandler: Unhandled<Features> };
+
+type Unhandled<Features extends readonly ApiFeature[]> = Exclude<
+  HandlerName,
+  keyof typeof coreHandlers | HandledBy<Features[number]>
+>;
+type HandledBy<Feature> = Feature extends ApiFeature ? keyof Feature['handlers'] : never;

@@ -1,0 +1,31 @@
+/** How the pipeline treats an operation differently from the others. Most operations have no traits. */
+import type { RequestOf } from '@kvstore/api';
+import type { Subject } from '../audit/subject.ts';
+import type { HandlerName } from './operation.ts';
+
+export interface OperationTraits {
+  /** Whether the input has a ticket in place of credentials. The handler must then check that ticket. */
+  hasTicket?(input: object): boolean;
+  readonly audit?: AuditTraits;
+}
+
+export interface AuditTraits {
+  /** It is recorded as this operation. */
+  readonly name?: string;
+  /** Default: whether its route is below `/api/v1/admin/`. */
+  readonly isAdministrative?: boolean;
+  /** Default: whether its method is GET. */
+  readonly isRead?: boolean;
+  /** It is recorded only if access is refused. */
+  readonly isRoutine?: boolean;
+  /** What is recorded about an operation on data. A call that has failed has no `output`. */
+  readonly subjectOf?: (input: object, output?: object) => Subject;
+}
+
+export type TraitsByOperation = { readonly [Name in HandlerName]?: OperationTraits };
+
+export const coreTraits: TraitsByOperation = {
+  ListAll: { audit: { name: 'List' } },
+  WhoAmI: { audit: { isAdministrative: true } },
+  BackupList: { hasTicket: (input) => Boolean((input as RequestOf<'BackupList'>).restore_ticket) },
+};

@@ -1,0 +1,45 @@
+/**
+ * What a feature adds to the state machine (`libs/features/DESIGN.md`). The invariants of
+ * `StateMachine` bind it too: it is deterministic, and keeps nothing that it cannot read back from the store.
+ */
+import type { WriteCommand } from './commands/command.ts';
+import type { DefinitionKind } from './definition-kind.ts';
+import type { KeyspaceHooks } from './keyspace-hooks.ts';
+import type { Keyspace } from './keyspace.ts';
+import type { OrderedStore } from './ordered-store.ts';
+import type { Outcome, Rejected } from './outcome.ts';
+import type { Query, QueryRun } from './queries/query.ts';
+import type { SystemState } from './system-state.ts';
+
+export interface ApplyFeature {
+  readonly definitionKinds: readonly DefinitionKind[];
+  /** Loads its tables. Those of other features are not available yet. Throws `DecodeError`. */
+  open(keyspace: Keyspace, store: OrderedStore, state: SystemState): OpenFeature;
+}
+
+export interface OpenFeature extends Partial<ApplyHooks> {
+  /** `Keyspace.table` finds them by their class. */
+  readonly tables: readonly object[];
+  /** Applies the commands whose `WriteType` delegates to `KeyspaceFeatures.apply`. */
+  readonly commands?: {
+    readonly [Each in WriteCommand as Each['kind']]?: (command: Each) => Outcome;
+  };
+  /** Each appends the fields of its result to `writer`. */
+  readonly queries?: {
+    readonly [Each in Query as Each['kind']]?: (query: Each, run: QueryRun) => void;
+  };
+}
+
+/** Hooks run in the order of the features. The first refusal decides. */
+export interface ApplyHooks extends KeyspaceHooks {
+  /** Runs after expiry and before the commands of an entry. It may take a bounded step of pending work. */
+  readonly beginEntry: (hasCommands: boolean) => void;
+  readonly endEntry: (hasCommands: boolean) => void;
+  /** Writes what has changed in memory to the store. */
+  readonly flush: () => void;
+  /** While true, the leader adds entries without commands. */
+  readonly hasWork: () => boolean;
+
+  /** Checks a valid command before it is applied. An idempotency key does not remember this refusal. */
+  readonly refuseCommand: (command: WriteCommand) => Rejected | undefined;
+}

@@ -1,0 +1,68 @@
+/**
+ * Everything that the store asks about one kind of stored definition (`definition-table.ts`).
+ *
+ * No member is optional, so a new kind does not compile until it says what a restore, a mirror,
+ * access control, the audit log and a status request do with it. `undefined` is an explicit "nothing".
+ */
+import type { DefinitionId, FoundDefinition } from './definition-table.ts';
+import type { Keyspace } from './keyspace.ts';
+import type { RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
+
+export interface DefinitionKind {
+  /** The `kind` of its ids. It is stored, and must never change. */
+  readonly name: string;
+  /** The feature level from which this body can be stored. Without a body: the lowest of the kind. */
+  level(body: Uint8Array | undefined): number;
+  /** Why the definition is invalid. Undefined if it is valid. */
+  invalidReason(id: DefinitionId, body: Uint8Array): string | undefined;
+  /** Names a definition within its namespace for messages, such as "the index by-team". */
+  describe(id: DefinitionId): string;
+  /** Undefined: apply only stores the definition. */
+  readonly effects: DefinitionEffects | undefined;
+  readonly restore: RestorePolicy;
+  readonly mirror: MirrorPolicy;
+  /** The verbs of the service `cluster` that a caller needs. */
+  readonly permissions: Readonly<Record<'read' | 'change', 'read' | 'write' | 'access'>>;
+  /** The text fields of administrative requests that the audit log records. List none that can hold a secret or a value. */
+  readonly audit: { readonly textFields: readonly string[] };
+  /** Encodes the state that apply maintains for a definition. Readers get it as `FoundDefinition.state`. */
+  readonly status: ((keyspace: Keyspace, id: DefinitionId) => Uint8Array) | undefined;
+}
+
+interface DefinitionEffects {
+  /** Why there is no room for this new definition, if the kind has a limit of its own. */
+  fullReason?(keyspace: Keyspace, id: DefinitionId): string | undefined;
+  /** Called after the definition was stored with this version. */
+  set(keyspace: Keyspace, id: DefinitionId, body: Uint8Array, version: number): void;
+  delete(keyspace: Keyspace, id: DefinitionId): void;
+}
+
+/** A restore into a running cluster keeps the cluster's definitions, and adds those that it lacks. */
+interface RestorePolicy {
+  /** Converts the backup's body to the one that is added. Undefined: it is added unchanged. */
+  readonly convert: ((body: Uint8Array) => Uint8Array) | undefined;
+  /** Undefined: the result of a restore does not mention this kind. */
+  readonly report:
+    | {
+        /** The member of `RestoredSettings`. */
+        readonly setting: string;
+        /** If not, the restore warns that the cluster has kept a different definition. */
+        isEquivalent(inBackup: Uint8Array, inCluster: Uint8Array): boolean;
+      }
+    | undefined;
+  /** Finds out whether a definition of the cluster would refuse a restored key. Undefined: it never does. */
+  readonly check:
+    | ((
+        definition: FoundDefinition,
+        restore: RestorePreview,
+      ) => Promise<RestoreObstacle | undefined>)
+    | undefined;
+}
+
+interface MirrorPolicy {
+  /** False: the definition concerns one region. A standby does not copy it, and may write its own. */
+  isCopied(id: DefinitionId): boolean;
+  readonly isWritableWhenDemoted: boolean;
+  /** Names what an active-active namespace cannot support in this body. Undefined: it supports every body. */
+  readonly unsupportedIfActive: ((body: Uint8Array) => string | undefined) | undefined;
+}

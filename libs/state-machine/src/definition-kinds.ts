@@ -1,0 +1,50 @@
+/** Finds the `DefinitionKind` of a stored definition, including one that no feature of this build declares. */
+import { assert } from '@kvstore/std';
+import type { DefinitionKind } from './definition-kind.ts';
+import { DEFINITIONS_LEVEL } from './definition-table.ts';
+
+export const AUDIT_ANCHORS_KIND = 'audit-anchors';
+/** Definitions of an undeclared kind with this prefix stay in their region. */
+const REGIONAL_PREFIX = 'region-';
+
+export class DefinitionKinds {
+  /** In the order of the features. */
+  readonly all: readonly DefinitionKind[];
+
+  constructor(features: readonly { readonly definitionKinds: readonly DefinitionKind[] }[]) {
+    this.all = [
+      ...features.flatMap(({ definitionKinds }) => definitionKinds),
+      opaqueKind(AUDIT_ANCHORS_KIND, { isCopied: false }),
+    ];
+    const names = new Set(this.all.map(({ name }) => name));
+    assert(names.size === this.all.length, 'two kinds of definitions with one name');
+  }
+
+  of(name: string): DefinitionKind {
+    const declared = this.all.find((kind) => kind.name === name);
+    return declared ?? opaqueKind(name, { isCopied: !name.startsWith(REGIONAL_PREFIX) });
+  }
+}
+
+/** A kind for the bookkeeping of gateways: the store keeps and restores its bodies, and never reads them. */
+export function opaqueKind(
+  name: string,
+  { isCopied }: { readonly isCopied: boolean },
+): DefinitionKind {
+  return {
+    name,
+    level: () => DEFINITIONS_LEVEL,
+    invalidReason: () => undefined,
+    describe: (id) => `the ${name} ${id.name}`,
+    effects: undefined,
+    restore: { convert: undefined, report: undefined, check: undefined },
+    mirror: {
+      isCopied: () => isCopied,
+      isWritableWhenDemoted: false,
+      unsupportedIfActive: undefined,
+    },
+    permissions: { read: 'read', change: 'write' },
+    audit: { textFields: [] },
+    status: undefined,
+  };
+}

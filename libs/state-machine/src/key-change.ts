@@ -1,0 +1,54 @@
+/** A key that a command is about to write, its new value, and how much that adds to its namespace. */
+import type { Content } from './commands/content.ts';
+import type { UserKey } from './ordered-keys.ts';
+import type { Chunks, Version } from './stored-record.ts';
+
+/** A key that was looked up and may be written next. */
+export interface KeyAtHand extends UserKey {
+  /** The newest version. Undefined if there is none or it is a tombstone. */
+  readonly live: Version | undefined;
+  /** The record of `live`: a view, valid until the next write of any key. */
+  readonly stored: Uint8Array | undefined;
+  /** What a feature derives from the key and keeps in step with it. Only that feature knows the type. */
+  readonly derived: object | undefined;
+}
+
+/** The new value of a key. If it consists of chunks, its own bytes are empty. */
+export interface NewValue extends Content {
+  readonly chunks?: Chunks;
+  readonly checksum?: number;
+}
+
+export interface KeyChange {
+  readonly at: KeyAtHand;
+  /** Undefined: the key is deleted. */
+  readonly content: NewValue | undefined;
+}
+
+/** An undefined element stands for an operation that writes nothing. */
+export type KeyChanges = readonly (KeyChange | undefined)[];
+
+/** What a command adds to a namespace. Negative: it removes that much. */
+export interface Growth {
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+/** The growth if the key gets a value of this size. Without a size, the key is deleted. */
+export function growthOf({ key, live }: KeyAtHand, valueLength: number | undefined): Growth {
+  const before = live === undefined ? 0 : key.length + live.valueLength;
+  const after = valueLength === undefined ? 0 : key.length + valueLength;
+  return { keys: Math.sign(after) - Math.sign(before), bytes: after - before };
+}
+
+export function netGrowth(changes: KeyChanges): Growth {
+  const net = { keys: 0, bytes: 0 };
+  for (const change of changes) {
+    if (change === undefined) continue;
+    const { at, content } = change;
+    const { keys, bytes } = growthOf(at, content?.chunks?.bytes ?? content?.value.length);
+    net.keys += keys;
+    net.bytes += bytes;
+  }
+  return net;
+}

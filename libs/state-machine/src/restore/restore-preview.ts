@@ -1,0 +1,24 @@
+/** What a restore is going to do to one namespace. A kind of definition checks it before anything is changed. */
+import type { NewValue } from '../key-change.ts';
+
+export interface RestorePreview {
+  /** The restore replaces the keys with this prefix. */
+  readonly prefix: Uint8Array;
+  /** The keys with a prefix that the restore will write. */
+  writtenKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey>;
+  /** An upper bound of their number. */
+  writtenKeysMax(prefix: Uint8Array): number;
+  /** The keys with a prefix that the cluster has now. One `stays` if it has a lease or is outside the restored range. */
+  presentKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey & { readonly stays: boolean }>;
+}
+
+export interface PreviewedKey {
+  readonly key: Uint8Array;
+  readonly record: Pick<NewValue, 'value' | 'tags' | 'contentEncoding' | 'chunks'>;
+}
+
+/** It names no key, because a user who may restore need not be allowed to read. */
+export interface RestoreObstacle {
+  readonly cause: string;
+  readonly remedy: string;
+}

@@ -1,0 +1,70 @@
+/**
+ * The one chain of checks for every command that stores values: leases, then values, then growth.
+ *
+ * Invariants
+ *   1. It runs before the first write of a command, because nothing is rolled back.
+ *   2. Its order must never change. The first refusal is the stored outcome of the command.
+ */
+import { type Growth, type KeyChange, type KeyChanges, netGrowth } from './key-change.ts';
+import type { Keyspace } from './keyspace.ts';
+import { refusedByLease } from './leased-keys.ts';
+import type { Rejected } from './outcome.ts';
+
+interface KeyWrite extends KeyChange {
+  readonly lease: number | undefined;
+}
+
+/** How a command differs from a plain put. The chain calls each method only if it needs the answer. */
+interface WritePlan {
+  /** Fills in the values that the command does not carry, such as sums. */
+  resolveValues?(): Rejected | undefined;
+  /** The keys whose values change. Default: all of the writes. */
+  changes?(): KeyChanges;
+  /** Whether a refusal names the position of the change. */
+  readonly namesOperations?: boolean;
+  checkUpload?(): Rejected | undefined;
+  /** Default: the net growth of the changes. */
+  readonly growth?: Growth;
+  /** The bytes that the command's uploads have added to the usage already. */
+  chargedBytes?(): number | undefined;
+}
+
+/** Returns the first refusal of writes that share a revision. Undefined: they may be carried out. */
+export function refusedByChecks(
+  keyspace: Keyspace,
+  namespace: string,
+  writes: readonly KeyWrite[],
+  plan?: WritePlan,
+): Rejected | undefined {
+  return (
+    refusedByLease(keyspace, namespace, writes) ??
+    plan?.resolveValues?.() ??
+    refusedByValues(keyspace, writes, plan) ??
+    plan?.checkUpload?.() ??
+    refusedByGrowth(keyspace, namespace, writes, plan)
+  );
+}
+
+function refusedByValues(
+  { features }: Keyspace,
+  writes: readonly KeyWrite[],
+  plan: WritePlan | undefined,
+): Rejected | undefined {
+  if (!writes.some(changesDerivedData)) return undefined;
+  return features.refuseValues(plan?.changes?.() ?? writes, plan?.namesOperations ?? false);
+}
+
+export function changesDerivedData({ at, content }: KeyChange): boolean {
+  return at.derived !== undefined && content !== undefined;
+}
+
+function refusedByGrowth(
+  { features }: Keyspace,
+  namespace: string,
+  writes: readonly KeyWrite[],
+  plan: WritePlan | undefined,
+): Rejected | undefined {
+  if (!features.isMetered(namespace)) return undefined;
+  const growth = plan?.growth ?? netGrowth(plan?.changes?.() ?? writes);
+  return features.refuseGrowth(namespace, growth, plan?.chargedBytes?.() ?? 0);
+}
