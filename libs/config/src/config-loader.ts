@@ -27,8 +27,8 @@ import {
   type Config,
   type ConfigField,
 } from './config-table.ts';
-import type { OptionRow } from './option-row.ts';
-import { Invalid, path as pathType } from './option-type.ts';
+import type { OptionRow } from '../../options/src/option-row.ts';
+import { Invalid, path as pathType } from '../../options/src/option-type.ts';
 import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
 import { pathValue, type PathSources } from './path-value.ts';
 import { isOfServiceLink, serviceLinkFault } from './service-links.ts';

@@ -3,18 +3,18 @@
  * file paths, validation, `--help` and the reference page are derived from this table. An option
  * is listed only when something uses it.
  */
-import type { OptionRow } from './option-row.ts';
+import type { OptionRow } from '../../options/src/option-row.ts';
 import { auditOptions } from './options/audit.ts';
 import { authOptions } from './options/auth.ts';
 import { backupOptions } from './options/backup.ts';
 import { clusterOptions } from './options/cluster.ts';
 import { connectionOptions } from './options/connections.ts';
 import { encryptionOptions } from './options/encryption.ts';
-import { etcdOptions } from './options/etcd.ts';
+import { etcdOptions } from '../../features/src/etcd/options.ts';
 import { listenerOptions } from './options/listeners.ts';
 import { monitoringOptions } from './options/monitoring.ts';
-import { regionOptions } from './options/regions.ts';
-import { sinkOptions } from './options/sinks.ts';
+import { regionOptions } from '../../features/src/regions/options.ts';
+import { sinkOptions } from '../../features/src/sinks/options.ts';
 import { storageOptions } from './options/storage.ts';
 import { tlsOptions } from './options/tls.ts';
 import { tuningOptions } from './options/tuning.ts';

@@ -10,7 +10,7 @@ import { errorCode, StartError } from '@kvstore/lifecycle';
 import type { TlsFiles } from '@kvstore/outbound';
 import { nearestName } from '@kvstore/std';
 import { type PathSources, pathValue } from './path-value.ts';
-import { parseByteSize } from './units.ts';
+import { parseByteSize } from '../../options/src/units.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 /** The options of the audit log. */
-import { optionalRow, row, secretRow, within } from '../option-row.ts';
-import { auditEvents, documents, interval, oneOf } from '../option-type.ts';
+import { optionalRow, row, secretRow, within } from '../../../options/src/option-row.ts';
+import { auditEvents, documents, interval, oneOf } from '../../../options/src/option-type.ts';
 
 export const auditOptions = {
   auditEnabled: {

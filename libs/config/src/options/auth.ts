@@ -1,6 +1,6 @@
 /** The options of authentication: tokens, users, JWT and LDAP. */
-import { optionalRow, row, within } from '../option-row.ts';
-import { documents, oneOf, path, text } from '../option-type.ts';
+import { optionalRow, row, within } from '../../../options/src/option-row.ts';
+import { documents, oneOf, path, text } from '../../../options/src/option-type.ts';
 
 export const authOptions = {
   authTokenFile: optionalRow(

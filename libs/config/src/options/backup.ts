@@ -1,5 +1,5 @@
 /** The options of backups and their copies. */
-import { optionalRow, type OptionRow, row, secretRow, within } from '../option-row.ts';
+import { optionalRow, type OptionRow, row, secretRow, within } from '../../../options/src/option-row.ts';
 import {
   integer,
   name,
@@ -9,7 +9,7 @@ import {
   share,
   text,
   type OptionType,
-} from '../option-type.ts';
+} from '../../../options/src/option-type.ts';
 
 export const backupOptions = {
   backupName: {

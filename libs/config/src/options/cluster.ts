@@ -1,5 +1,5 @@
 /** The options of members, their links and NATS. */
-import { optionalRow, row, secretRow, within } from '../option-row.ts';
+import { optionalRow, row, secretRow, within } from '../../../options/src/option-row.ts';
 import {
   gatewayUrls,
   host,
@@ -12,7 +12,7 @@ import {
   port,
   secretOrNone,
   text,
-} from '../option-type.ts';
+} from '../../../options/src/option-type.ts';
 
 export const clusterOptions = {
   cluster: row(

@@ -1,6 +1,6 @@
 /** The options of the connections of clients. */
-import { optionalRow, row } from '../option-row.ts';
-import { integer, interval } from '../option-type.ts';
+import { optionalRow, row } from '../../../options/src/option-row.ts';
+import { integer, interval } from '../../../options/src/option-type.ts';
 
 export const connectionOptions = {
   maxConnections: {

@@ -1,6 +1,6 @@
 /** The options of encryption at rest. */
-import { optionalRow, type OptionRow, within } from '../option-row.ts';
-import { masterKeys, path, period, text, type OptionType } from '../option-type.ts';
+import { optionalRow, type OptionRow, within } from '../../../options/src/option-row.ts';
+import { masterKeys, path, period, text, type OptionType } from '../../../options/src/option-type.ts';
 
 export const encryptionOptions = {
   encryptionKeyFile: encryptionRow(

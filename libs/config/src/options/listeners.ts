@@ -1,6 +1,6 @@
 /** The options of the addresses that a gateway listens on, and of the origins and proxies that it trusts. */
-import { optionalRow, row } from '../option-row.ts';
-import { host, networks, origins, port, proxyHeaders } from '../option-type.ts';
+import { optionalRow, row } from '../../../options/src/option-row.ts';
+import { host, networks, origins, port, proxyHeaders } from '../../../options/src/option-type.ts';
 
 export const listenerOptions = {
   host: row(

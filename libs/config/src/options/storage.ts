@@ -1,6 +1,6 @@
 /** The options of disk and memory. */
-import { badgerRow, GiB, MiB, optionalRow, row } from '../option-row.ts';
-import { alwaysTrue, byteSize, oneOf, path } from '../option-type.ts';
+import { badgerRow, GiB, MiB, optionalRow, row } from '../../../options/src/option-row.ts';
+import { alwaysTrue, byteSize, oneOf, path } from '../../../options/src/option-type.ts';
 
 export const storageOptions = {
   dataDir: row(

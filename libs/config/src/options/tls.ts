@@ -1,6 +1,6 @@
 /** The options of TLS for clients. */
-import { optionalRow, row, within } from '../option-row.ts';
-import { CIPHER_SUITES, cipherSuites, oneOf, path } from '../option-type.ts';
+import { optionalRow, row, within } from '../../../options/src/option-row.ts';
+import { CIPHER_SUITES, cipherSuites, oneOf, path } from '../../../options/src/option-type.ts';
 
 export const tlsOptions = {
   tlsEnabled: {

@@ -1,6 +1,6 @@
 /** The options of batches, caches and compaction. */
-import { badgerRow, GiB, KiB, MiB, row } from '../option-row.ts';
-import { byteSize, integer, oneOf } from '../option-type.ts';
+import { badgerRow, GiB, KiB, MiB, row } from '../../../options/src/option-row.ts';
+import { byteSize, integer, oneOf } from '../../../options/src/option-type.ts';
 
 export const tuningOptions = {
   writeBatchSize: {

@@ -3,7 +3,7 @@
  * because the SDK drops some invalid values without a word, and names no variable for others.
  */
 import { manualPage } from '@kvstore/std';
-import { integer, oneOf, type OptionType, optionType, text } from '../option-type.ts';
+import { integer, oneOf, type OptionType, optionType, text } from '../../../options/src/option-type.ts';
 import type { PathSources } from '../path-value.ts';
 import { inAnyCase, type OtelVariables, otlpNames, type Variable } from './otel-variables.ts';
 

@@ -1,6 +1,6 @@
 /** The options of sinks: the destinations of change events. */
-import { optionalRow, within } from '../option-row.ts';
-import { documents } from '../option-type.ts';
+import { optionalRow, within } from '../../../options/src/option-row.ts';
+import { documents } from '../../../options/src/option-type.ts';
 
 export const sinkOptions = {
   sinkDestinations: {

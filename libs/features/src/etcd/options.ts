@@ -1,6 +1,6 @@
 /** The options of the port for etcd's API. */
-import { optionalRow } from '../option-row.ts';
-import { gatewayUrls, namespace, port } from '../option-type.ts';
+import { optionalRow } from '../../../options/src/option-row.ts';
+import { gatewayUrls, namespace, port } from '../../../options/src/option-type.ts';
 
 export const etcdOptions = {
   etcdPort: optionalRow(

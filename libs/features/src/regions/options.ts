@@ -1,5 +1,5 @@
 /** The options of standbys, edges and failover. */
-import { optionalRow, type OptionRow, within } from '../option-row.ts';
+import { optionalRow, type OptionRow, within } from '../../../options/src/option-row.ts';
 import {
   gatewayUrls,
   interval,
@@ -9,7 +9,7 @@ import {
   path,
   text,
   type OptionType,
-} from '../option-type.ts';
+} from '../../../options/src/option-type.ts';
 
 export const regionOptions = {
   follow: optionalRow(
