@@ -1,7 +1,7 @@
 /** The layers of ARCHITECTURE.md: imports go strictly downward. */
 const layers = [
   ['std'],
-  ['raft', 'lsm', 'state-machine', 'outbound', 'files'],
+  ['raft', 'lsm', 'state-machine', 'outbound', 'options', 'files'],
   ['contract', 'api', 'encryption'],
   ['sequencer', 'replica', 'cluster-client'],
   ['disk', 'sqlite', 'bus', 'event-log', 'grpc'],
@@ -31,7 +31,7 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
 
 /** The parts of the features that lie below other libs (`libs/features/DESIGN.md`), with their lists. */
 const APPLY = '^libs/features/src/(apply[.]ts$|[^/]+/apply/)';
-const OPTIONS = '^libs/features/src/([^/]+/)?options[.]ts$';
+const OPTIONS = '^libs/features/src/(options|[^/]+/options)[.]ts$';
 
 const featureRules = [
   {
@@ -75,7 +75,7 @@ const featureRules = [
   {
     name: 'storage-loads-no-api',
     severity: 'error',
-    from: { path: '^(apps/storage/|libs/features/src/([^/]+/)?storage[.]ts$)', pathNot: TEST },
+    from: { path: '^(apps/storage/|libs/features/src/(storage|[^/]+/storage)[.]ts$)', pathNot: TEST },
     to: { path: '^libs/(service/|features/src/(api[.]ts$|[^/]+/(api|worker)/))' },
   },
   {

@@ -1,6 +1,5 @@
 /** `capacity_planning.metrics`, in the form of the specification: thresholds, horizons, and assumed growth. */
-import { documents, Invalid, optionType, type OptionType } from '../../options/src/option-type.ts';
-import { parseByteSize } from '../../options/src/units.ts';
+import { documents, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
 
 export interface GrowthPlan {
   /** The projection begins here at least. */

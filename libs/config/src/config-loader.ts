@@ -8,8 +8,9 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { errorCode, StartError } from '@kvstore/lifecycle';
+import { Invalid, type OptionRow, path as pathType } from '@kvstore/options';
 import { DecodeError, decodeLine, decodeText, parseHostPort } from '@kvstore/std';
-import { StartError, errorCode } from '@kvstore/lifecycle';
 import {
   type Arguments,
   asksForHelp,
@@ -19,18 +20,16 @@ import {
   UsageError,
 } from './arguments.ts';
 import {
+  type Config,
+  type ConfigField,
   configTable,
   flagOf,
   variableOf,
   variablesKnownElsewhere,
   yamlPath,
-  type Config,
-  type ConfigField,
 } from './config-table.ts';
-import type { OptionRow } from '../../options/src/option-row.ts';
-import { Invalid, path as pathType } from '../../options/src/option-type.ts';
 import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
-import { pathValue, type PathSources } from './path-value.ts';
+import { type PathSources, pathValue } from './path-value.ts';
 import { isOfServiceLink, serviceLinkFault } from './service-links.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
 import type { ValueFault } from './value-fault.ts';

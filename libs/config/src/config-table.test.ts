@@ -1,6 +1,6 @@
+import { Invalid } from '@kvstore/options';
 import { configHelp } from './config-help.ts';
 import { configTable, describeConfig } from './config-table.ts';
-import { Invalid } from '../../options/src/option-type.ts';
 
 test('every default is a value that its own option accepts', () => {
   for (const option of Object.values(configTable)) {

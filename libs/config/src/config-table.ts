@@ -3,18 +3,16 @@
  * file paths, validation, `--help` and the reference page are derived from this table. An option
  * is listed only when something uses it.
  */
-import type { OptionRow } from '../../options/src/option-row.ts';
+import { FEATURE_PORT_OPTIONS, FEATURE_TOPICS } from '@kvstore/features/options';
+import type { OptionRow } from '@kvstore/options';
 import { auditOptions } from './options/audit.ts';
 import { authOptions } from './options/auth.ts';
 import { backupOptions } from './options/backup.ts';
 import { clusterOptions } from './options/cluster.ts';
 import { connectionOptions } from './options/connections.ts';
 import { encryptionOptions } from './options/encryption.ts';
-import { etcdOptions } from '../../features/src/etcd/options.ts';
 import { listenerOptions } from './options/listeners.ts';
 import { monitoringOptions } from './options/monitoring.ts';
-import { regionOptions } from '../../features/src/regions/options.ts';
-import { sinkOptions } from '../../features/src/sinks/options.ts';
 import { storageOptions } from './options/storage.ts';
 import { tlsOptions } from './options/tls.ts';
 import { tuningOptions } from './options/tuning.ts';
@@ -24,7 +22,7 @@ export const TOPICS = [
   {
     name: 'network',
     title: 'Ports, proxies and connections',
-    rows: { ...listenerOptions, ...etcdOptions, ...connectionOptions },
+    rows: { ...listenerOptions, ...FEATURE_PORT_OPTIONS, ...connectionOptions },
   },
   { name: 'storage', title: 'Disk and memory', rows: storageOptions },
   { name: 'cluster', title: 'Members, their links and NATS', rows: clusterOptions },
@@ -34,8 +32,7 @@ export const TOPICS = [
   { name: 'monitoring', title: 'Logs, metrics and traces', rows: monitoringOptions },
   { name: 'encryption', title: 'Encryption at rest', rows: encryptionOptions },
   { name: 'audit', title: 'The audit log', rows: auditOptions },
-  { name: 'sinks', title: 'Destinations of change events', rows: sinkOptions },
-  { name: 'regions', title: 'Standbys, edges and failover', rows: regionOptions },
+  ...FEATURE_TOPICS,
   { name: 'tuning', title: 'Batches, caches and compaction', rows: tuningOptions },
 ] as const;
 

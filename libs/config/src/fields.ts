@@ -7,10 +7,10 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
+import { parseByteSize } from '@kvstore/options';
 import type { TlsFiles } from '@kvstore/outbound';
 import { nearestName } from '@kvstore/std';
 import { type PathSources, pathValue } from './path-value.ts';
-import { parseByteSize } from '../../options/src/units.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 /** Typed values of query parameters. Throws `FailureException`, answered as INVALID_ARGUMENT. */
-import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Consistency } from '@kvstore/cluster-client';
-import { parseDuration } from '@kvstore/config';
+import { failure, FailureException, Limits } from '@kvstore/contract';
+import { parseDuration } from '@kvstore/options';
 import { DEFAULT_NAMESPACE, inOrder } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';

@@ -7,17 +7,16 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isCalledByKvstore, isNodeId, nearestCommand, programLine } from '@kvstore/std';
 import {
   type Arguments,
-  HOST_EXPECTED,
-  hostValue,
   pathValue,
   readArguments,
   serviceLinkFault,
   UsageError,
   type ValueFault,
 } from '@kvstore/config';
+import { HOST_EXPECTED, hostValue } from '@kvstore/options';
+import { isCalledByKvstore, isNodeId, nearestCommand, programLine } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 import { GATEWAYS_MAX } from '../files/gateway-list.ts';
 import { variableForFlag } from './process-variables.ts';

@@ -1,6 +1,14 @@
 /** The options of the audit log. */
-import { optionalRow, row, secretRow, within } from '../../../options/src/option-row.ts';
-import { auditEvents, documents, interval, oneOf } from '../../../options/src/option-type.ts';
+import {
+  auditEvents,
+  documents,
+  interval,
+  oneOf,
+  optionalRow,
+  row,
+  secretRow,
+  within,
+} from '@kvstore/options';
 
 export const auditOptions = {
   auditEnabled: {

@@ -1,6 +1,5 @@
 /** The options of authentication: tokens, users, JWT and LDAP. */
-import { optionalRow, row, within } from '../../../options/src/option-row.ts';
-import { documents, oneOf, path, text } from '../../../options/src/option-type.ts';
+import { documents, oneOf, optionalRow, path, row, text, within } from '@kvstore/options';
 
 export const authOptions = {
   authTokenFile: optionalRow(

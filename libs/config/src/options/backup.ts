@@ -1,15 +1,19 @@
 /** The options of backups and their copies. */
-import { optionalRow, type OptionRow, row, secretRow, within } from '../../../options/src/option-row.ts';
 import {
   integer,
   name,
   oneOf,
+  optionalRow,
+  type OptionRow,
+  type OptionType,
   path,
+  row,
   secretOrNone,
+  secretRow,
   share,
   text,
-  type OptionType,
-} from '../../../options/src/option-type.ts';
+  within,
+} from '@kvstore/options';
 
 export const backupOptions = {
   backupName: {

@@ -1,5 +1,4 @@
 /** The options of members, their links and NATS. */
-import { optionalRow, row, secretRow, within } from '../../../options/src/option-row.ts';
 import {
   gatewayUrls,
   host,
@@ -7,12 +6,16 @@ import {
   names,
   natsUrls,
   oneOf,
+  optionalRow,
   path,
   peers,
   port,
+  row,
   secretOrNone,
+  secretRow,
   text,
-} from '../../../options/src/option-type.ts';
+  within,
+} from '@kvstore/options';
 
 export const clusterOptions = {
   cluster: row(

@@ -1,6 +1,5 @@
 /** The options of the connections of clients. */
-import { optionalRow, row } from '../../../options/src/option-row.ts';
-import { integer, interval } from '../../../options/src/option-type.ts';
+import { integer, interval, optionalRow, row } from '@kvstore/options';
 
 export const connectionOptions = {
   maxConnections: {

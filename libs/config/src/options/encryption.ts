@@ -1,6 +1,14 @@
 /** The options of encryption at rest. */
-import { optionalRow, type OptionRow, within } from '../../../options/src/option-row.ts';
-import { masterKeys, path, period, text, type OptionType } from '../../../options/src/option-type.ts';
+import {
+  masterKeys,
+  optionalRow,
+  type OptionRow,
+  type OptionType,
+  path,
+  period,
+  text,
+  within,
+} from '@kvstore/options';
 
 export const encryptionOptions = {
   encryptionKeyFile: encryptionRow(

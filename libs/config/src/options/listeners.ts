@@ -1,6 +1,5 @@
 /** The options of the addresses that a gateway listens on, and of the origins and proxies that it trusts. */
-import { optionalRow, row } from '../../../options/src/option-row.ts';
-import { host, networks, origins, port, proxyHeaders } from '../../../options/src/option-type.ts';
+import { host, networks, optionalRow, origins, port, proxyHeaders, row } from '@kvstore/options';
 
 export const listenerOptions = {
   host: row(

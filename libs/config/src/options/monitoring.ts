@@ -1,7 +1,16 @@
 /** The options of logs, metrics and traces. */
+import {
+  duration,
+  integer,
+  oneOf,
+  optionalRow,
+  port,
+  receiverUrl,
+  row,
+  share,
+  within,
+} from '@kvstore/options';
 import { capacityPlan } from '../capacity-plan.ts';
-import { optionalRow, row, within } from '../../../options/src/option-row.ts';
-import { duration, integer, oneOf, port, receiverUrl, share } from '../../../options/src/option-type.ts';
 
 export const monitoringOptions = {
   metricsPort: row('metrics_port', port, '2112', 'Port of /metrics; 0 takes a free one.'),

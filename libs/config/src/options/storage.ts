@@ -1,6 +1,15 @@
 /** The options of disk and memory. */
-import { badgerRow, GiB, MiB, optionalRow, row } from '../../../options/src/option-row.ts';
-import { alwaysTrue, byteSize, oneOf, path } from '../../../options/src/option-type.ts';
+import {
+  alwaysTrue,
+  badgerRow,
+  byteSize,
+  GiB,
+  MiB,
+  oneOf,
+  optionalRow,
+  path,
+  row,
+} from '@kvstore/options';
 
 export const storageOptions = {
   dataDir: row(

@@ -1,6 +1,13 @@
 /** The options of TLS for clients. */
-import { optionalRow, row, within } from '../../../options/src/option-row.ts';
-import { CIPHER_SUITES, cipherSuites, oneOf, path } from '../../../options/src/option-type.ts';
+import {
+  CIPHER_SUITES,
+  cipherSuites,
+  oneOf,
+  optionalRow,
+  path,
+  row,
+  within,
+} from '@kvstore/options';
 
 export const tlsOptions = {
   tlsEnabled: {

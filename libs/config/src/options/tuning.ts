@@ -1,6 +1,5 @@
 /** The options of batches, caches and compaction. */
-import { badgerRow, GiB, KiB, MiB, row } from '../../../options/src/option-row.ts';
-import { byteSize, integer, oneOf } from '../../../options/src/option-type.ts';
+import { badgerRow, byteSize, GiB, integer, KiB, MiB, oneOf, row } from '@kvstore/options';
 
 export const tuningOptions = {
   writeBatchSize: {

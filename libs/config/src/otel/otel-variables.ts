@@ -4,7 +4,7 @@
  * Why warnings and not errors: platforms set these variables for every program, so they must not keep a store from starting.
  * No warning repeats a value, which may be a credential.
  */
-import { Invalid, type OptionType } from '../../../options/src/option-type.ts';
+import { Invalid, type OptionType } from '@kvstore/options';
 
 export interface Variable {
   readonly name: string;

@@ -2,8 +2,8 @@
  * Selects the `OTEL_*` variables that the export thread reads itself, and warns of all others. They are validated here
  * because the SDK drops some invalid values without a word, and names no variable for others.
  */
+import { integer, oneOf, type OptionType, optionType, text } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';
-import { integer, oneOf, type OptionType, optionType, text } from '../../../options/src/option-type.ts';
 import type { PathSources } from '../path-value.ts';
 import { inAnyCase, type OtelVariables, otlpNames, type Variable } from './otel-variables.ts';
 

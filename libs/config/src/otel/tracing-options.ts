@@ -6,8 +6,8 @@
  *   2. Without an endpoint nothing is traced: the standard's default, localhost, does not apply.
  *   3. Unless tracing is switched off by a variable, each variable takes effect or is named in a warning.
  */
+import { oneOf, optionType, receiverUrl } from '@kvstore/options';
 import { type Config, type ConfigField, configTable } from '../config-table.ts';
-import { oneOf, optionType, receiverUrl } from '../../../options/src/option-type.ts';
 import type { PathSources } from '../path-value.ts';
 import { inAnyCase, OtelVariables, type OtelWarning, type Variable } from './otel-variables.ts';
 import { takeSdkVariables } from './sdk-variables.ts';

@@ -1,6 +1,5 @@
 /** The options of the port for etcd's API. */
-import { optionalRow } from '../../../options/src/option-row.ts';
-import { gatewayUrls, namespace, port } from '../../../options/src/option-type.ts';
+import { gatewayUrls, namespace, optionalRow, port } from '@kvstore/options';
 
 export const etcdOptions = {
   etcdPort: optionalRow(

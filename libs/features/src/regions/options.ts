@@ -1,15 +1,17 @@
 /** The options of standbys, edges and failover. */
-import { optionalRow, type OptionRow, within } from '../../../options/src/option-row.ts';
 import {
   gatewayUrls,
   interval,
   keyPrefix,
   name,
   namespace,
+  optionalRow,
+  type OptionRow,
+  type OptionType,
   path,
   text,
-  type OptionType,
-} from '../../../options/src/option-type.ts';
+  within,
+} from '@kvstore/options';
 
 export const regionOptions = {
   follow: optionalRow(

@@ -1,6 +1,5 @@
 /** The options of sinks: the destinations of change events. */
-import { optionalRow, within } from '../../../options/src/option-row.ts';
-import { documents } from '../../../options/src/option-type.ts';
+import { documents, optionalRow, within } from '@kvstore/options';
 
 export const sinkOptions = {
   sinkDestinations: {

@@ -1,5 +1,5 @@
 /** Times that people write, in requests. */
-import { parseTime } from '@kvstore/config';
+import { parseTime } from '@kvstore/options';
 import { refuseField } from './fields.ts';
 
 const EXAMPLES = '"2026-12-23T02:00:00Z", or "2026-12-23T02:00:00+01:00"';

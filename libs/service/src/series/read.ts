@@ -6,7 +6,7 @@
  *   2. A bucket is computed whole, in one page.
  */
 import type { SeriesGetRequest } from '@kvstore/api';
-import { parseDuration } from '@kvstore/config';
+import { parseDuration } from '@kvstore/options';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import { decodeCursor, encodeCursor } from '../operations/cursor.ts';

@@ -1,12 +1,13 @@
 /** The destination `jetstream`: its fields, and its connection to a nats-server. */
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import { connectOnce } from '@kvstore/bus';
-import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
+import { type Fields, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
+import { parseDuration } from '@kvstore/options';
 import { judgedLookup, reloading } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
+import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
 import { abortable, serversOf } from './servers.ts';

@@ -1,6 +1,7 @@
 /** Times as people and their programs write them. Neither a zone nor the order of day and month is guessed. */
-import { parseTime, UsageError } from '@kvstore/config';
+import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
+import { parseTime } from '@kvstore/options';
 import { quoted } from '../json-scanner.ts';
 import { offsetMs, type TimeZone } from './time-zone.ts';
 

@@ -1,6 +1,6 @@
 /** The JSON body for a lease: `ttl` is a duration such as "30s", or a number of seconds. */
 import { FieldError } from '@kvstore/api';
-import { parseDuration } from '@kvstore/config';
+import { parseDuration } from '@kvstore/options';
 
 export function leaseBody(body: unknown): unknown {
   if (typeof body !== 'object' || body === null || !Object.hasOwn(body, 'ttl')) return body;

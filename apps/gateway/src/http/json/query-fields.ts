@@ -13,7 +13,7 @@ import {
   type Route,
 } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
-import { parseDuration } from '@kvstore/config';
+import { parseDuration } from '@kvstore/options';
 import type { ParameterTable, Query } from '../query.ts';
 
 /**
