@@ -75,7 +75,10 @@ const featureRules = [
   {
     name: 'storage-loads-no-api',
     severity: 'error',
-    from: { path: '^(apps/storage/|libs/features/src/(storage|[^/]+/storage)[.]ts$)', pathNot: TEST },
+    from: {
+      path: '^(apps/storage/|libs/features/src/(storage|[^/]+/storage)[.]ts$)',
+      pathNot: TEST,
+    },
     to: { path: '^libs/(service/|features/src/(api[.]ts$|[^/]+/(api|worker)/))' },
   },
   {

@@ -14,15 +14,12 @@ type Origins = ReadonlyMap<string, { readonly file: string; readonly name: strin
 
 /** Relative to `root`. */
 export function indexFiles(root: string): string[] {
-  return globSync('{libs,apps}/*/src/index.ts', { cwd: root });
+  return globSync(['{libs,apps}/*/src/index.ts', 'libs/features/src/*/*/index.ts'], { cwd: root });
 }
 
 export function directImports(root: string): (statement: StaticImport) => Edit[] {
   const packages = new Map(
-    indexFiles(root).map((index) => [
-      `@kvstore/${index.split('/')[1]}`,
-      readOrigins(join(root, index)),
-    ]),
+    indexFiles(root).map((index) => [specifierOf(index), readOrigins(join(root, index))]),
   );
   return ({ start, end, moduleRequest, entries }) => {
     const origins = packages.get(moduleRequest.value);
@@ -38,6 +35,12 @@ export function directImports(root: string): (statement: StaticImport) => Edit[]
     }
     return [{ start, end, text }];
   };
+}
+
+/** Such as `@kvstore/std`, or `@kvstore/features/quotas/apply` for a part of a feature. */
+function specifierOf(index: string): string {
+  const [, name, , ...part] = dirname(index).split('/');
+  return ['@kvstore', name, ...part].join('/');
 }
 
 function readOrigins(index: string): Origins {

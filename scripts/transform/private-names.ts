@@ -13,7 +13,7 @@ import type { Edit } from './edits.ts';
 
 /** Libraries that run for every request. They log none of their objects. */
 export const HOT_LIBRARIES =
-  /^libs\/(std|raft|lsm|state-machine|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
+  /^libs\/(std|raft|lsm|state-machine|features\/src\/\w+\/apply|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
 
 /** A module stays as it is if it has a subclass, whose names could collide with those of its base, or a `#name in object`. */
 export function privateNamesAsProperties(program: Program): Edit[] {

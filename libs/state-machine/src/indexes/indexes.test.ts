@@ -1,6 +1,7 @@
 /** Single cases of indexes. `model.sampled.test.ts` mixes everything. */
 import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
@@ -155,7 +156,8 @@ test('rows and steps are no keys: counts, quotas and changes leave them out', ()
     { namespaces: [{ name: 'default', keys: 300 }] },
     { changes: [{ namespace: 'default' }], next: { revision: 304 } },
   ]);
-  expect(machine.machine).toMatchObject({ statistics: { keys: 300 }, quotas: [{ keys: 300 }] });
+  expect(machine.machine).toMatchObject({ statistics: { keys: 300 } });
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 300 }]);
   expect(machine.run([user('z', 'z')])).toMatchObject([{ code: RejectCode.quotaExceeded }]);
   expect(withMail('z')).toEqual([]);
 });

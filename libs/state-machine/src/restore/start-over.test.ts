@@ -1,5 +1,5 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change, definitionsOf } from '../definitions.test-support.ts';
 import { FEATURE_LEVEL } from '../feature-level.ts';
@@ -106,8 +106,8 @@ test('what belongs to clients of the old cluster goes, and counters follow', () 
     leases: 0,
     statistics: { keys: 2, bytes: 16 },
     staged: { uploads: 0, bytes: 0, chunks: 2 },
-    quotas: [{ keys: 2, bytes: 16 }],
   });
+  expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 2, bytes: 16 }]);
   expect(definitionsOf(machine, ['sink']).definitions).toMatchObject([{ claim: undefined }]);
   const [from, to] = [System.session, System.expiry + 1].map((kind) =>
     Uint8Array.of(Space.system, kind),
