@@ -21,18 +21,17 @@ function fullestFirst(a: Quota, b: Quota): number {
 
 /** Why `kv_namespace`: in Kubernetes, Prometheus gives every series a label `namespace`. */
 function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
-  const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void =>
+  const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void => {
+    const samplesOf = (quota: Quota) =>
+      (['keys', 'bytes'] as const).flatMap((resource) => {
+        const value = read(quota)[resource];
+        if (value === undefined) return [];
+        return { value, labels: { ...labels, kv_namespace: quota.namespace, resource } };
+      });
     metrics.observe('gauge', `kvstore_storage_quota_${name}`, help, () =>
-      replica
-        .table(QuotaTable)
-        .all.flatMap((quota) =>
-          Object.entries(read(quota)).flatMap(([resource, value]: [string, number | undefined]) =>
-            value === undefined
-              ? []
-              : { value, labels: { ...labels, kv_namespace: quota.namespace, resource } },
-          ),
-        ),
+      replica.table(QuotaTable).all.flatMap(samplesOf),
     );
+  };
   observe('limit', 'Keys or bytes that a namespace may hold.', ({ limits }) => limits);
   observe(
     'used',

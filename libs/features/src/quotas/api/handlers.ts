@@ -1,7 +1,7 @@
 /** The quotas of namespaces. They are stored definitions, and the state machine enforces them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { failure, isFailure } from '@kvstore/contract';
 import {
   count,
   type Handlers,
@@ -25,7 +25,7 @@ const COUNTING_POLL_MS = 50;
 export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Delete'}`> = {
   QuotaList: async (_request, context) => {
     const found = await definitionsOf(context).list(QUOTA_KIND, context.timeoutMs);
-    if ('code' in found) return found;
+    if (isFailure(found)) return found;
     return { quotas: found.map((each) => quotaDocument(decodeQuota(each))) };
   },
 
@@ -35,7 +35,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     if (found === undefined) {
       return failure('KEY_NOT_FOUND', `The namespace ${namespace} has no quota.`);
     }
-    return 'code' in found ? found : { quota: quotaDocument(decodeQuota(found)) };
+    return isFailure(found) ? found : { quota: quotaDocument(decodeQuota(found)) };
   },
 
   QuotaSet: async (request, context) => {
@@ -48,14 +48,14 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     const definitions = definitionsOf(context);
     const time = new TimeLeft(context.timeoutMs);
     const done = await definitions.set(id, encodeQuotaLimits(limits), undefined, context.timeoutMs);
-    if (done.kind === 'failure') return done;
+    if (isFailure(done)) return done;
     return { quota: await countedQuota(id, limits, time, context) };
   },
 
   QuotaDelete: async (request, context) => {
     const id = quotaId(knownNamespace(request));
     const done = await definitionsOf(context).delete(id, undefined, context.timeoutMs);
-    return done.kind === 'failure' ? done : { existed: done.existed };
+    return isFailure(done) ? done : { existed: done.existed };
   },
 };
 
@@ -69,7 +69,7 @@ async function countedQuota(
   const definitions = definitionsOf(context);
   for (;;) {
     const found = await definitions.get(id, Math.max(time.ms, 1));
-    if (found === undefined || 'code' in found) {
+    if (found === undefined || isFailure(found)) {
       const why = found?.detail ?? 'Another request has deleted it since.';
       const warning = `The quota was set, but its usage cannot be read. ${why}`;
       return { namespace: id.namespace, ...limits, warning };
