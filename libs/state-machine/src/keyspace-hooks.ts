@@ -2,8 +2,9 @@
 import type { Instances, Revision } from '@kvstore/std';
 import type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';
 import type { Outcome, Rejected } from './outcome.ts';
+import type { RetentionHooks } from './retention.ts';
 
-export interface KeyspaceHooks {
+export interface KeyspaceHooks extends RetentionHooks {
   /** A step of `write-checks.ts`, if a key with derived data gets a value. */
   readonly refuseValues: (changes: KeyChanges, namesOperations: boolean) => Rejected | undefined;
   /** Whether the growth of this namespace has to be computed and checked. */
@@ -39,10 +40,6 @@ export interface KeyspaceHooks {
   /** The sum of `chargeOf` over the uploads of a namespace has changed by this amount. */
   readonly uploadCharged: (namespace: string, bytes: number) => void;
 
-  /** Compaction of history does not pass these revisions. */
-  readonly heldRevisions: () => readonly Revision[];
-  /** The revision has jumped ahead, and all history is gone. */
-  readonly historyDropped: () => void;
   /** The keys no longer continue what the store had before. */
   readonly startedOver: (cause: 'restore' | 'restore-from-files' | 'recovery') => void;
 }

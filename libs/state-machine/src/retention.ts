@@ -20,7 +20,6 @@
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import { ETCD_LEVEL } from './feature-level.ts';
-import type { KeyspaceHooks } from './keyspace-hooks.ts';
 import { after } from './log-time.ts';
 import {
   changeKey,
@@ -72,8 +71,15 @@ export interface Retained extends RetentionRule {
   readonly oldestAt: LogTimeMs;
 }
 
+export interface RetentionHooks {
+  /** Compaction of history does not pass these revisions. */
+  readonly heldRevisions: () => readonly Revision[];
+  /** The revision has jumped ahead, and all history is gone. */
+  readonly historyDropped: () => void;
+}
+
 /** A function, because the features are opened after this table. */
-type Hooks = () => Pick<KeyspaceHooks, 'heldRevisions' | 'historyDropped'>;
+type Hooks = () => RetentionHooks;
 
 export class Retention {
   readonly #store: OrderedStore;
