@@ -5,7 +5,7 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { Change, StoredRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { Dice, eventually, forSeeds } from '@kvstore/testing';
-import type { WatchOutput } from '../../watch/watch-output.ts';
+import type { WatchOutput } from '../../../../../service/src/watch/watch-output.ts';
 import { type CreateRequest, NO_WATCH, type StreamResponse } from './watch-messages.ts';
 import type { WatchSource } from './watch-source.ts';
 import { rangeOf, WatchStream } from './watch-stream.ts';

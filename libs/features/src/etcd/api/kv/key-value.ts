@@ -2,7 +2,7 @@
 import type { KvEntry } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { wideLeaseId } from '@kvstore/state-machine';
-import type { OperationContext } from '../../operations/operation.ts';
+import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import type { KeyValue } from '../messages.ts';
 
 type Stored = Pick<KvEntry, 'createRevision' | 'modRevision' | 'version' | 'value'> &

@@ -13,7 +13,7 @@ import type {
   TransactionOutcome,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { checkKey, DEFAULT_CONTENT_TYPE } from '../../kv/kv-input.ts';
+import { checkKey, DEFAULT_CONTENT_TYPE } from '../../../../../service/src/kv/kv-input.ts';
 import type { Decision } from './txn-answer.ts';
 
 const NO_TAGS = [] as const;

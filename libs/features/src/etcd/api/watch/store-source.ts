@@ -2,7 +2,7 @@
 import { followUp, boundsOf } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
-import type { OperationContext } from '../../operations/operation.ts';
+import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import { historyOf } from '../kv/history.ts';
 import { wholeValue } from '../kv/key-value.ts';
 import type { EtcdRegistry } from '../registry.ts';

@@ -1,6 +1,6 @@
 /** etcd's service Election. */
 import { GrpcStatus } from '@kvstore/contract';
-import type { OperationContext } from '../../operations/operation.ts';
+import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import { EtcdErrors, etcdError } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import * as m from '../messages.ts';

@@ -2,8 +2,8 @@
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';
 import type { LeaseResult, LeasesResult } from '@kvstore/state-machine';
-import type { OperationContext } from '../operations/operation.ts';
-import { QueryRun } from '../operations/query-run.ts';
+import type { OperationContext } from '../../../../service/src/operations/operation.ts';
+import { QueryRun } from '../../../../service/src/operations/query-run.ts';
 import { EtcdErrors } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { NO_BYTES } from './kv/span.ts';

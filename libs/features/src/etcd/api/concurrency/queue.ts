@@ -9,8 +9,8 @@
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
-import { isRemoval } from '../../kv/key-change.ts';
-import type { OperationContext } from '../../operations/operation.ts';
+import { isRemoval } from '../../../../../service/src/kv/key-change.ts';
+import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import { raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { KvService } from '../kv/kv-service.ts';

@@ -1,6 +1,6 @@
 /** Of etcd's service Auth, only logging in. Users and roles are those of the store. */
-import { ANONYMOUS } from '../auth/authenticator.ts';
-import type { OperationContext } from '../operations/operation.ts';
+import { ANONYMOUS } from '../../../../service/src/auth/authenticator.ts';
+import type { OperationContext } from '../../../../service/src/operations/operation.ts';
 import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import type { EtcdRegistry } from './registry.ts';

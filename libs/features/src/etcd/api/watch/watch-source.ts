@@ -3,7 +3,7 @@ import type { GetResult, KvEntry, Watch, WatchRange } from '@kvstore/cluster-cli
 import type { Failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { WatchOutput } from '../../watch/watch-output.ts';
+import type { WatchOutput } from '../../../../../service/src/watch/watch-output.ts';
 
 export interface History {
   readonly kind: 'history';

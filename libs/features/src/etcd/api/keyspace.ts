@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { QueryOptions } from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
-import type { GatewayIdentity } from '../status/cluster-status.ts';
+import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
 import type { ResponseHeader } from './messages.ts';
 
 /** As the gateway has last heard. */

@@ -1,7 +1,7 @@
 /** What the audit log says about a request of etcd's API: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
-import { KEYS_MAX, type Subject } from '../audit/subject.ts';
-import { textOf } from '../operations/entry.ts';
+import { KEYS_MAX, type Subject } from '../../../../service/src/audit/subject.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
 
 type Message = Readonly<Record<string, unknown>>;
 

@@ -15,9 +15,9 @@ import {
   type Span,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import type { OperationContext } from '../../operations/operation.ts';
-import { TimeLeft } from '../../operations/time-left.ts';
-import { sizeOf } from '../../values/value-parts.ts';
+import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
+import { TimeLeft } from '../../../../../service/src/operations/time-left.ts';
+import { sizeOf } from '../../../../../service/src/values/value-parts.ts';
 import { EtcdErrors, raise } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
 import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';

@@ -7,8 +7,8 @@
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, orThrow } from '@kvstore/contract';
-import type { OperationContext } from '../operations/operation.ts';
-import type { GatewayIdentity } from '../status/cluster-status.ts';
+import type { OperationContext } from '../../../../service/src/operations/operation.ts';
+import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
 import { raise } from './errors.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
