@@ -40,11 +40,7 @@ const featureRules = [
     severity: 'error',
     from: {
       path: '^libs/',
-      pathNot: [
-        TEST,
-        '^libs/(features|testing|sinks|mirrors|failover)/',
-        '^libs/service/src/etcd/',
-      ],
+      pathNot: [TEST, '^libs/(features|testing|sinks|mirrors|failover)/'],
     },
     to: { path: '^libs/features/', pathNot: '^libs/features/src/(apply|options)[.]ts$' },
   },
@@ -178,8 +174,8 @@ module.exports = {
           '^$1/$2/',
           '^(libs|apps)/[^/]+/src/index[.]ts$',
           '^libs/features/src/([^/]+|[^/]+/(apply|api|worker)/index)[.]ts$',
-          // Separate entry points, so that only their users load pino, the ASN.1 schemas and etcd's API.
-          '^libs/(lifecycle/src/logs|tls/src/authority|service/src/etcd)/index[.]ts$',
+          // Separate entry points, so that only their users load pino and the ASN.1 schemas.
+          '^libs/(lifecycle/src/logs|tls/src/authority)/index[.]ts$',
         ],
       },
     },

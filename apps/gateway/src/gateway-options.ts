@@ -3,7 +3,7 @@ import type { FrameSecret } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { ControlTransport, HttpLimits } from '@kvstore/nest-kit';
 import type { ExchangeProtection, GatewayIdentity, ServiceParts, Stores } from '@kvstore/service';
-import type { Leadership } from '@kvstore/service/etcd';
+import type { Leadership } from '@kvstore/features/etcd/api';
 import type { GatewayModuleOptions } from './gateway.module.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
 import type { TrustedProxies } from './proxy/trusted-proxies.ts';

@@ -10,15 +10,19 @@ export { Stores } from './access/stores.ts';
 export type { ApiFeature, ApiHooks, GatewayParts, HandlingAll } from './api-feature.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
-export { objectOf, type Subject } from './audit/subject.ts';
+export { KEYS_MAX, objectOf, type Subject } from './audit/subject.ts';
+export type { TransactionRequest } from './kv/check-write.ts';
+export { isRemoval } from './kv/key-change.ts';
+export { rejection } from './kv/rejection.ts';
 export { clientAddressOf } from './monitoring/request-log.ts';
 export {
+  ANONYMOUS,
   type Authenticator,
   type Caller,
   type Credentials,
   NO_AUTHENTICATION,
 } from './auth/authenticator.ts';
-export { certificateOf, readCredentials, sentFrom } from './auth/credentials.ts';
+export { certificateOf, earlierLoginOf, readCredentials, sentFrom } from './auth/credentials.ts';
 export { GatewayAuthenticator } from './auth/gateway-authenticator.ts';
 export { openAuthenticator } from './auth/open-authenticator.ts';
 export { type ExchangeProtection, OpenGateways } from './auth/open-gateways.ts';
@@ -33,15 +37,18 @@ export { analyticsHandlers } from './operations/analytics.ts';
 export { failoverStatus } from './operations/failover.ts';
 export { indexHandlers } from './operations/indexes.ts';
 export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
+export { QueryRun } from './operations/query-run.ts';
 export { schemaHandlers } from './operations/schemas.ts';
 export { seriesHandlers } from './operations/series.ts';
 export { sinkHandlers } from './operations/sinks.ts';
 export { TimeLeft } from './operations/time-left.ts';
+export { appliedUnread } from './operations/transaction-results.ts';
 export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {
   checkContentType,
   checkIdempotencyKey,
+  checkKey,
   checkTimeout,
   DEFAULT_CONTENT_TYPE,
   DEFAULT_NAMESPACE,

@@ -8,7 +8,7 @@ import {
   type MethodName,
   methods,
   type RequestOf,
-} from '@kvstore/service/etcd';
+} from '@kvstore/features/etcd/api';
 import { credentialsFrom } from '../tls/client-certificate.ts';
 import type { Exchange } from './exchange.ts';
 import { layoutOf } from './layout.ts';

@@ -18,7 +18,7 @@ import {
   regionRefusal,
   serveEtcd,
   SpaceAlarm,
-} from '@kvstore/service/etcd';
+} from '@kvstore/features/etcd/api';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';

@@ -1,5 +1,5 @@
 /** The declaration of a message, prepared for the codecs. */
-import { blank, EtcdErrors, type Field, raise, type Schema } from '@kvstore/service/etcd';
+import { blank, EtcdErrors, type Field, raise, type Schema } from '@kvstore/features/etcd/api';
 
 export type Message = Record<string, unknown>;
 

@@ -7,7 +7,7 @@
  */
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
-import { EtcdErrors, type EtcdStream, type StreamReceiver } from '@kvstore/service/etcd';
+import { EtcdErrors, type EtcdStream, type StreamReceiver } from '@kvstore/features/etcd/api';
 import { assert } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 import type { Layout, Message } from './layout.ts';

@@ -5,7 +5,7 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Authenticator } from '@kvstore/service';
-import { EtcdErrors, type EtcdKeyspace } from '@kvstore/service/etcd';
+import { EtcdErrors, type EtcdKeyspace } from '@kvstore/features/etcd/api';
 import type { OpenStream } from './open-stream.ts';
 
 const TICK_MS = 1_000;

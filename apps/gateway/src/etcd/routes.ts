@@ -26,7 +26,7 @@ import {
   type ResponseOf,
   type SpaceAlarm,
   type StreamReceiver,
-} from '@kvstore/service/etcd';
+} from '@kvstore/features/etcd/api';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
 import { type Layout, layoutOf, type Message } from './layout.ts';

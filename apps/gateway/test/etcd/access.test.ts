@@ -1,7 +1,7 @@
 /** Tokens, roles and limits at the etcd port. */
 import { once } from 'node:events';
 import { encodeDocument, readCredentials, type User } from '@kvstore/service';
-import { EtcdTokens } from '@kvstore/service/etcd';
+import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { ETCD_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';

@@ -1,6 +1,6 @@
 /** Encodes requests and decodes responses by the message declarations of the etcd port. */
 import { ProtoReader, ProtoWriter } from '@kvstore/api';
-import { blank, type Field, type Schema } from '@kvstore/service/etcd';
+import { blank, type Field, type Schema } from '@kvstore/features/etcd/api';
 
 /** A request in which fields with their default may be left out, at any depth. */
 export type Sparse<Value> = Value extends Uint8Array

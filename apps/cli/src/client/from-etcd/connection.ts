@@ -6,7 +6,12 @@ import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { type MethodName, methods, type RequestOf, type ResponseOf } from '@kvstore/service/etcd';
+import {
+  type MethodName,
+  methods,
+  type RequestOf,
+  type ResponseOf,
+} from '@kvstore/features/etcd/api';
 import { backoffMs } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';

@@ -1,5 +1,5 @@
 /** Reads the changes of etcd up to its present revision. Each of its revisions has at least one. */
-import { EventType } from '@kvstore/service/etcd';
+import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
 import { type Change, entryOf, keyBytes } from './keys.ts';
 import { timesOf } from './leases.ts';

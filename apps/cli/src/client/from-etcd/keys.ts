@@ -1,6 +1,6 @@
 /** Keys are bytes. The import holds them as Latin-1 strings, which sort as the bytes do and can index a map. */
 import { isUtf8 } from 'node:buffer';
-import type { KeyValue } from '@kvstore/service/etcd';
+import type { KeyValue } from '@kvstore/features/etcd/api';
 
 export interface Entry extends Omit<KeyValue, 'key'> {
   readonly key: string;

@@ -7,7 +7,7 @@
  *   3. A key that is newer than the marker was written by someone else.
  */
 import { randomBytes } from 'node:crypto';
-import { CompareTarget, type RequestOp } from '@kvstore/service/etcd';
+import { CompareTarget, type RequestOp } from '@kvstore/features/etcd/api';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Sparse } from './codec.ts';

@@ -4,7 +4,7 @@ import { type Failure, Limits } from '@kvstore/contract';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { etcdStatusOf, methods, UNIMPLEMENTED } from '@kvstore/service/etcd';
+import { etcdStatusOf, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
 import { originOfCall } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';

@@ -1,6 +1,6 @@
 /** etcd's messages as protobuf. Bytes of a request are views of it. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
-import { isPaged, KeyValue, ResponseHeader } from '@kvstore/service/etcd';
+import { isPaged, KeyValue, ResponseHeader } from '@kvstore/features/etcd/api';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
 import { pagedRowsOf, type Piece } from '../paged-message.ts';
 

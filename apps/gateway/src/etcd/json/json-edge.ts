@@ -1,7 +1,7 @@
 /** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Failure, failure, GrpcStatus } from '@kvstore/contract';
-import { EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/service/etcd';
+import { EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import type { Inbox } from '../exchange.ts';
 import { type PageSources, servePage } from '../monitoring/pages.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { type Failure, Limits } from '@kvstore/contract';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { cancelReasonOf, type EtcdStatus, methods, etcdStatusOf } from '@kvstore/service/etcd';
+import { cancelReasonOf, type EtcdStatus, methods, etcdStatusOf } from '@kvstore/features/etcd/api';
 import { originOfRequest } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
 import { type Layout, layoutOf, type Message } from '../layout.ts';

@@ -1,6 +1,5 @@
 /** Of etcd's service Auth, only logging in. Users and roles are those of the store. */
-import { ANONYMOUS } from '../../../../service/src/auth/authenticator.ts';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
+import { ANONYMOUS, type OperationContext } from '@kvstore/service';
 import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import type { EtcdRegistry } from './registry.ts';

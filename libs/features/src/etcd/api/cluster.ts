@@ -4,7 +4,7 @@
  */
 import type { TLSSocket } from 'node:tls';
 import { GrpcStatus } from '@kvstore/contract';
-import type { Call, OperationContext } from '../../../../service/src/operations/operation.ts';
+import type { Call, OperationContext } from '@kvstore/service';
 import { etcdError, EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import { AlarmAction, AlarmType, type StatusResponse } from './messages.ts';

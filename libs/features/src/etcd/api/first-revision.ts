@@ -5,8 +5,8 @@
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, failure, Limits, orThrow } from '@kvstore/contract';
+import { KvApi } from '@kvstore/service';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
-import { KvApi } from '../../../../service/src/kv/kv-api.ts';
 import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';

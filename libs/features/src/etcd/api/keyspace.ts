@@ -1,8 +1,8 @@
 /** The namespace that the etcd port serves, and what this gateway knows of the cluster behind it. */
 import { createHash } from 'node:crypto';
 import type { QueryOptions } from '@kvstore/cluster-client';
+import type { GatewayIdentity } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
-import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
 import type { ResponseHeader } from './messages.ts';
 
 /** As the gateway has last heard. */

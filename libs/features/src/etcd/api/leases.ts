@@ -1,9 +1,8 @@
 /** etcd's service Lease, on the wide leases of the state machine. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';
+import { type OperationContext, QueryRun } from '@kvstore/service';
 import type { LeaseResult, LeasesResult } from '@kvstore/state-machine';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
-import { QueryRun } from '../../../../service/src/operations/query-run.ts';
 import { EtcdErrors } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { NO_BYTES } from './kv/span.ts';

@@ -1,10 +1,9 @@
 /** The two methods that `kvstore import --from-etcd` needs beyond etcd's API. Both can be repeated. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, isUnusedStore, orThrow } from '@kvstore/contract';
+import { type OperationContext, rejection } from '@kvstore/service';
 import { REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { rejection } from '../../../../service/src/kv/rejection.ts';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
 import { historyOf } from './kv/history.ts';
 import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';

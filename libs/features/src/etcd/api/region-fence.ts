@@ -7,8 +7,7 @@
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, orThrow } from '@kvstore/contract';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
-import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
+import type { GatewayIdentity, OperationContext } from '@kvstore/service';
 import { raise } from './errors.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';

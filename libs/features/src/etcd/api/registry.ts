@@ -4,8 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
-import type { Watches } from '../../../../service/src/watch/watches.ts';
+import type { OperationContext, Watches } from '@kvstore/service';
 import type { EtcdKeyspace } from './keyspace.ts';
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts';
 import type { SpaceAlarm } from './space-alarm.ts';

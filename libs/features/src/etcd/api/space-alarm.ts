@@ -4,7 +4,7 @@
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '@kvstore/features/quotas/apply';
+import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '../../quotas/apply/index.ts';
 import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 

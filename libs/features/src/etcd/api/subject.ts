@@ -1,7 +1,6 @@
 /** What the audit log says about a request of etcd's API: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
-import { KEYS_MAX, type Subject } from '../../../../service/src/audit/subject.ts';
-import { textOf } from '../../../../service/src/operations/entry.ts';
+import { KEYS_MAX, type Subject, textOf } from '@kvstore/service';
 
 type Message = Readonly<Record<string, unknown>>;
 

@@ -11,7 +11,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import type { FrameSecret } from '@kvstore/contract';
-import { earlierLoginOf } from '../../../../service/src/auth/credentials.ts';
+import { earlierLoginOf } from '@kvstore/service';
 import type { AuthenticateRequest } from './messages.ts';
 
 const LIFE_MS = 3_600_000;

@@ -1,12 +1,12 @@
 /** etcd's service Election. */
 import { GrpcStatus } from '@kvstore/contract';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
-import { EtcdErrors, etcdError } from '../errors.ts';
+import type { OperationContext } from '@kvstore/service';
+import { etcdError, EtcdErrors } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';
-import * as m from '../messages.ts';
 import type { EtcdRegistry, EtcdStream } from '../registry.ts';
 import { blank } from '../schema.ts';
 import { hasKey, type Holder, Queue } from './queue.ts';
+import * as m from '../messages.ts';
 
 const { unknown } = GrpcStatus;
 const NO_LEADER = etcdError('KEY_NOT_FOUND', 'election: no leader', unknown);

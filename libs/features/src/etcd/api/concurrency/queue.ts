@@ -7,15 +7,14 @@
  *   2. A call that fails removes its key only if no later call has written it.
  */
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import { isRemoval, type OperationContext } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
-import { isRemoval } from '../../../../../service/src/kv/key-change.ts';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import { raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { KvService } from '../kv/kv-service.ts';
-import * as m from '../messages.ts';
 import { blank } from '../schema.ts';
+import * as m from '../messages.ts';
 
 export interface Holder {
   readonly header: m.ResponseHeader | undefined;

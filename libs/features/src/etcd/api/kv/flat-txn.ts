@@ -3,6 +3,7 @@
  * its outcome has the small values that it has read, which saves a request to a storage.
  */
 import { Limits } from '@kvstore/contract';
+import { checkKey, DEFAULT_CONTENT_TYPE } from '@kvstore/service';
 import type {
   Branch,
   Compare,
@@ -13,7 +14,6 @@ import type {
   TransactionOutcome,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { checkKey, DEFAULT_CONTENT_TYPE } from '../../../../../service/src/kv/kv-input.ts';
 import type { Decision } from './txn-answer.ts';
 
 const NO_TAGS = [] as const;

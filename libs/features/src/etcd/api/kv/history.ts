@@ -1,7 +1,7 @@
 /** The revisions at which the namespace can be read. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
+import type { OperationContext } from '@kvstore/service';
 import { EtcdErrors, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { History } from '../watch/watch-source.ts';

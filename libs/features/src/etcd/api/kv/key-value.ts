@@ -1,8 +1,8 @@
 /** A stored record as etcd's `KeyValue`. */
 import type { KvEntry } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
+import type { OperationContext } from '@kvstore/service';
 import { wideLeaseId } from '@kvstore/state-machine';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import type { KeyValue } from '../messages.ts';
 
 type Stored = Pick<KvEntry, 'createRevision' | 'modRevision' | 'version' | 'value'> &

@@ -1,15 +1,17 @@
 /** etcd's service KV. Its methods throw `FailureException`. */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';
+import {
+  appliedUnread,
+  checkKey,
+  DEFAULT_CONTENT_TYPE,
+  type OperationContext,
+  type TransactionRequest,
+} from '@kvstore/service';
 import type { Branch } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { TransactionRequest } from '../../../../../service/src/kv/check-write.ts';
-import { checkKey, DEFAULT_CONTENT_TYPE } from '../../../../../service/src/kv/kv-input.ts';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
-import { appliedUnread } from '../../../../../service/src/operations/transaction-results.ts';
 import { EtcdErrors, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
-import type * as m from '../messages.ts';
 import { ifCurrent } from '../region-fence.ts';
 import { decisionOf, flatOf } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
@@ -18,6 +20,7 @@ import { decide, isSerializable } from './read-only-txn.ts';
 import { type Delivery, Reads } from './reads.ts';
 import { TxnAnswer } from './txn-answer.ts';
 import { commandOf, safe } from './txn-command.ts';
+import type * as m from '../messages.ts';
 
 const NONE = [] as const;
 

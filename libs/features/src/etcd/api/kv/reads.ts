@@ -7,6 +7,7 @@
  */
 import { followUp, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import { type OperationContext, sizeOf, TimeLeft } from '@kvstore/service';
 import {
   RangeItems,
   type RangeQuery,
@@ -15,9 +16,6 @@ import {
   type Span,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../../service/src/operations/time-left.ts';
-import { sizeOf } from '../../../../../service/src/values/value-parts.ts';
 import { EtcdErrors, raise } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
 import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';

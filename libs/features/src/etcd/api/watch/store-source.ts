@@ -1,8 +1,8 @@
 /** The store as the caller of a watch stream may read it. */
-import { followUp, boundsOf } from '@kvstore/cluster-client';
+import { boundsOf, followUp } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
+import type { OperationContext } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
-import type { OperationContext } from '../../../../../service/src/operations/operation.ts';
 import { historyOf } from '../kv/history.ts';
 import { wholeValue } from '../kv/key-value.ts';
 import type { EtcdRegistry } from '../registry.ts';

@@ -1,9 +1,9 @@
 /** What a watch stream needs of the store. */
 import type { GetResult, KvEntry, Watch, WatchRange } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
+import type { WatchOutput } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { WatchOutput } from '../../../../../service/src/watch/watch-output.ts';
 
 export interface History {
   readonly kind: 'history';

@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
+import type { WatchOutput } from '@kvstore/service';
 import type { Change, StoredRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { Dice, eventually, forSeeds } from '@kvstore/testing';
-import type { WatchOutput } from '../../../../../service/src/watch/watch-output.ts';
 import { type CreateRequest, NO_WATCH, type StreamResponse } from './watch-messages.ts';
 import type { WatchSource } from './watch-source.ts';
 import { rangeOf, WatchStream } from './watch-stream.ts';

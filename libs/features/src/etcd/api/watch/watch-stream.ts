@@ -11,8 +11,8 @@
 import { setTimeout as passed } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
 import { errorRow, type Failure, failure, Limits } from '@kvstore/contract';
+import type { WatchOutput } from '@kvstore/service';
 import { Backoff, compareBytes, prefixEnd, type Revision } from '@kvstore/std';
-import type { WatchOutput } from '../../../../../service/src/watch/watch-output.ts';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
 import {
   type CreateRequest,
