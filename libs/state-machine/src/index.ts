@@ -164,8 +164,8 @@ export type { RangeGive, RangeQuery } from './queries/range.ts';
 export type { PreviewedKey, RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
 export { compareStamps, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
 export type { Stamp } from './stamps.ts';
-export { runUsage, USAGE_LEVEL } from './queries/usage.ts';
-export type { UsageGroup, UsageQuery, UsageResult } from './queries/usage.ts';
+export { runUsage, USAGE_LEVEL } from './formats/usage-query.ts';
+export type { UsageGroup, UsageQuery, UsageResult } from './formats/usage-query.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
@@ -179,7 +179,7 @@ export {
   schemaDigest,
   SchemaDigests,
   SCHEMAS_LEVEL,
-} from './schema-digests.ts';
+} from './formats/schema-digest.ts';
 export {
   decodeSinkBody,
   encodeSinkBody,

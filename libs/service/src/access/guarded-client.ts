@@ -40,10 +40,10 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { KeySampler, SampledKeys } from '../analytics/key-sampler.ts';
+import type { KeySampler, SampledKeys } from '../../../features/src/analytics/api/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
-import type { SchemaGate } from '../schemas/schema-gate.ts';
-import { hasStaleSchemas } from '../schemas/stale-schemas.ts';
+import type { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
+import { hasStaleSchemas } from '../../../features/src/schemas/api/stale-schemas.ts';
 import type { Access } from './access.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
 import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';

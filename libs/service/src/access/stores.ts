@@ -4,10 +4,10 @@
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import { KeySampler } from '../analytics/key-sampler.ts';
+import { KeySampler } from '../../../features/src/analytics/api/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
-import { SchemaGate } from '../schemas/schema-gate.ts';
+import { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
 import type { Access } from './access.ts';
 import { Limits } from './limits.ts';
 import { GuardedClient } from './guarded-client.ts';

@@ -22,7 +22,7 @@ import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
 import type { RequestMonitor } from '../monitoring/request-monitor.ts';
-import type { SchemaGate } from '../schemas/schema-gate.ts';
+import type { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';

@@ -7,7 +7,7 @@ import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts'
 import { del, put, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
 import { startOver } from '../restore/start-over.ts';
-import { SCHEMA_KIND } from '../schema-digests.ts';
+import { SCHEMA_KIND } from '../formats/schema-digest.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';
 
 const REFUSED = { code: RejectCode.activeActive };

@@ -5,7 +5,7 @@ import { levelOfIndexQuery } from '../indexes/index-query.ts';
 import { MIRRORS_LEVEL } from '../mirror/mirror-table.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
 import type { Query } from './query.ts';
-import { USAGE_LEVEL } from './usage.ts';
+import { USAGE_LEVEL } from '../formats/usage-query.ts';
 
 const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: number } = {
   range: 2,

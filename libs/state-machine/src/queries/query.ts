@@ -108,7 +108,7 @@ import {
   type UsageQuery,
   type UsageResult,
   writeUsageQuery,
-} from './usage.ts';
+} from '../formats/usage-query.ts';
 
 /** Asks how much history is kept. */
 export interface RetentionQuery {

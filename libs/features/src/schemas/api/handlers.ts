@@ -1,8 +1,8 @@
 /** The operations of schemas. Their code is loaded with the first request. */
-import type { Handlers } from './operation.ts';
+import type { Handlers } from '../../../../service/src/operations/operation.ts';
 
-const admin = () => import('../schemas/schema-admin.ts');
-const checks = () => import('../schemas/schema-checks.ts');
+const admin = () => import('./schema-admin.ts');
+const checks = () => import('./schema-checks.ts');
 
 export const schemaHandlers = {
   SchemaSet: async (...call) => (await admin()).set(...call),

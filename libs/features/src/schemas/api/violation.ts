@@ -1,9 +1,9 @@
 /** Why a value is refused, and the values that are refused without being read. */
 import { type Failure, failure, Limits } from '@kvstore/contract';
-import { textOf } from '../operations/entry.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
 import type { CurrentSchema } from './stored-schema.ts';
-import { shortName } from './worker/json.ts';
-import type { Mismatch } from './worker/task.ts';
+import { shortName } from '../worker/json.ts';
+import type { Mismatch } from '../worker/task.ts';
 
 export interface Violation extends Mismatch {
   readonly key: string;

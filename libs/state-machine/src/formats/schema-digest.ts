@@ -9,9 +9,9 @@
  * Invariant: the digests depend only on the stored definitions. No namespace has `NO_SCHEMAS` or `EXEMPT`.
  */
 import { encodeUtf8, type Revision, xxh32 } from '@kvstore/std';
-import type { Write } from './commands/write.ts';
-import type { Definition, DefinitionTable } from './definition-table.ts';
-import { type Rejected, rejected, RejectCode } from './outcome.ts';
+import type { Write } from '../commands/write.ts';
+import type { Definition, DefinitionTable } from '../definition-table.ts';
+import { type Rejected, rejected, RejectCode } from '../outcome.ts';
 
 export const SCHEMA_KIND = 'value-schema';
 export const SCHEMAS_LEVEL = 12;

@@ -10,7 +10,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Failure, failure } from '@kvstore/contract';
-import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from './worker/task.ts';
+import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from '../worker/task.ts';
 import type { Stage } from './write-order.ts';
 
 export interface Job {

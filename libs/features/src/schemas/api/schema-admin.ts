@@ -4,9 +4,9 @@ import { Definitions } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
 import { heldCursor } from '@kvstore/mirrors';
 import { type DefinitionId, type FoundDefinition, SCHEMA_KIND } from '@kvstore/state-machine';
-import { knownNamespace, refuseField } from '../operations/fields.ts';
-import type { Handler, OperationContext } from '../operations/operation.ts';
-import { TimeLeft } from '../operations/time-left.ts';
+import { knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 import {
   decodeVersions,
   encodeVersions,
@@ -14,7 +14,7 @@ import {
   schemaId,
   type SchemaVersion,
 } from './stored-schema.ts';
-import { type Accepted, COMPATIBILITIES, type VetTask } from './worker/task.ts';
+import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 
 /** Each write of the namespace is compared with all their prefixes. */
 const SCHEMAS_PER_NAMESPACE_MAX = 100;

@@ -7,9 +7,9 @@ import {
   stampOf,
 } from '@kvstore/state-machine';
 import { assert, DecodeError } from '@kvstore/std';
-import { textOf } from '../operations/entry.ts';
-import { bytesOf } from '../operations/fields.ts';
-import type { Scan } from '../operations/scan.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
+import { bytesOf } from '../../../../service/src/operations/fields.ts';
+import type { Scan } from '../../../../service/src/operations/scan.ts';
 import { blockKey, HOUR_MS, keyRanges, periodStart, TIME_END_MS } from './block-key.ts';
 import { BlockReader } from './block.ts';
 import { type Block, foreignKey } from './merge.ts';

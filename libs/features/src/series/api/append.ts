@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { Limits, refuse } from '@kvstore/contract';
 import type { Operation } from '@kvstore/state-machine';
-import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
-import type { Handler } from '../operations/operation.ts';
+import { bytesOf, namespaceOf, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handler } from '../../../../service/src/operations/operation.ts';
 import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { appendRefusal } from './refusal.ts';

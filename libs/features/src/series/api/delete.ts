@@ -19,10 +19,10 @@ import {
   type Stamp,
   stampTags,
 } from '@kvstore/state-machine';
-import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
-import type { Handler, OperationContext } from '../operations/operation.ts';
-import { entriesQuery, Scan } from '../operations/scan.ts';
-import { TimeLeft } from '../operations/time-left.ts';
+import { bytesOf, namespaceOf, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { entriesQuery, Scan } from '../../../../service/src/operations/scan.ts';
+import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 import { blockKey, HOUR_MS, prefixOf, spanOf } from './block-key.ts';
 import { BlockScan, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';

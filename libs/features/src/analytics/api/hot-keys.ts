@@ -1,7 +1,7 @@
 /** `HotKeys`: the hottest keys of this gateway that the caller may list. */
-import { knownNamespace } from '../operations/fields.ts';
-import type { Handler } from '../operations/operation.ts';
-import { limitOf } from '../operations/scan.ts';
+import { knownNamespace } from '../../../../service/src/operations/fields.ts';
+import type { Handler } from '../../../../service/src/operations/operation.ts';
+import { limitOf } from '../../../../service/src/operations/scan.ts';
 
 const KEYS_DEFAULT = 20;
 const KEYS_MAX = 100;

@@ -8,7 +8,7 @@
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
 import type { WriteRequest } from '@kvstore/state-machine';
-import { textOf } from '../operations/entry.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
 
 export interface KeyAccesses {
   readonly namespace: string;

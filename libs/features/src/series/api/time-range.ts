@@ -1,6 +1,6 @@
 /** The fields `from` and `to` of a request. */
-import { refuseField } from '../operations/fields.ts';
-import { timeOf } from '../operations/time-field.ts';
+import { refuseField } from '../../../../service/src/operations/fields.ts';
+import { timeOf } from '../../../../service/src/operations/time-field.ts';
 import { TIME_END_MS } from './block-key.ts';
 
 export type RangeFields = Readonly<Record<'from' | 'to', string>>;

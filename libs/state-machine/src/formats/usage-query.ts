@@ -17,11 +17,11 @@ import { isNamespace } from '../command-validity.ts';
 import { copyUserKey, namespacePrefix, userKeyOf } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
 import { readValueLength } from '../stored-record.ts';
-import { KeyWalk } from './key-walk.ts';
-import { boundsOf, commonPrefixLength } from './range.ts';
-import { type ReadPoint, readReadPoint, writeReadPoint } from './read-point.ts';
-import { RESULT_BYTES_MAX } from './result.ts';
-import type { Slice } from './slice.ts';
+import { KeyWalk } from '../queries/key-walk.ts';
+import { boundsOf, commonPrefixLength } from '../queries/range.ts';
+import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
+import { RESULT_BYTES_MAX } from '../queries/result.ts';
+import type { Slice } from '../queries/slice.ts';
 
 /** Storages of a lower feature level do not know this query. */
 export const USAGE_LEVEL = 16;

@@ -12,7 +12,7 @@ import {
   SCHEMA_KIND,
 } from '@kvstore/state-machine';
 import { parseJsonText } from '@kvstore/std';
-import type { Compatibility, SchemaSource } from './worker/task.ts';
+import type { Compatibility, SchemaSource } from '../worker/task.ts';
 
 export const SCHEMA_BYTES_MAX = 60 * 1024;
 const VERSIONS_MAX = 10;

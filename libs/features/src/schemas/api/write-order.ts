@@ -7,7 +7,7 @@
  *   2. Writes of the same key are always sent in that order.
  */
 import type { WriteRequest } from '@kvstore/state-machine';
-import { textOf } from '../operations/entry.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
 
 /** What a validation has found, or `later` if that takes long. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };

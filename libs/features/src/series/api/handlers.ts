@@ -1,0 +1,8 @@
+/** The operations of time series. Their code is loaded with the first request. */
+import type { Handlers } from '../../../../service/src/operations/operation.ts';
+
+export const seriesHandlers = {
+  SeriesAppend: async (...call) => (await import('./append.ts')).append(...call),
+  SeriesGet: async (...call) => (await import('./read.ts')).read(...call),
+  SeriesDelete: async (...call) => (await import('./delete.ts')).deleteSamples(...call),
+} satisfies Pick<Handlers, 'SeriesAppend' | 'SeriesGet' | 'SeriesDelete'>;
