@@ -56,7 +56,7 @@ export const bundleOptions = (root) => [
       'dist/restore/main': 'apps/recover/src/restore/main.ts',
       'dist/tracing/export-thread': 'libs/tracing/src/export-thread.ts',
       'libs/audit/src/chain-worker': 'libs/audit/src/chain-worker.ts',
-      'libs/service/src/schemas/worker/main': 'libs/service/src/schemas/worker/main.ts',
+      'libs/features/src/schemas/worker/main': 'libs/features/src/schemas/worker/main.ts',
       'libs/sqlite/src/segment-worker': 'libs/sqlite/src/segment-worker.ts',
     },
     splitting: true,

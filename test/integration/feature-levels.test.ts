@@ -2,6 +2,7 @@
  * What a log of an earlier feature level means never changes: two builds that apply one command differently lose
  * data. `testdata/feature-levels` has a log of each level, and what it leaves in the store.
  */
+import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,8 +45,6 @@ import {
   type MirrorState,
   type NestedOperation,
   PATCH_LEVEL,
-  SCHEMA_KIND,
-  schemaDigest,
   SCHEMAS_LEVEL,
   SINK_KIND,
   type SpanCompare,

@@ -1,7 +1,7 @@
 /** Schemas in a cluster: no gateway writes with a stale one, and the cluster's own services are exempt. */
 import { type ClusterClient, Definitions } from '@kvstore/cluster-client';
 import { Access, KvApi, Stores } from '@kvstore/service';
-import { SCHEMA_KIND, SCHEMAS_LEVEL } from '@kvstore/state-machine';
+import { SCHEMAS_LEVEL } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
 import {
   eventually,
@@ -10,12 +10,15 @@ import {
   MemoryLogStore,
   MemoryReplicaStore,
 } from '@kvstore/testing';
+import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
+import { SchemaGate } from '@kvstore/features/schemas/api';
 import { put } from '../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
 
 let cluster: LocalCluster;
 let clients: readonly ClusterClient[];
+let gates: readonly SchemaGate[];
 let gateways: readonly Stores[];
 
 beforeAll(async () => {
@@ -33,10 +36,13 @@ beforeAll(async () => {
     clients.every((each) => each.featureLevel >= SCHEMAS_LEVEL),
   );
   const access = new Access({ event: () => undefined });
-  gateways = clients.slice(1).map((client) => new Stores(client, new KvApi(client), access));
+  gates = clients.slice(1).map((client) => new SchemaGate(client));
+  gateways = clients
+    .slice(1)
+    .map((client, at) => new Stores(client, new KvApi(client), access, gates[at]));
 });
 afterAll(async () => {
-  await Promise.all(gateways.map(({ schemas }) => schemas.close()));
+  await Promise.all(gates.map((gate) => gate.close()));
   await cluster.stopAll();
   expect(cluster.failures).toEqual([]);
 });

@@ -152,7 +152,7 @@ export class Gateway {
       this.#options.identity.failover?.stop(),
       this.#options.identity.mirror?.follower.stop(),
     ]);
-    await this.service.stores.schemas.close();
+    await this.service.close();
     await this.service.audit?.log.close();
   }
 }

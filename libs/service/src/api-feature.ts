@@ -2,6 +2,8 @@
 import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Instances } from '@kvstore/std';
+import type { KeyMonitor } from './access/key-monitor.ts';
+import type { WriteGate } from './access/write-gate.ts';
 import type { coreHandlers } from './operations/handlers.ts';
 import type {
   Call,
@@ -36,6 +38,12 @@ export interface GatewayParts {
 export interface ApiHooks {
   /** Handlers find these objects by their class, in `OperationContext.featureState`. */
   readonly state?: readonly object[];
+  /** Only one feature may have this. */
+  readonly keyMonitor?: KeyMonitor;
+  /** Only one feature may have this. The gate writes to `client`, and handlers find it like `state`. */
+  openWriteGate?(client: KvClient): WriteGate;
+  /** Called after the gateway's last request has ended. */
+  close?(): Promise<void>;
   /** Wraps the handler of each operation that our API declares. */
   wrapHandler?<Name extends HandlerName>(name: Name, handler: Handler<Name>): Handler<Name>;
   /** Wraps the whole pipeline of each route. */

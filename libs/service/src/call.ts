@@ -260,7 +260,6 @@ export class Calls {
       features: this.#parts.features,
       featureState: this.#parts.featureState,
       sinks,
-      schemas: this.#parts.stores.schemas,
     };
   }
 }

@@ -5,15 +5,18 @@
 export { encodeDocument, type Role, type User } from './access/access-document.ts';
 export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
+export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/key-monitor.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
+export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/need.ts';
 export { Stores } from './access/stores.ts';
+export type { WriteGate } from './access/write-gate.ts';
 export type { ApiFeature, ApiHooks, GatewayParts, HandlingAll } from './api-feature.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
 export { KEYS_MAX, objectOf, type Subject } from './audit/subject.ts';
 export type { TransactionRequest } from './kv/check-write.ts';
 export { isRemoval } from './kv/key-change.ts';
-export { rejection } from './kv/rejection.ts';
+export { NOT_INDEXABLE, rejection } from './kv/rejection.ts';
 export { clientAddressOf } from './monitoring/request-log.ts';
 export {
   ANONYMOUS,
@@ -33,14 +36,14 @@ export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
 export { Calls, type Codec, type TraceableCall } from './call.ts';
 export { activeHandlers } from './operations/active.ts';
-export { analyticsHandlers } from '../../features/src/analytics/api/handlers.ts';
 export { failoverStatus } from './operations/failover.ts';
 export { indexHandlers } from './operations/indexes.ts';
 export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
-export { QueryRun } from './operations/query-run.ts';
-export { schemaHandlers } from '../../features/src/schemas/api/handlers.ts';
-export { seriesHandlers } from '../../features/src/series/api/handlers.ts';
+export { QueryRun, rangePages } from './operations/query-run.ts';
+export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';
 export { sinkHandlers } from './operations/sinks.ts';
+export { Statistics } from './operations/statistics.ts';
+export { timeOf } from './operations/time-field.ts';
 export { TimeLeft } from './operations/time-left.ts';
 export { appliedUnread } from './operations/transaction-results.ts';
 export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
@@ -50,6 +53,7 @@ export {
   checkIdempotencyKey,
   checkKey,
   checkTimeout,
+  checkValue,
   DEFAULT_CONTENT_TYPE,
   DEFAULT_NAMESPACE,
   inOrder,
@@ -71,11 +75,11 @@ export {
   RequestMonitor,
   TRACE_RESPONSE,
 } from './monitoring/request-monitor.ts';
-export { encodeCursor } from './operations/cursor.ts';
+export { decodeCursor, encodeCursor } from './operations/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, textOf } from './operations/entry.ts';
-export { count, knownNamespace, refuseField } from './operations/fields.ts';
+export { bytesOf, count, knownNamespace, namespaceOf, refuseField } from './operations/fields.ts';
 export { historyCursor } from './operations/history.ts';
-export { cursorBehind } from './operations/list.ts';
+export { boundOf, cursorBehind } from './operations/list.ts';
 export type {
   Call,
   DeclaredName,
@@ -116,5 +120,11 @@ export { TransactionAnswer } from './operations/transaction-answer.ts';
 export type { WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
-export { pointerOf, readStoredJson, valueAt } from './values/json-value.ts';
+export {
+  type Pointer,
+  pointerOf,
+  readStoredJson,
+  type Unreadable,
+  valueAt,
+} from './values/json-value.ts';
 export { expiryLimitOfSinks } from './mirrors/expiry-limit.ts';

@@ -1,9 +1,10 @@
 /** The public API over one client of the cluster: all that a protocol needs. */
 import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { Instances } from '@kvstore/std';
+import { assert, Instances } from '@kvstore/std';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
+import type { ApiHooks } from './api-feature.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
@@ -38,6 +39,7 @@ export class Service {
   readonly monitor: RequestMonitor;
   /** For requests that a protocol refuses before they become calls. */
   readonly audit: RequestAudit | undefined;
+  readonly #hooks: readonly ApiHooks[];
   readonly #stop = new AbortController();
 
   constructor(parts: ServiceParts) {
@@ -52,13 +54,19 @@ export class Service {
       stopping: this.#stop.signal,
     };
     const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
-    const featureState = new Instances([...workers, ...hooks.flatMap(({ state }) => state ?? [])]);
+    const callersClient = identity.failover?.client ?? client;
+    const gates = hooks.flatMap((each) => each.openWriteGate?.(callersClient) ?? []);
+    const keyMonitors = hooks.flatMap((each) => each.keyMonitor ?? []);
+    assert(gates.length <= 1 && keyMonitors.length <= 1, 'two features use the same port');
+    const states = hooks.flatMap(({ state }) => state ?? []);
+    const featureState = new Instances([...workers, ...gates, ...states]);
+    this.#hooks = hooks;
     this.identity = identity;
     this.storeIdentity = new StoreIdentity(client, identity.mirror?.follower);
     this.monitor = monitor;
     this.audit = parts.audit;
     this.kv = new KvApi(client);
-    this.stores = new Stores(identity.failover?.client ?? client, this.kv, access);
+    this.stores = new Stores(callersClient, this.kv, access, gates[0], keyMonitors[0]);
     this.watches = new Watches(
       this.stores,
       this.storeIdentity,
@@ -79,5 +87,10 @@ export class Service {
   stop(): void {
     this.#stop.abort();
     this.watches.stop();
+  }
+
+  /** Releases the resources of the features. Call it after the last request has ended. */
+  async close(): Promise<void> {
+    for (const each of this.#hooks) await each.close?.();
   }
 }

@@ -10,6 +10,7 @@ export type { StoredRules } from './access-rules.ts';
 export { runActiveQuery } from './active/active-query.ts';
 export { refusedAsActive } from './active/refusals.ts';
 export type { ApplyFeature } from './apply-feature.ts';
+export { isNamespace } from './command-validity.ts';
 export type {
   Batch,
   Command,
@@ -50,11 +51,16 @@ export type { Operation, TransactionCommand } from './commands/transaction.ts';
 export type { UploadBeginCommand } from './commands/upload-begin.ts';
 export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
-export type { Condition, Tag } from './commands/write.ts';
+export type { Condition, Tag, Write } from './commands/write.ts';
 export type { Compare } from './compare.ts';
 export type { DefinitionKind } from './definition-kind.ts';
 export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './definition-kinds.ts';
-export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL, DefinitionTable } from './definition-table.ts';
+export {
+  type Definition,
+  DEFINITION_BYTES_MAX,
+  DEFINITIONS_LEVEL,
+  DefinitionTable,
+} from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
 export {
   ETCD_LEVEL,
@@ -119,7 +125,15 @@ export type {
 } from './nested/branch.ts';
 export { invalidBranch } from './nested/nested-transaction.ts';
 export { spanCompareHolds } from './nested/span-compare.ts';
-export { KEY_RULES, namespaceKey, newestVersionKey, System } from './ordered-keys.ts';
+export {
+  copyUserKey,
+  KEY_RULES,
+  namespaceKey,
+  namespacePrefix,
+  newestVersionKey,
+  System,
+  userKeyOf,
+} from './ordered-keys.ts';
 export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 export { RejectCode, rejected } from './outcome.ts';
@@ -147,6 +161,7 @@ export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
 export type { DefinitionsResult } from './queries/definitions.ts';
 export type { FoundDefinition } from './definition-table.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
+export { KeyWalk } from './queries/key-walk.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
 export type { LeasesQuery, LeasesResult } from './queries/leases.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
@@ -160,26 +175,19 @@ export type { Query, ResultOf } from './queries/query.ts';
 export { levelOfQuery } from './queries/query-level.ts';
 export { RangeItems } from './queries/range-result.ts';
 export type { RangeResult } from './queries/range-result.ts';
-export type { RangeGive, RangeQuery } from './queries/range.ts';
+export { boundsOf, commonPrefixLength, type RangeGive, type RangeQuery } from './queries/range.ts';
+export { RESULT_BYTES_MAX } from './queries/result.ts';
+export { Slice } from './queries/slice.ts';
 export type { PreviewedKey, RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
 export { compareStamps, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
 export type { Stamp } from './stamps.ts';
-export { runUsage, USAGE_LEVEL } from './formats/usage-query.ts';
+export { USAGE_LEVEL } from './formats/usage-query.ts';
 export type { UsageGroup, UsageQuery, UsageResult } from './formats/usage-query.ts';
-export type { ReadPoint, Unreadable } from './queries/read-point.ts';
+export { type ReadPoint, type Unreadable, writeReadPoint } from './queries/read-point.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
 export type { Retained, RetentionRule } from './retention.ts';
-export {
-  EXEMPT,
-  levelOfSchema,
-  namesSchemas,
-  NO_SCHEMAS,
-  SCHEMA_KIND,
-  schemaDigest,
-  SchemaDigests,
-  SCHEMAS_LEVEL,
-} from './formats/schema-digest.ts';
+export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './formats/schema-digest.ts';
 export {
   decodeSinkBody,
   encodeSinkBody,
@@ -195,7 +203,7 @@ export { AppliedResult, StateMachine } from './state-machine.ts';
 export type { AppliedEntry, StateMachineOptions, Statistics } from './state-machine.ts';
 export { hasNoRevision, STATE_START, StateSum } from './state-sum.ts';
 export type { SumLimits, SumPoint } from './state-sum.ts';
-export { decodeRecord, encodeValueRecord, readVersion } from './stored-record.ts';
+export { decodeRecord, encodeValueRecord, readValueLength, readVersion } from './stored-record.ts';
 export { CHUNK_BYTES_MAX } from './upload-table.ts';
 export { JOINED_BYTES_MAX, UPLOADED_BYTES } from './uploaded-values.ts';
 export type { Uploaded } from './uploaded-values.ts';

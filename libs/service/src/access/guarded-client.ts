@@ -40,11 +40,9 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { KeySampler, SampledKeys } from '../../../features/src/analytics/api/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
-import type { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
-import { hasStaleSchemas } from '../../../features/src/schemas/api/stale-schemas.ts';
 import type { Access } from './access.ts';
+import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
 import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
 import {
@@ -64,6 +62,7 @@ import {
 import type { Limits } from './limits.ts';
 import { permissionDenied } from './refused.ts';
 import { allows, type KnownUser } from './rules.ts';
+import type { WriteGate } from './write-gate.ts';
 
 /** As `WhoAmI` tells it. */
 export interface Standing {
@@ -88,23 +87,23 @@ export class GuardedClient implements KvClient {
   readonly #client: KvClient;
   readonly #access: Access;
   readonly #limits: Limits;
-  readonly #schemas: SchemaGate;
-  readonly #sampler: KeySampler;
+  readonly #gate: WriteGate;
+  readonly #keyMonitor: KeyMonitor;
   #caller: Caller;
 
   constructor(
     client: KvClient,
     access: Access,
     limits: Limits,
-    schemas: SchemaGate,
-    sampler: KeySampler,
+    gate: WriteGate,
+    keyMonitor: KeyMonitor,
     caller: Caller,
   ) {
     this.#client = client;
     this.#access = access;
     this.#limits = limits;
-    this.#schemas = schemas;
-    this.#sampler = sampler;
+    this.#gate = gate;
+    this.#keyMonitor = keyMonitor;
     this.#caller = caller;
   }
 
@@ -171,11 +170,11 @@ export class GuardedClient implements KvClient {
       }
       const excess = this.#limits.write(this.#known, request);
       if (excess !== undefined) return excess;
-      if (changes === 0) this.#sampler.write(request);
+      if (changes === 0) this.#keyMonitor.write(request);
       const signed = this.#signed(request);
-      let result = await this.#schemas.write(signed, leftMs, revision);
-      if (hasStaleSchemas(result))
-        result = await this.#schemas.retry(signed, result, endMs, revision);
+      let result = await this.#gate.write(signed, leftMs, revision);
+      const retried = this.#gate.retry?.(signed, result, endMs, revision);
+      if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
         // So that the answer comes when the rules are in force here, too.
         await this.#access.reach(result.outcome.access);
@@ -195,7 +194,7 @@ export class GuardedClient implements KvClient {
     }
     const excess = this.#limits.read(request.namespace, request);
     if (excess !== undefined) return excess;
-    this.#sampler.read(request.namespace, request.key);
+    this.#keyMonitor.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
     if (this.#access.revision === revision) return result;
     return (await this.#judge(needsOfGet, request)) ?? result;
@@ -319,7 +318,9 @@ export class GuardedClient implements KvClient {
 
   /** Of the keys that this gateway has sampled, those that the caller may list. */
   async sampledKeys(): Promise<SampledKeys | Failure> {
-    const report = await this.#report(needsOfStatus, undefined, async () => this.#sampler.report());
+    const report = await this.#report(needsOfStatus, undefined, async () =>
+      this.#keyMonitor.report(),
+    );
     const user = this.#known;
     if ('code' in report || user === undefined) return report;
     const keys = report.keys.filter(({ namespace, key }) =>

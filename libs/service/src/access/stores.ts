@@ -4,13 +4,13 @@
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import { KeySampler } from '../../../features/src/analytics/api/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
-import { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
 import type { Access } from './access.ts';
 import { Limits } from './limits.ts';
 import { GuardedClient } from './guarded-client.ts';
+import { type KeyMonitor, NO_KEY_MONITOR } from './key-monitor.ts';
+import type { WriteGate } from './write-gate.ts';
 
 export interface Store {
   readonly caller: Caller;
@@ -19,22 +19,29 @@ export interface Store {
 }
 
 export class Stores {
-  readonly schemas: SchemaGate;
+  readonly #gate: WriteGate;
   readonly #client: KvClient;
   readonly #kv: KvApi;
   readonly access: Access;
   readonly #limits: Limits;
-  readonly #sampler = new KeySampler();
+  readonly #keyMonitor: KeyMonitor;
   /** As long as an authenticator keeps its callers. */
   readonly #known = new WeakMap<Caller, Store>();
 
   /** `kv`: of the gateway itself, whose limits all share. */
-  constructor(client: KvClient, kv: KvApi, access: Access) {
+  constructor(
+    client: KvClient,
+    kv: KvApi,
+    access: Access,
+    gate: WriteGate = client,
+    keyMonitor = NO_KEY_MONITOR,
+  ) {
     this.#client = client;
     this.#kv = kv;
     this.access = access;
     this.#limits = new Limits(access);
-    this.schemas = new SchemaGate(client);
+    this.#gate = gate;
+    this.#keyMonitor = keyMonitor;
   }
 
   /** For one request, which counts for the limits of its user. */
@@ -50,8 +57,8 @@ export class Stores {
         this.#client,
         this.access,
         this.#limits,
-        this.schemas,
-        this.#sampler,
+        this.#gate,
+        this.#keyMonitor,
         caller,
       );
       store = { caller, client, kv: new KvApi(client, this.#kv.values) };

@@ -10,7 +10,7 @@ import type { NodeStatus } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
 import { MINUTE_SECONDS } from '@kvstore/metrics';
 import { sizeText } from '@kvstore/std';
-import type { SampledKeys } from '../../../features/src/analytics/api/key-sampler.ts';
+import type { SampledKeys } from '../access/key-monitor.ts';
 
 export interface Observed {
   readonly nodes: readonly NodeStatus[];

@@ -22,7 +22,6 @@ import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
 import type { RequestMonitor } from '../monitoring/request-monitor.ts';
-import type { SchemaGate } from '../../../features/src/schemas/api/schema-gate.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
@@ -88,7 +87,6 @@ export interface OperationContext extends Store {
   /** What the features keep for this gateway. */
   readonly featureState: Instances;
   readonly sinks: SinkContext;
-  readonly schemas: SchemaGate;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
 }

@@ -1,27 +1,10 @@
-/**
- * What apply knows of schemas: one digest for each namespace that has some. Gateways validate values,
- * because regular expressions and libraries are not deterministic enough for apply. A write of keys
- * names the digest of the schemas that it was validated with, and is refused unless that is the present one.
- *
- * Why all writes of the namespace, and not only those under a prefix: after a change they are all
- * refused and retried, so they keep their order.
- *
- * Invariant: the digests depend only on the stored definitions. No namespace has `NO_SCHEMAS` or `EXEMPT`.
- */
-import { encodeUtf8, type Revision, xxh32 } from '@kvstore/std';
-import type { Write } from '../commands/write.ts';
-import type { Definition, DefinitionTable } from '../definition-table.ts';
-import { type Rejected, rejected, RejectCode } from '../outcome.ts';
+/** The field `schemas` of a command: the digest of the schemas that a gateway has validated it with. */
 
-export const SCHEMA_KIND = 'value-schema';
 export const SCHEMAS_LEVEL = 12;
-const SCHEMA_DIALECT_LEVEL = 23;
 /** The digest of a namespace without schemas. */
 export const NO_SCHEMAS = 0;
 /** In place of a digest: a write of the cluster's own services, such as a restore, which is not validated. */
 export const EXEMPT = 1;
-
-type Digested = Pick<Definition, 'id' | 'body'>;
 
 const KEY_WRITES: ReadonlySet<string> = new Set([
   'put',
@@ -34,64 +17,8 @@ const KEY_WRITES: ReadonlySet<string> = new Set([
   'delete-range',
   'set-ttl',
 ]);
-const HASHES = 2 ** 52;
-/** The start of a body whose newest version the gateways of earlier levels cannot enforce. */
-const DIALECT_2 = encodeUtf8('[{"dialect":2,');
-
-/** The feature level from which a schema can be stored. */
-export function levelOfSchema(body: Uint8Array | undefined): number {
-  return DIALECT_2.every((byte, at) => body?.[at] === byte) ? SCHEMA_DIALECT_LEVEL : SCHEMAS_LEVEL;
-}
 
 /** Whether a command of this kind has to name the schemas of its namespace. */
 export function namesSchemas(kind: string): boolean {
   return KEY_WRITES.has(kind);
-}
-
-/** Of all schemas of one namespace, in any order. */
-export function schemaDigest(schemas: readonly Digested[]): number {
-  return combine(schemas.map(hashOf));
-}
-
-export class SchemaDigests {
-  /** By namespace, then by prefix. */
-  readonly #hashes = new Map<string, Map<string, number>>();
-  readonly #digests = new Map<string, number>();
-
-  constructor(definitions: DefinitionTable) {
-    for (const { id, body } of definitions.ofKind(SCHEMA_KIND)) this.changed(id, body);
-  }
-
-  /** Without a body: the schema was deleted. */
-  changed(id: Definition['id'], body: Uint8Array | undefined): void {
-    const hashes = this.#hashes.get(id.namespace) ?? new Map<string, number>();
-    if (body === undefined) hashes.delete(id.name);
-    else hashes.set(id.name, hashOf({ id, body }));
-    if (hashes.size === 0) {
-      this.#hashes.delete(id.namespace);
-      this.#digests.delete(id.namespace);
-    } else {
-      this.#hashes.set(id.namespace, hashes);
-      this.#digests.set(id.namespace, combine([...hashes.values()]));
-    }
-  }
-
-  refusal(command: Write & { readonly kind: string }, revision: Revision): Rejected | undefined {
-    const { kind, namespace, schemas = NO_SCHEMAS } = command;
-    const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
-    if (schemas === version || schemas === EXEMPT || !namesSchemas(kind)) return undefined;
-    const detail = `the schemas of the namespace ${namespace} have changed`;
-    const actual = { modRevision: 0 as Revision, version };
-    return rejected(RejectCode.schemasChanged, revision, detail, actual);
-  }
-}
-
-function hashOf({ id, body }: Digested): number {
-  const name = encodeUtf8(id.name);
-  return (xxh32(body, xxh32(name, 1)) & 0xf_ffff) * 2 ** 32 + xxh32(body, xxh32(name, 2));
-}
-
-function combine(hashes: readonly number[]): number {
-  if (hashes.length === 0) return NO_SCHEMAS;
-  return EXEMPT + 1 + hashes.reduce((sum, hash) => (sum + hash) % HASHES);
 }

@@ -11,17 +11,8 @@ import {
   DecodeError,
   decodeUtf8,
   encodeUtf8,
-  sharesPrefix,
 } from '@kvstore/std';
-import { isNamespace } from '../command-validity.ts';
-import { copyUserKey, namespacePrefix, userKeyOf } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import { readValueLength } from '../stored-record.ts';
-import { KeyWalk } from '../queries/key-walk.ts';
-import { boundsOf, commonPrefixLength } from '../queries/range.ts';
 import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
-import { RESULT_BYTES_MAX } from '../queries/result.ts';
-import type { Slice } from '../queries/slice.ts';
 
 /** Storages of a lower feature level do not know this query. */
 export const USAGE_LEVEL = 16;
@@ -55,8 +46,6 @@ export interface UsageResult {
 }
 
 const NONE = new Uint8Array(0);
-/** Room for one more group and the position, each with a key of the largest size. */
-const RESERVE_BYTES = 4 * 1024;
 
 export function writeUsageQuery(writer: ByteWriter, query: UsageQuery): void {
   writer.bytes8(encodeUtf8(query.namespace)).bytes16(query.prefix).bytes16(query.delimiter);
@@ -89,50 +78,4 @@ export function readUsageResult(reader: ByteReader): UsageResult {
 function readPosition(reader: ByteReader): Uint8Array | undefined {
   const key = reader.bytes16();
   return key.length === 0 ? undefined : key;
-}
-
-/** Appends the result. */
-export function runUsage(
-  store: OrderedStore,
-  query: UsageQuery,
-  at: ReadPoint,
-  slice: Slice,
-  writer: ByteWriter,
-): void {
-  writeReadPoint(writer, at);
-  if (!isNamespace(query.namespace)) return void writer.u32(0).bytes16(NONE);
-  const bounds = boundsOf({ ...query, from: NONE, to: undefined, reverse: false });
-  const walk = new KeyWalk(store, { ...bounds, reverse: false }, at, slice);
-  try {
-    writeGroups(walk, query, writer);
-  } finally {
-    walk.close();
-  }
-}
-
-function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void {
-  const keyAt = namespacePrefix(query.namespace).length;
-  const countAt = writer.length;
-  writer.u32(0);
-  let key = new Uint8Array(64);
-  /** Of the open group, if that is a folder. Its name is written, its numbers are not yet. */
-  let folder: Uint8Array | undefined;
-  let [groups, keys, bytes] = [0, 0, 0];
-  while (writer.length - countAt < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
-    if (walk.keyLength > key.length) key = new Uint8Array(walk.key.length);
-    const length = copyUserKey(walk.key, walk.keyLength, keyAt, key);
-    if (!folder || length < folder.length || !sharesPrefix(key, folder, folder.length)) {
-      if (groups++ > 0) writer.u32(keys).u64(bytes);
-      const common = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
-      folder = common === 0 ? undefined : key.slice(0, common);
-      writer.bytes16(folder ?? key.subarray(0, length));
-      keys = bytes = 0;
-    }
-    keys += 1;
-    bytes += length + readValueLength(walk.bytes, walk.recordAt);
-  }
-  if (groups > 0) writer.u32(keys).u64(bytes);
-  writer.patchU32(countAt, groups);
-  const { ahead } = walk;
-  writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, keyAt));
 }

@@ -6,14 +6,24 @@
  */
 import type { AggregateRequest, ReplyOf } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
+import {
+  decodeCursor,
+  encodeCursor,
+  entriesQuery,
+  type Handler,
+  type Pointer,
+  pointerOf,
+  readPoint,
+  readStoredJson,
+  Scan,
+  Statistics,
+  textOf,
+  type Unreadable,
+  valueAt,
+  writePoint,
+} from '@kvstore/service';
 import { RangeItems, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter } from '@kvstore/std';
-import { decodeCursor, encodeCursor } from '../../../../service/src/operations/cursor.ts';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
-import { entriesQuery, readPoint, Scan, writePoint } from '../../../../service/src/operations/scan.ts';
-import { Statistics } from '../../../../service/src/operations/statistics.ts';
-import { readStoredJson, type Pointer, pointerOf, type Unreadable, valueAt } from '../../../../service/src/values/json-value.ts';
 
 type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
 

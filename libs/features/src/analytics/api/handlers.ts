@@ -1,5 +1,5 @@
 /** The operations of analytics. Their code is loaded with the first request. */
-import type { Handlers } from '../../../../service/src/operations/operation.ts';
+import type { Handlers } from '@kvstore/service';
 
 export const analyticsHandlers = {
   Usage: async (...call) => (await import('./usage.ts')).usage(...call),

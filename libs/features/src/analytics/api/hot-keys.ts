@@ -1,7 +1,5 @@
 /** `HotKeys`: the hottest keys of this gateway that the caller may list. */
-import { knownNamespace } from '../../../../service/src/operations/fields.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
-import { limitOf } from '../../../../service/src/operations/scan.ts';
+import { type Handler, knownNamespace, limitOf } from '@kvstore/service';
 
 const KEYS_DEFAULT = 20;
 const KEYS_MAX = 100;

@@ -7,22 +7,8 @@
  *
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
+import { type KeyAccesses, type KeyMonitor, type SampledKeys, textOf } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-
-export interface KeyAccesses {
-  readonly namespace: string;
-  readonly key: string;
-  reads: number;
-  writes: number;
-}
-
-export interface SampledKeys {
-  /** The time that the figures cover. */
-  readonly seconds: number;
-  /** The hottest first. */
-  readonly keys: readonly KeyAccesses[];
-}
 
 interface Window {
   readonly startMs: number;
@@ -37,7 +23,7 @@ const STRIDE_MAX = 64;
 const SAMPLES_PER_STRIDE = 256;
 const KEYS_MAX = 512;
 
-export class KeySampler {
+export class KeySampler implements KeyMonitor {
   readonly #nowMs: () => number;
   readonly #random: () => number;
   readonly #startMs: number;

@@ -5,14 +5,21 @@
  * Invariant: a group is counted whole, in one page. A cursor carries the group that is still open.
  */
 import type { UsageRequest } from '@kvstore/api';
+import {
+  boundOf,
+  decodeCursor,
+  encodeCursor,
+  type Handler,
+  knownNamespace,
+  limitOf,
+  pointOf,
+  readPoint,
+  Scan,
+  textOf,
+  writePoint,
+} from '@kvstore/service';
 import type { UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
-import { decodeCursor, encodeCursor } from '../../../../service/src/operations/cursor.ts';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-import { knownNamespace } from '../../../../service/src/operations/fields.ts';
-import { boundOf } from '../../../../service/src/operations/list.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
-import { limitOf, pointOf, readPoint, Scan, writePoint } from '../../../../service/src/operations/scan.ts';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;

@@ -1,5 +1,6 @@
 /** Analytics in the state machine: it adds up the usage of a range of keys. */
-import { type ApplyFeature, runUsage } from '@kvstore/state-machine';
+import { runUsage } from './usage.ts';
+import { type ApplyFeature } from '@kvstore/state-machine';
 
 export const analytics: ApplyFeature = {
   definitionKinds: [],

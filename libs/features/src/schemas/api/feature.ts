@@ -1,7 +1,16 @@
 /** Schemas in the public API. */
-import { type ApiFeature, schemaHandlers } from '@kvstore/service';
+import type { ApiFeature } from '@kvstore/service';
+import { schemaHandlers } from './handlers.ts';
+import { SchemaGate } from './schema-gate.ts';
 
 export const schemasApi = {
   handlers: schemaHandlers,
   traits: { SchemaCheck: { audit: { isRead: true } } },
+  open() {
+    let gate: SchemaGate | undefined;
+    return {
+      openWriteGate: (client) => (gate = new SchemaGate(client)),
+      close: async () => gate?.close(),
+    };
+  },
 } satisfies ApiFeature;

@@ -1,5 +1,5 @@
 /** The operations of schemas. Their code is loaded with the first request. */
-import type { Handlers } from '../../../../service/src/operations/operation.ts';
+import type { Handlers } from '@kvstore/service';
 
 const admin = () => import('./schema-admin.ts');
 const checks = () => import('./schema-checks.ts');

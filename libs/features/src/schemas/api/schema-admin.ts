@@ -1,12 +1,19 @@
 /** Sets, shows and deletes schemas. A gateway learns of a change by its next write in that namespace. */
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
+import { failure, type Failure, FailureException, refuse } from '@kvstore/contract';
 import { heldCursor } from '@kvstore/mirrors';
-import { type DefinitionId, type FoundDefinition, SCHEMA_KIND } from '@kvstore/state-machine';
-import { knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
+import {
+  type Handler,
+  knownNamespace,
+  type OperationContext,
+  refuseField,
+  TimeLeft,
+} from '@kvstore/service';
+import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
+import { SCHEMA_KIND } from '../apply/schema-digests.ts';
+import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
+import { SchemaGate } from './schema-gate.ts';
 import {
   decodeVersions,
   encodeVersions,
@@ -14,7 +21,6 @@ import {
   schemaId,
   type SchemaVersion,
 } from './stored-schema.ts';
-import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 
 /** Each write of the namespace is compared with all their prefixes. */
 const SCHEMAS_PER_NAMESPACE_MAX = 100;
@@ -39,7 +45,8 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
   }
   for (let attempt = 1; ; attempt++) {
-    const all = await (await context.schemas.open()).stored(id.namespace, Math.max(time.ms, 1));
+    const writes = await context.featureState.get(SchemaGate).open();
+    const all = await writes.stored(id.namespace, Math.max(time.ms, 1));
     if ('code' in all) return all;
     const found = all.find((each) => each.id.name === id.name);
     if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {
@@ -137,11 +144,12 @@ export async function storedVersions(
 /** Returns the schema as it is stored. Throws `FailureException`. */
 export async function vetted(
   task: Omit<VetTask, 'kind'>,
-  { schemas }: OperationContext,
+  { featureState }: OperationContext,
   time: TimeLeft,
 ): Promise<Accepted> {
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
-  const result = await (await schemas.open()).validator.vet(task, performance.now() + time.ms);
+  const { validator } = await featureState.get(SchemaGate).open();
+  const result = await validator.vet(task, performance.now() + time.ms);
   if (result.kind === 'failure') fail(result);
   if (result.kind === 'accepted') {
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;

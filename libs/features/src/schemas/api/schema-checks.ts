@@ -1,15 +1,25 @@
 /** Validates without writing: the stored values of a prefix, or one value that a user is about to write. */
-import { Limits } from '@kvstore/contract';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { Limits } from '@kvstore/contract';
+import {
+  bytesOf,
+  checkKey,
+  checkValue,
+  decodeCursor,
+  DEFAULT_CONTENT_TYPE,
+  encodeCursor,
+  type Handler,
+  knownNamespace,
+  needsOfQuery,
+  needsOfStatus,
+  needsOfWrite,
+  QueryRun,
+  rangePages,
+  TimeLeft,
+} from '@kvstore/service';
 import type { RangeQuery, ValueRecord } from '@kvstore/state-machine';
-import { needsOfQuery, needsOfStatus, needsOfWrite } from '../../../../service/src/access/need.ts';
-import { checkKey, checkValue, DEFAULT_CONTENT_TYPE } from '../../../../service/src/kv/kv-input.ts';
-import { decodeCursor, encodeCursor } from '../../../../service/src/operations/cursor.ts';
-import { bytesOf, knownNamespace } from '../../../../service/src/operations/fields.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
-import { QueryRun, rangePages } from '../../../../service/src/operations/query-run.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 import { idOf, storedVersions, vetted } from './schema-admin.ts';
+import { SchemaGate } from './schema-gate.ts';
 import type { SchemaVersion } from './stored-schema.ts';
 import type { Verdict } from './validator.ts';
 import { COMPRESSED, TOO_LARGE, type Violation, violationOf } from './violation.ts';
@@ -53,7 +63,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     : ((await storedVersions(id, context))[0] as SchemaVersion);
   const { version } = schema;
   const warnings = proposed?.warnings ?? [];
-  const { validator } = await context.schemas.open();
+  const { validator } = await context.featureState.get(SchemaGate).open();
   const endMs = performance.now() + time.ms * CHECKING_SHARE;
   const verdictOf = async ({ chunks, contentEncoding, value }: ValueRecord): Promise<Verdict> => {
     if (chunks !== undefined) return TOO_LARGE;
@@ -102,7 +112,8 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
     checkValue(value) ??
     (await client.refusalOfNeeds(needsOfWrite(put), timeoutMs));
   if (refusal !== undefined) return refusal;
-  const tried = await (await context.schemas.open()).tryPut(put, Math.max(time.ms, 1));
+  const writes = await context.featureState.get(SchemaGate).open();
+  const tried = await writes.tryPut(put, Math.max(time.ms, 1));
   if (tried !== undefined && 'code' in tried) return tried;
   return { has_schema: tried !== undefined, violation: tried?.violation };
 };

@@ -1,18 +1,14 @@
 /**
  * Every write of a user passes here. Until the cluster refuses one because its namespace has schemas, writes go
  * straight through, and no other file of this folder is loaded.
- *
- *   validated-writes   which schemas a write needs, its place in the order, and the retry after a change
- *   patch-turns        the queue and the retries of the patches of one key
- *   validator          the two threads that validate, and their queues
- *   worker/            what runs in them: a schema is normalized, then compiled by ajv or compared with another
  */
 import type { KvClient, WriteResult } from '@kvstore/cluster-client';
+import type { WriteGate } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
-import type { StaleSchemas } from './stale-schemas.ts';
+import { hasStaleSchemas } from './stale-schemas.ts';
 import type { ValidatedWrites } from './validated-writes.ts';
 
-export class SchemaGate {
+export class SchemaGate implements WriteGate {
   readonly #client: KvClient;
   #opening: Promise<ValidatedWrites> | undefined;
   #writes: ValidatedWrites | undefined;
@@ -22,19 +18,19 @@ export class SchemaGate {
     this.#client = client;
   }
 
-  /** If the result `hasStaleSchemas`, the caller passes it to `retry`. Why two steps: most writes need only this one. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     return (this.#writes ?? this.#client).write(request, timeoutMs, allowedBy);
   }
 
-  /** `endMs` is a time of `performance.now()`. */
-  async retry(
+  retry(
     request: WriteRequest,
-    refusal: StaleSchemas,
+    result: WriteResult,
     endMs: number,
     allowedBy: number,
-  ): Promise<WriteResult> {
-    return (this.#writes ?? (await this.open())).retry(request, refusal, endMs, allowedBy);
+  ): Promise<WriteResult> | undefined {
+    if (!hasStaleSchemas(result)) return undefined;
+    const retry = (writes: ValidatedWrites) => writes.retry(request, result, endMs, allowedBy);
+    return this.#writes === undefined ? this.open().then(retry) : retry(this.#writes);
   }
 
   open(): Promise<ValidatedWrites> {

@@ -9,9 +9,9 @@ import {
   DEFINITION_BYTES_MAX,
   type DefinitionId,
   type FoundDefinition,
-  SCHEMA_KIND,
 } from '@kvstore/state-machine';
 import { parseJsonText } from '@kvstore/std';
+import { SCHEMA_KIND } from '../apply/schema-digests.ts';
 import type { Compatibility, SchemaSource } from '../worker/task.ts';
 
 export const SCHEMA_BYTES_MAX = 60 * 1024;

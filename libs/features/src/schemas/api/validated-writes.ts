@@ -22,12 +22,11 @@ import {
   namesSchemas,
   NO_SCHEMAS,
   partsOf,
-  SCHEMA_KIND,
-  schemaDigest,
   type Uploaded,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
+import { SCHEMA_KIND, schemaDigest } from '../apply/schema-digests.ts';
 import { PatchTurns } from './patch-turns.ts';
 import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
 import { covers, type CurrentSchema, currentSchema } from './stored-schema.ts';

@@ -206,7 +206,7 @@ class Lane {
 
   #start(): Worker {
     const isSource = import.meta.url.endsWith('.ts');
-    const program = new URL(`./worker/main.${isSource ? 'ts' : 'js'}`, import.meta.url);
+    const program = new URL(`../worker/main.${isSource ? 'ts' : 'js'}`, import.meta.url);
     const execArgv = isSource ? ['--conditions=kvstore-source'] : [];
     const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: 8 };
     const worker = new Worker(program, { execArgv, resourceLimits });

@@ -1,9 +1,9 @@
 /** Why a value is refused, and the values that are refused without being read. */
-import { type Failure, failure, Limits } from '@kvstore/contract';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-import type { CurrentSchema } from './stored-schema.ts';
+import { failure, type Failure, Limits } from '@kvstore/contract';
+import { textOf } from '@kvstore/service';
 import { shortName } from '../worker/json.ts';
 import type { Mismatch } from '../worker/task.ts';
+import type { CurrentSchema } from './stored-schema.ts';
 
 export interface Violation extends Mismatch {
   readonly key: string;

@@ -6,8 +6,8 @@
  *   1. Writes are sent in the order in which they came, except that a slow one steps aside.
  *   2. Writes of the same key are always sent in that order.
  */
+import { textOf } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
-import { textOf } from '../../../../service/src/operations/entry.ts';
 
 /** What a validation has found, or `later` if that takes long. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };

@@ -1,5 +1,6 @@
 /** Schemas in the state machine: it refuses a write that was validated with outdated schemas. */
-import { type ApplyFeature, SchemaDigests } from '@kvstore/state-machine';
+import { type ApplyFeature } from '@kvstore/state-machine';
+import { SchemaDigests } from './schema-digests.ts';
 import { schemaKind } from './schema-kind.ts';
 
 export const schemas: ApplyFeature = {

@@ -1,10 +1,8 @@
 /** How the store treats the definitions of schemas. */
-import {
-  type DefinitionKind,
-  levelOfSchema,
-  SCHEMA_KIND,
-  SchemaDigests,
-} from '@kvstore/state-machine';
+import { SCHEMA_KIND } from './schema-digests.ts';
+import { levelOfSchema } from './schema-digests.ts';
+import { SchemaDigests } from './schema-digests.ts';
+import { type DefinitionKind } from '@kvstore/state-machine';
 import { decodeUtf8, parseJsonText } from '@kvstore/std';
 
 export const schemaKind: DefinitionKind = {

@@ -4,9 +4,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { Limits, refuse } from '@kvstore/contract';
+import { bytesOf, type Handler, namespaceOf, refuseField } from '@kvstore/service';
 import type { Operation } from '@kvstore/state-machine';
-import { bytesOf, namespaceOf, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
 import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { appendRefusal } from './refusal.ts';

@@ -12,7 +12,7 @@
 import { hash } from 'node:crypto';
 import { isoTime } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
-import { refuseField } from '../../../../service/src/operations/fields.ts';
+import { refuseField } from '@kvstore/service';
 import type { Sample } from './block.ts';
 
 export const HOUR_MS = 3_600_000;

@@ -1,4 +1,5 @@
 /** Reads the blocks of a series from the store. All queries of one scan show one revision. */
+import { bytesOf, type Scan, textOf } from '@kvstore/service';
 import {
   RangeItems,
   type RangeQuery,
@@ -7,9 +8,6 @@ import {
   stampOf,
 } from '@kvstore/state-machine';
 import { assert, DecodeError } from '@kvstore/std';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-import { bytesOf } from '../../../../service/src/operations/fields.ts';
-import type { Scan } from '../../../../service/src/operations/scan.ts';
 import { blockKey, HOUR_MS, keyRanges, periodStart, TIME_END_MS } from './block-key.ts';
 import { BlockReader } from './block.ts';
 import { type Block, foreignKey } from './merge.ts';

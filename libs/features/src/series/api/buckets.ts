@@ -1,6 +1,6 @@
 /** Collects ascending samples in buckets, up to a limit. With a step of 0, each sample is a bucket. */
 import type { SeriesAggregate } from '@kvstore/api';
-import { Statistics } from '../../../../service/src/operations/statistics.ts';
+import { Statistics } from '@kvstore/service';
 import type { Sample } from './block.ts';
 
 export type Aggregate = Exclude<SeriesAggregate, 'SERIES_AGGREGATE_UNSPECIFIED'>;

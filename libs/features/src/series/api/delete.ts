@@ -13,16 +13,22 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import {
+  bytesOf,
+  entriesQuery,
+  type Handler,
+  namespaceOf,
+  type OperationContext,
+  refuseField,
+  Scan,
+  TimeLeft,
+} from '@kvstore/service';
+import {
   type Compare,
   compareStamps,
   type Operation,
   type Stamp,
   stampTags,
 } from '@kvstore/state-machine';
-import { bytesOf, namespaceOf, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { entriesQuery, Scan } from '../../../../service/src/operations/scan.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 import { blockKey, HOUR_MS, prefixOf, spanOf } from './block-key.ts';
 import { BlockScan, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';

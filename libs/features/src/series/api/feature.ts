@@ -1,12 +1,7 @@
 /** Time series in the public API. */
 import type { RequestOf } from '@kvstore/api';
-import {
-  type ApiFeature,
-  DEFAULT_NAMESPACE,
-  objectOf,
-  seriesHandlers,
-  type Subject,
-} from '@kvstore/service';
+import { type ApiFeature, DEFAULT_NAMESPACE, objectOf, type Subject } from '@kvstore/service';
+import { seriesHandlers } from './handlers.ts';
 
 export const seriesApi = {
   handlers: seriesHandlers,

@@ -1,5 +1,5 @@
 /** The operations of time series. Their code is loaded with the first request. */
-import type { Handlers } from '../../../../service/src/operations/operation.ts';
+import type { Handlers } from '@kvstore/service';
 
 export const seriesHandlers = {
   SeriesAppend: async (...call) => (await import('./append.ts')).append(...call),

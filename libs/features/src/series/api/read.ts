@@ -7,12 +7,19 @@
  */
 import type { SeriesGetRequest } from '@kvstore/api';
 import { parseDuration } from '@kvstore/options';
+import {
+  decodeCursor,
+  encodeCursor,
+  entriesQuery,
+  type Handler,
+  limitOf,
+  readPoint,
+  refuseField,
+  Scan,
+  writePoint,
+} from '@kvstore/service';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
-import { decodeCursor, encodeCursor } from '../../../../service/src/operations/cursor.ts';
-import { refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler } from '../../../../service/src/operations/operation.ts';
-import { entriesQuery, limitOf, readPoint, Scan, writePoint } from '../../../../service/src/operations/scan.ts';
 import { prefixOf, TIME_END_MS } from './block-key.ts';
 import { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';

@@ -1,6 +1,6 @@
 /** Schemas and indexes refuse the blocks of an append. Its caller has sent samples, and knows of no block. */
 import type { Failure } from '@kvstore/contract';
-import { NOT_INDEXABLE } from '../../../../service/src/kv/rejection.ts';
+import { NOT_INDEXABLE } from '@kvstore/service';
 
 /** Any other failure stays as it is. */
 export function appendRefusal(name: string, refusal: Failure): Failure {

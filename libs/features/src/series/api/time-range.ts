@@ -1,6 +1,5 @@
 /** The fields `from` and `to` of a request. */
-import { refuseField } from '../../../../service/src/operations/fields.ts';
-import { timeOf } from '../../../../service/src/operations/time-field.ts';
+import { refuseField, timeOf } from '@kvstore/service';
 import { TIME_END_MS } from './block-key.ts';
 
 export type RangeFields = Readonly<Record<'from' | 'to', string>>;

@@ -1,0 +1,29 @@
+/** The port through which a feature observes the keys that callers use. */
+import type { WriteRequest } from '@kvstore/state-machine';
+
+/** It is called once for each permitted request, and must copy the bytes that it keeps. */
+export interface KeyMonitor {
+  read(namespace: string, key: Uint8Array): void;
+  write(request: WriteRequest): void;
+  report(): SampledKeys;
+}
+
+export interface KeyAccesses {
+  readonly namespace: string;
+  readonly key: string;
+  reads: number;
+  writes: number;
+}
+
+export interface SampledKeys {
+  /** The time that the figures cover. */
+  readonly seconds: number;
+  /** The hottest first. */
+  readonly keys: readonly KeyAccesses[];
+}
+
+export const NO_KEY_MONITOR: KeyMonitor = {
+  read() {},
+  write() {},
+  report: () => ({ seconds: 1, keys: [] }),
+};

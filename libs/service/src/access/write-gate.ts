@@ -1,0 +1,20 @@
+/**
+ * The port through which a caller's write reaches the cluster after its access check. `allowedBy` is the revision
+ * of the rules that allowed it. A client of the cluster is a gate that lets every write pass.
+ */
+import type { WriteResult } from '@kvstore/cluster-client';
+import type { WriteRequest } from '@kvstore/state-machine';
+
+export interface WriteGate {
+  write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult>;
+  /**
+   * Called with each result of `write`. Returns undefined if that result is final, which saves most writes a promise.
+   * `endMs` is a time of `performance.now()`.
+   */
+  retry?(
+    request: WriteRequest,
+    result: WriteResult,
+    endMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> | undefined;
+}
