@@ -15,7 +15,7 @@ import { FeatureLevelError } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { decodeLease, encodeLease } from './lease-table.ts';
 import { MemoryStore } from './memory-store.test-support.ts';
-import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './mirror/items.ts';
+import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './formats/mirror-items.ts';
 import {
   decodeIdentity,
   idempotencyTableKey,

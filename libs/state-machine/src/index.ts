@@ -7,8 +7,8 @@
  */
 export { ACCESS_DOCUMENT_BYTES_MAX } from './access-rules.ts';
 export type { StoredRules } from './access-rules.ts';
-export { runActiveQuery } from './active/active-query.ts';
-export { refusedAsActive } from './active/refusals.ts';
+export { runActiveQuery } from '../../features/src/regions/apply/active/active-query.ts';
+export { refusedAsActive } from '../../features/src/regions/apply/active/refusals.ts';
 export type { ApplyFeature } from './apply-feature.ts';
 export { isNamespace } from './command-validity.ts';
 export type {
@@ -71,10 +71,10 @@ export {
   REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
 } from './feature-level.ts';
-export type { ActiveAction } from './active/active-active.ts';
-export { ACTIVE_LEVEL, ActiveTable } from './active/active-table.ts';
-export type { ActivePosition, ActiveState } from './active/active-table.ts';
-export { encodeActiveParts } from './active/parts.ts';
+export type { ActiveAction } from '../../features/src/regions/apply/active/active-active.ts';
+export { ACTIVE_LEVEL, ActiveTable } from '../../features/src/regions/apply/active/active-table.ts';
+export type { ActivePosition, ActiveState } from '../../features/src/regions/apply/active/active-table.ts';
+export { encodeActiveParts } from '../../features/src/regions/apply/active/parts.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ArrayElements } from './indexes/array-elements.ts';
 export { type IndexQuery, type IndexResult, runIndexQuery } from './indexes/index-query.ts';
@@ -101,19 +101,19 @@ export { TermReader } from './indexes/terms.ts';
 export { JsonScanner } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
 export { Keyspace, type ReadResult } from './keyspace.ts';
-export { decodeMirrorItems, writeMirrorItem } from './mirror/items.ts';
-export type { MirrorItem } from './mirror/items.ts';
-export { holdName, isHoldName } from './mirror/hold-name.ts';
-export { become, type MirrorAction, type Promotion } from './mirror/mirror-control.ts';
+export { decodeMirrorItems, writeMirrorItem } from './formats/mirror-items.ts';
+export type { MirrorItem } from './formats/mirror-items.ts';
+export { holdName, isHoldName } from './formats/hold-name.ts';
+export { become, type MirrorAction, type Promotion } from '../../features/src/regions/apply/mirror/mirror-control.ts';
 export {
   MIRROR_CLAIM_MS,
   MIRROR_ROLES,
   MIRRORS_LEVEL,
   MirrorTable,
   writeMirrorState,
-} from './mirror/mirror-table.ts';
-export type { MirrorState } from './mirror/mirror-table.ts';
-export { refusedByRole } from './mirror/read-only.ts';
+} from '../../features/src/regions/apply/mirror/mirror-table.ts';
+export type { MirrorState } from '../../features/src/regions/apply/mirror/mirror-table.ts';
+export { refusedByRole } from '../../features/src/regions/apply/mirror/read-only.ts';
 export { NestedLimits, partsOf } from './nested/branch.ts';
 export type {
   Branch,
@@ -197,8 +197,8 @@ export {
   SINK_CLAIM_MS,
   SINK_KIND,
   SINKS_LEVEL,
-} from './sink-cursors.ts';
-export type { SinkBody } from './sink-cursors.ts';
+} from './formats/sink-body.ts';
+export type { SinkBody } from './formats/sink-body.ts';
 export { AppliedResult, StateMachine } from './state-machine.ts';
 export type { AppliedEntry, StateMachineOptions, Statistics } from './state-machine.ts';
 export { hasNoRevision, STATE_START, StateSum } from './state-sum.ts';

@@ -9,7 +9,7 @@
 import { prefixEnd } from '@kvstore/std';
 import type { DefinitionId } from '../definition-table.ts';
 import type { Keyspace } from '../keyspace.ts';
-import { MirrorTable } from '../mirror/mirror-table.ts';
+import { MirrorTable } from '../../../features/src/regions/apply/mirror/mirror-table.ts';
 import { decodeRecord } from '../stored-record.ts';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';

@@ -5,8 +5,8 @@
  *   body  u8 mode · u64 cursor · the rest
  */
 import { ByteWriter, type Revision } from '@kvstore/std';
-import type { DefinitionId } from './definition-table.ts';
-import { readU32, readU64 } from './fixed-fields.ts';
+import type { DefinitionId } from '../definition-table.ts';
+import { readU32, readU64 } from '../fixed-fields.ts';
 
 export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;

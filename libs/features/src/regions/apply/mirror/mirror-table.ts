@@ -23,9 +23,9 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
-import { MIRROR_KEY, mirrorPartKey } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import type { SystemState } from '../system-state.ts';
+import { MIRROR_KEY, mirrorPartKey } from '../../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../../state-machine/src/ordered-store.ts';
+import type { SystemState } from '../../../../../state-machine/src/system-state.ts';
 
 export const MIRRORS_LEVEL = 13;
 /** Of log time. Another gateway takes over after this time without a step. */

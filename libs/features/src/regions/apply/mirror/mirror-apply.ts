@@ -11,26 +11,26 @@
  *      written as several.
  */
 import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
-import { isNamespace } from '../command-validity.ts';
-import { changeDefinition, type DefinitionChange } from '../commands/change-definition.ts';
-import { deleteRange } from '../commands/delete-range.ts';
-import { setAccess } from '../commands/set-access.ts';
-import { setRetention } from '../commands/set-retention.ts';
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
-import type { WriteType } from '../commands/write-type.ts';
-import type { Write } from '../commands/write.ts';
-import { DefinitionKinds } from '../definition-kinds.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { after } from '../log-time.ts';
-import { type Outcome, RejectCode, rejected } from '../outcome.ts';
+import { isNamespace } from '../../../../../state-machine/src/command-validity.ts';
+import { changeDefinition, type DefinitionChange } from '../../../../../state-machine/src/commands/change-definition.ts';
+import { deleteRange } from '../../../../../state-machine/src/commands/delete-range.ts';
+import { setAccess } from '../../../../../state-machine/src/commands/set-access.ts';
+import { setRetention } from '../../../../../state-machine/src/commands/set-retention.ts';
+import { onKeyBytesMax } from '../../../../../state-machine/src/commands/wire-fields.ts';
+import type { WriteType } from '../../../../../state-machine/src/commands/write-type.ts';
+import type { Write } from '../../../../../state-machine/src/commands/write.ts';
+import { DefinitionKinds } from '../../../../../state-machine/src/definition-kinds.ts';
+import { ETCD_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
+import { after } from '../../../../../state-machine/src/log-time.ts';
+import { type Outcome, RejectCode, rejected } from '../../../../../state-machine/src/outcome.ts';
 import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
 import {
   decodeMirrorItems,
   type MirroredChange,
   type MirrorItem,
   writeMirrorItem,
-} from './items.ts';
+} from '../../../../../state-machine/src/formats/mirror-items.ts';
 import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState, MirrorTable } from './mirror-table.ts';
 
 export interface MirrorApplyCommand extends Write {

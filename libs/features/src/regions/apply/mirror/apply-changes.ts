@@ -3,12 +3,12 @@
  * other checks of commands do not apply: the source has decided.
  */
 import { compareBytes } from '@kvstore/std';
-import { invalidContent, isNamespace } from '../command-validity.ts';
-import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import type { KeyAtHand, NewValue } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
-import { decodeMirrorItems, type MirroredChange, type MirroredContent } from './items.ts';
+import { invalidContent, isNamespace } from '../../../../../state-machine/src/command-validity.ts';
+import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
+import type { KeyAtHand, NewValue } from '../../../../../state-machine/src/key-change.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
+import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../../../../../state-machine/src/upload-table.ts';
+import { decodeMirrorItems, type MirroredChange, type MirroredContent } from '../../../../../state-machine/src/formats/mirror-items.ts';
 import { type MirrorState, MirrorTable } from './mirror-table.ts';
 
 /** Remembers the upload that takes the chunks of the next large value. */

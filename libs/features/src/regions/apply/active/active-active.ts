@@ -21,16 +21,16 @@ import {
   type Revision,
   revision,
 } from '@kvstore/std';
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
-import type { WriteType } from '../commands/write-type.ts';
-import type { Write } from '../commands/write.ts';
-import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import { utf8Length } from '../fixed-fields.ts';
-import { IndexTable } from '../indexes/index-table.ts';
-import type { Keyspace } from '../keyspace.ts';
+import { onKeyBytesMax } from '../../../../../state-machine/src/commands/wire-fields.ts';
+import type { WriteType } from '../../../../../state-machine/src/commands/write-type.ts';
+import type { Write } from '../../../../../state-machine/src/commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
+import { utf8Length } from '../../../../../state-machine/src/fixed-fields.ts';
+import { IndexTable } from '../../../../../state-machine/src/indexes/index-table.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
 import { MirrorTable } from '../mirror/mirror-table.ts';
-import { RejectCode, rejected } from '../outcome.ts';
+import { RejectCode, rejected } from '../../../../../state-machine/src/outcome.ts';
 import { ACTIVE_LEVEL, type ActiveState, ActiveTable } from './active-table.ts';
 import { merge, slotOf } from './merge.ts';
 

@@ -12,11 +12,11 @@ import {
   newestVersionKey,
   userKeyOf,
   versionPrefixLength,
-} from '../ordered-keys.ts';
-import { KeyWalk } from '../queries/key-walk.ts';
-import type { Source } from '../queries/read-point.ts';
-import type { Slice } from '../queries/slice.ts';
-import { decodeRecord, readModRevision, readVersion, type StoredRecord } from '../stored-record.ts';
+} from '../../../../../state-machine/src/ordered-keys.ts';
+import { KeyWalk } from '../../../../../state-machine/src/queries/key-walk.ts';
+import type { Source } from '../../../../../state-machine/src/queries/read-point.ts';
+import type { Slice } from '../../../../../state-machine/src/queries/slice.ts';
+import { decodeRecord, readModRevision, readVersion, type StoredRecord } from '../../../../../state-machine/src/stored-record.ts';
 import {
   type ActivePosition,
   type ActiveState,

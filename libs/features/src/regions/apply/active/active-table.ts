@@ -26,11 +26,11 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
-import { readU64, u64Bytes } from '../fixed-fields.ts';
+import { readU64, u64Bytes } from '../../../../../state-machine/src/fixed-fields.ts';
 import type { MirrorTable } from '../mirror/mirror-table.ts';
-import { activeKey, ActivePart } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import type { SystemState } from '../system-state.ts';
+import { activeKey, ActivePart } from '../../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../../state-machine/src/ordered-store.ts';
+import type { SystemState } from '../../../../../state-machine/src/system-state.ts';
 
 export const ACTIVE_LEVEL = 15;
 /** A stamp is log time × this, plus a counter. */

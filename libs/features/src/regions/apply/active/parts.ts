@@ -6,7 +6,7 @@
  *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
  */
 import { ByteReader, ByteWriter } from '@kvstore/std';
-import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from '../mirror/items.ts';
+import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from '../../../../../state-machine/src/formats/mirror-items.ts';
 import type { ActiveResult } from './active-query.ts';
 import {
   type ActivePosition,

@@ -1,8 +1,8 @@
 /** What cannot work where two regions write without asking each other: leases, additions, patches and unique indexes. */
-import type { WriteCommand } from '../commands/command.ts';
-import { DefinitionKinds } from '../definition-kinds.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { RejectCode, type Rejected, rejected } from '../outcome.ts';
+import type { WriteCommand } from '../../../../../state-machine/src/commands/command.ts';
+import { DefinitionKinds } from '../../../../../state-machine/src/definition-kinds.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../../../../../state-machine/src/outcome.ts';
 import type { ActiveTable } from './active-table.ts';
 
 /** For a valid command. */

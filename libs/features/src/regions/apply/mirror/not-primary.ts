@@ -1,6 +1,6 @@
 /** The refusal of a store that takes no writes. */
-import type { Keyspace } from '../keyspace.ts';
-import { rejected, RejectCode, type Rejected } from '../outcome.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
+import { rejected, RejectCode, type Rejected } from '../../../../../state-machine/src/outcome.ts';
 
 const ROLES = {
   demoted: 'this store was demoted',

@@ -4,11 +4,11 @@
  * schemas do not apply.
  */
 import { DecodeError } from '@kvstore/std';
-import { isKey } from '../command-validity.ts';
-import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import type { Keyspace } from '../keyspace.ts';
+import { isKey } from '../../../../../state-machine/src/command-validity.ts';
+import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
-import type { MirroredChange, MirrorItem } from '../mirror/items.ts';
+import type { MirroredChange, MirrorItem } from '../../../../../state-machine/src/formats/mirror-items.ts';
 import { type ActiveState, ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 

@@ -20,16 +20,16 @@ import {
   type Revision,
   revision,
 } from '@kvstore/std';
-import { isNamespace } from '../command-validity.ts';
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
-import type { WriteType } from '../commands/write-type.ts';
-import type { Write } from '../commands/write.ts';
-import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import { TIMED_IDS_LEVEL } from '../ids.ts';
-import { IndexTable } from '../indexes/index-table.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { after } from '../log-time.ts';
-import { RejectCode, rejected } from '../outcome.ts';
+import { isNamespace } from '../../../../../state-machine/src/command-validity.ts';
+import { onKeyBytesMax } from '../../../../../state-machine/src/commands/wire-fields.ts';
+import type { WriteType } from '../../../../../state-machine/src/commands/write-type.ts';
+import type { Write } from '../../../../../state-machine/src/commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
+import { TIMED_IDS_LEVEL } from '../../../../../state-machine/src/ids.ts';
+import { IndexTable } from '../../../../../state-machine/src/indexes/index-table.ts';
+import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
+import { after } from '../../../../../state-machine/src/log-time.ts';
+import { RejectCode, rejected } from '../../../../../state-machine/src/outcome.ts';
 import { discardIncomplete } from './apply-changes.ts';
 import {
   MIRROR_CLAIM_MS,

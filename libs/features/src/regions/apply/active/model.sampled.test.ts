@@ -5,12 +5,12 @@
  */
 import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import type { Batch, Command } from '../commands/command.ts';
-import { putOperation } from '../commands/transaction.ts';
-import { keptPairs } from '../kept-pairs.ts';
-import { del, type EntryOptions, put, TestMachine, write } from '../machine.test-support.ts';
-import { hex, MemoryStore } from '../memory-store.test-support.ts';
-import { checkStore } from '../store-check.test-support.ts';
+import type { Batch, Command } from '../../../../../state-machine/src/commands/command.ts';
+import { putOperation } from '../../../../../state-machine/src/commands/transaction.ts';
+import { keptPairs } from '../../../../../state-machine/src/kept-pairs.ts';
+import { del, type EntryOptions, put, TestMachine, write } from '../../../../../state-machine/src/machine.test-support.ts';
+import { hex, MemoryStore } from '../../../../../state-machine/src/memory-store.test-support.ts';
+import { checkStore } from '../../../../../state-machine/src/store-check.test-support.ts';
 import { Side, sync } from './regions.test-support.ts';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
