@@ -1,10 +1,10 @@
 /** Active-active between two clusters: replicas stay equal through a restart of the leader, and the backlog is freed. */
 import { type ClusterClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import {
   type ActiveAction,
   type ActivePosition,
   type ActiveState,
-  encodeActiveParts,
   FEATURE_LEVEL,
   type Query,
 } from '@kvstore/state-machine';

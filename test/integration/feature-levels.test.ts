@@ -16,6 +16,7 @@ import {
 } from '@kvstore/contract';
 import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import {
   ACTIVE_LEVEL,
   type ActiveAction,
@@ -26,7 +27,6 @@ import {
   decodeResult,
   type DefinitionChange,
   type Encodable,
-  encodeActiveParts,
   encodeCommand as encode,
   encodeIndexSpec,
   encodeSinkBody,

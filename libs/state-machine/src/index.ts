@@ -5,12 +5,23 @@
  *
  * Start at `StateMachine.apply`; see also DESIGN.md.
  */
-export { ACCESS_DOCUMENT_BYTES_MAX } from './access-rules.ts';
-export type { StoredRules } from './access-rules.ts';
-export { runActiveQuery } from '../../features/src/regions/apply/active/active-query.ts';
-export { refusedAsActive } from '../../features/src/regions/apply/active/refusals.ts';
+export { ACCESS_DOCUMENT_BYTES_MAX, type StoredRules } from './access-rules.ts';
 export type { ApplyFeature } from './apply-feature.ts';
-export { isNamespace } from './command-validity.ts';
+export { invalidContent, isKey, isNamespace } from './command-validity.ts';
+export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
+export {
+  changeDefinition,
+  type DefinitionChange,
+  invalidDefinitionChange,
+  levelOfChange,
+} from './commands/change-definition.ts';
+export {
+  commandBytesMax,
+  type CommandHeader,
+  decodeCommand,
+  encodeCommand,
+  levelOf,
+} from './commands/command-codec.ts';
 export type {
   Batch,
   Command,
@@ -19,49 +30,40 @@ export type {
   WriteCommand,
   WriteRequest,
 } from './commands/command.ts';
-export {
-  commandBytesMax,
-  decodeCommand,
-  encodeCommand,
-  levelOf,
-} from './commands/command-codec.ts';
-export type { CommandHeader } from './commands/command-codec.ts';
-export type { Content } from './commands/content.ts';
-export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
-export { invalidDefinitionChange, levelOfChange } from './commands/change-definition.ts';
-export type { DefinitionChange } from './commands/change-definition.ts';
 export type { CompactCommand } from './commands/compact.ts';
+export type { Content } from './commands/content.ts';
+export { deleteRange, type DeleteRangeCommand } from './commands/delete-range.ts';
 export type { DeleteCommand } from './commands/delete.ts';
-export type { DeleteRangeCommand } from './commands/delete-range.ts';
+export { earlierWrites } from './commands/earlier-writes.ts';
 export type { LeaseGrantCommand } from './commands/lease-grant.ts';
 export type { LeaseKeepAliveCommand } from './commands/lease-keep-alive.ts';
 export type { LeaseRevokeCommand } from './commands/lease-revoke.ts';
-export type { PutCommand } from './commands/put.ts';
+export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
 export type { PutUploadCommand } from './commands/put-upload.ts';
+export type { PutCommand } from './commands/put.ts';
 export type { RaiseLevelCommand } from './commands/raise-level.ts';
 export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
-export type { SetAccessCommand } from './commands/set-access.ts';
-export type { SetRetentionCommand } from './commands/set-retention.ts';
-export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
-export { firstFailed } from './conditions.ts';
+export { setAccess, type SetAccessCommand } from './commands/set-access.ts';
+export { setRetention, type SetRetentionCommand } from './commands/set-retention.ts';
 export type { SetTtlCommand } from './commands/set-ttl.ts';
-export { earlierWrites } from './commands/earlier-writes.ts';
-export { putOperation } from './commands/transaction.ts';
-export type { Operation, TransactionCommand } from './commands/transaction.ts';
+export { type Operation, putOperation, type TransactionCommand } from './commands/transaction.ts';
 export type { UploadBeginCommand } from './commands/upload-begin.ts';
 export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
+export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
 export type { Compare } from './compare.ts';
+export { firstFailed } from './conditions.ts';
 export type { DefinitionKind } from './definition-kind.ts';
 export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './definition-kinds.ts';
 export {
   type Definition,
   DEFINITION_BYTES_MAX,
+  type DefinitionId,
   DEFINITIONS_LEVEL,
   DefinitionTable,
+  type FoundDefinition,
 } from './definition-table.ts';
-export type { DefinitionId } from './definition-table.ts';
 export {
   ETCD_LEVEL,
   FEATURE_LEVEL,
@@ -71,11 +73,64 @@ export {
   REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
 } from './feature-level.ts';
-export type { ActiveAction } from '../../features/src/regions/apply/active/active-active.ts';
-export { ACTIVE_LEVEL, ActiveTable } from '../../features/src/regions/apply/active/active-table.ts';
-export type { ActivePosition, ActiveState } from '../../features/src/regions/apply/active/active-table.ts';
-export { encodeActiveParts } from '../../features/src/regions/apply/active/parts.ts';
+export { readU64, u64Bytes } from './fixed-fields.ts';
+export type {
+  ActiveAction,
+  ActiveActiveCommand,
+  AddActiveAction,
+} from './formats/active-active.ts';
+export type { ActiveQuery, ActiveResult, StampedWrite } from './formats/active-query.ts';
+export {
+  ACTIVE_LEVEL,
+  type ActivePosition,
+  type ActiveState,
+  readActivePosition,
+  readActiveState,
+  writeActivePosition,
+  writeActiveState,
+} from './formats/active-state.ts';
+export { holdName, isHoldName } from './formats/hold-name.ts';
+export type { MirrorApplyCommand } from './formats/mirror-apply.ts';
+export type {
+  FollowAction,
+  MirrorAction,
+  MirrorControlCommand,
+  Promotion,
+} from './formats/mirror-control.ts';
+export {
+  decodeMirrorItems,
+  type MirroredChange,
+  type MirroredContent,
+  type MirrorItem,
+  writeMirrorItem,
+} from './formats/mirror-items.ts';
+export {
+  MIRROR_ROLES,
+  MIRRORS_LEVEL,
+  type MirrorState,
+  readMirrorState,
+  writeMirrorState,
+} from './formats/mirror-state.ts';
+export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './formats/schema-digest.ts';
+export {
+  decodeSinkBody,
+  encodeSinkBody,
+  HOLD_MAX,
+  invalidSink,
+  restoredSink,
+  SINK_CLAIM_MS,
+  SINK_KIND,
+  type SinkBody,
+  SINKS_LEVEL,
+} from './formats/sink-body.ts';
+export {
+  USAGE_LEVEL,
+  type UsageGroup,
+  type UsageQuery,
+  type UsageResult,
+} from './formats/usage-query.ts';
 export { idempotencyLife } from './idempotency-life.ts';
+export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { ArrayElements } from './indexes/array-elements.ts';
 export { type IndexQuery, type IndexResult, runIndexQuery } from './indexes/index-query.ts';
 export { indexedOf, refusedByIndex, termText, violatedIndex } from './indexes/index-refusals.ts';
@@ -87,135 +142,146 @@ export {
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
   INDEXES_PER_NAMESPACE_MAX,
+  type IndexField,
   indexId,
+  type IndexSpec,
   invalidIndex,
   invalidIndexSpec,
   levelOfIndex,
   parseField,
 } from './indexes/index-spec.ts';
-export type { IndexField, IndexSpec } from './indexes/index-spec.ts';
 export { decodeIndexState } from './indexes/index-state.ts';
 export { setIndex, stepIndexes } from './indexes/index-steps.ts';
 export { type IndexSummary, IndexTable } from './indexes/index-table.ts';
 export { TermReader } from './indexes/terms.ts';
 export { JsonScanner } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
+export type { Growth, KeyAtHand, NewValue } from './key-change.ts';
 export { Keyspace, type ReadResult } from './keyspace.ts';
-export { decodeMirrorItems, writeMirrorItem } from './formats/mirror-items.ts';
-export type { MirrorItem } from './formats/mirror-items.ts';
-export { holdName, isHoldName } from './formats/hold-name.ts';
-export { become, type MirrorAction, type Promotion } from '../../features/src/regions/apply/mirror/mirror-control.ts';
+export { after } from './log-time.ts';
 export {
-  MIRROR_CLAIM_MS,
-  MIRROR_ROLES,
-  MIRRORS_LEVEL,
-  MirrorTable,
-  writeMirrorState,
-} from '../../features/src/regions/apply/mirror/mirror-table.ts';
-export type { MirrorState } from '../../features/src/regions/apply/mirror/mirror-table.ts';
-export { refusedByRole } from '../../features/src/regions/apply/mirror/read-only.ts';
-export { NestedLimits, partsOf } from './nested/branch.ts';
-export type {
-  Branch,
-  Leaf,
-  NestedOperation,
-  NestedPut,
-  Span,
-  SpanCompare,
+  type Branch,
+  type Leaf,
+  NestedLimits,
+  type NestedOperation,
+  type NestedPut,
+  partsOf,
+  type Span,
+  type SpanCompare,
 } from './nested/branch.ts';
 export { invalidBranch } from './nested/nested-transaction.ts';
 export { spanCompareHolds } from './nested/span-compare.ts';
 export {
+  asciiTextLength,
   copyUserKey,
   KEY_RULES,
+  namespaceEnd,
   namespaceKey,
   namespacePrefix,
   newestVersionKey,
+  Space,
   System,
   userKeyOf,
+  versionPrefixLength,
+  writeAsciiText,
 } from './ordered-keys.ts';
 export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
-export { RejectCode, rejected } from './outcome.ts';
-export type {
-  AccessSetOutcome,
-  BatchOutcome,
-  DefinitionChangedOutcome,
-  DeletedOutcome,
-  FailedCompare,
-  LeasedOutcome,
-  LeaseRevokedOutcome,
-  MarkedOutcome,
-  NestedOutcome,
-  OperationResult,
-  Outcome,
-  PutOutcome,
-  RangeDeletedOutcome,
-  Rejected,
-  RetainedOutcome,
-  TransactionOutcome,
-  UploadOutcome,
+export {
+  type AccessSetOutcome,
+  type BatchOutcome,
+  type DefinitionChangedOutcome,
+  type DeletedOutcome,
+  type FailedCompare,
+  type LeasedOutcome,
+  type LeaseRevokedOutcome,
+  type MarkedOutcome,
+  type NestedOutcome,
+  type OperationResult,
+  type Outcome,
+  type PutOutcome,
+  type RangeDeletedOutcome,
+  RejectCode,
+  rejected,
+  type Rejected,
+  type RetainedOutcome,
+  type TransactionOutcome,
+  type UploadOutcome,
 } from './outcome.ts';
 export type { Change, ChangePosition, ChangesQuery, ChangesResult } from './queries/changes.ts';
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
 export type { DefinitionsResult } from './queries/definitions.ts';
-export type { FoundDefinition } from './definition-table.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { KeyWalk } from './queries/key-walk.ts';
+export type { NamespaceCount } from './queries/known-counts.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
 export type { LeasesQuery, LeasesResult } from './queries/leases.ts';
-export type { NamespaceCount } from './queries/known-counts.ts';
 export type {
   NamespacesPosition,
   NamespacesQuery,
   NamespacesResult,
 } from './queries/namespaces.ts';
-export { decodeQuery, decodeResult, encodeQuery, revisionNeededBy } from './queries/query.ts';
-export type { Query, ResultOf } from './queries/query.ts';
 export { levelOfQuery } from './queries/query-level.ts';
-export { RangeItems } from './queries/range-result.ts';
-export type { RangeResult } from './queries/range-result.ts';
+export {
+  decodeQuery,
+  decodeResult,
+  encodeQuery,
+  type Query,
+  type ResultOf,
+  revisionNeededBy,
+} from './queries/query.ts';
+export { RangeItems, type RangeResult } from './queries/range-result.ts';
 export { boundsOf, commonPrefixLength, type RangeGive, type RangeQuery } from './queries/range.ts';
+export {
+  type ReadPoint,
+  type Source,
+  type Unreadable,
+  writeReadPoint,
+} from './queries/read-point.ts';
 export { RESULT_BYTES_MAX } from './queries/result.ts';
 export { Slice } from './queries/slice.ts';
 export type { PreviewedKey, RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
-export { compareStamps, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
-export type { Stamp } from './stamps.ts';
-export { USAGE_LEVEL } from './formats/usage-query.ts';
-export type { UsageGroup, UsageQuery, UsageResult } from './formats/usage-query.ts';
-export { type ReadPoint, type Unreadable, writeReadPoint } from './queries/read-point.ts';
-export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
-export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
-export type { Retained, RetentionRule } from './retention.ts';
-export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './formats/schema-digest.ts';
+export { type NewStart, type StartedOver, startOver } from './restore/start-over.ts';
 export {
-  decodeSinkBody,
-  encodeSinkBody,
-  HOLD_MAX,
-  invalidSink,
-  restoredSink,
-  SINK_CLAIM_MS,
-  SINK_KIND,
-  SINKS_LEVEL,
-} from './formats/sink-body.ts';
-export type { SinkBody } from './formats/sink-body.ts';
-export { AppliedResult, StateMachine } from './state-machine.ts';
-export type { AppliedEntry, StateMachineOptions, Statistics } from './state-machine.ts';
-export { hasNoRevision, STATE_START, StateSum } from './state-sum.ts';
-export type { SumLimits, SumPoint } from './state-sum.ts';
-export { decodeRecord, encodeValueRecord, readValueLength, readVersion } from './stored-record.ts';
-export { CHUNK_BYTES_MAX } from './upload-table.ts';
-export { JOINED_BYTES_MAX, UPLOADED_BYTES } from './uploaded-values.ts';
-export type { Uploaded } from './uploaded-values.ts';
-export type { StagedTotals } from './upload-table.ts';
-export type {
-  Chunks,
-  StoredRecord,
-  TombstoneCause,
-  TombstoneRecord,
-  ValueRecord,
+  DEFAULT_RETENTION,
+  HISTORY_AGE_MS_MIN,
+  type Retained,
+  type RetentionRule,
+  REVISIONS_AHEAD,
+} from './retention.ts';
+export { compareStamps, type Stamp, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
+export {
+  type AppliedEntry,
+  AppliedResult,
+  StateMachine,
+  type StateMachineOptions,
+  type Statistics,
+} from './state-machine.ts';
+export {
+  hasNoRevision,
+  STATE_START,
+  StateSum,
+  type SumLimits,
+  type SumPoint,
+} from './state-sum.ts';
+export {
+  type Chunks,
+  decodeRecord,
+  encodeValueRecord,
+  readModRevision,
+  readValueLength,
+  readVersion,
+  type StoredRecord,
+  type TombstoneCause,
+  type TombstoneRecord,
+  type ValueRecord,
 } from './stored-record.ts';
+export { SystemState } from './system-state.ts';
+export {
+  CHUNK_BYTES_MAX,
+  type StagedTotals,
+  type Upload,
+  UPLOAD_CHUNKS_MAX,
+} from './upload-table.ts';
+export { JOINED_BYTES_MAX, type Uploaded, UPLOADED_BYTES } from './uploaded-values.ts';
 export { wideLeaseId } from './wide-ids.ts';
-export { startOver } from './restore/start-over.ts';
-export type { NewStart, StartedOver } from './restore/start-over.ts';
-export type { Growth } from './key-change.ts';

@@ -40,6 +40,8 @@ export interface KeyspaceHooks extends RetentionHooks {
   /** The sum of `chargeOf` over the uploads of a namespace has changed by this amount. */
   readonly uploadCharged: (namespace: string, bytes: number) => void;
 
+  /** Whether keys and definitions are copied from another store, which has checked them. */
+  readonly isStandby: () => boolean;
   /** The keys no longer continue what the store had before. */
   readonly startedOver: (cause: 'restore' | 'restore-from-files' | 'recovery') => void;
 }

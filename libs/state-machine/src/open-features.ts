@@ -53,6 +53,7 @@ export function openFeatures(
     usageChanged: callAll(hooks('usageChanged')),
     uploadCharged: callAll(hooks('uploadCharged')),
     historyDropped: callAll(hooks('historyDropped')),
+    isStandby: isAnyTrue(hooks('isStandby')),
     startedOver: callAll(hooks('startedOver')),
     heldRevisions: () => hooks('heldRevisions').flatMap((hook) => hook()),
   };

@@ -262,11 +262,6 @@ export const META_KEY: Uint8Array = Uint8Array.of(Space.system, System.meta);
 export const RETENTION_KEY: Uint8Array = Uint8Array.of(Space.system, System.retention);
 export const ACCESS_RULES_KEY: Uint8Array = Uint8Array.of(Space.system, System.accessRules);
 export const RESTORED_KEY: Uint8Array = Uint8Array.of(Space.system, System.restored);
-export const MIRROR_KEY: Uint8Array = Uint8Array.of(Space.system, System.mirror);
-
-export function mirrorPartKey(n: number): Uint8Array {
-  return Uint8Array.of(Space.system, System.mirrorPart, n);
-}
 
 export function sessionKey(session: number): Uint8Array {
   return systemKey(System.session, session);
@@ -340,16 +335,6 @@ export const DROPPED_ROWS = {
   to: Uint8Array.of(Space.system, System.droppedRows + 1),
 } as const;
 
-export const ActivePart = { state: 0, stamp: 1, backlog: 2 } as const;
-
-export function activeKey(part: number, namespace: string, rest: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(3 + asciiTextLength(namespace) + rest.length);
-  bytes[1] = System.active;
-  bytes[2] = part;
-  bytes.set(rest, writeAsciiText(bytes, 3, namespace));
-  return bytes;
-}
-
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);
 
 export function leaseKey(lease: number): Uint8Array {
@@ -418,7 +403,7 @@ function textLength(bytes: Uint8Array): number {
   return length;
 }
 
-function asciiTextLength(text: string): number {
+export function asciiTextLength(text: string): number {
   return text.length + TERMINATOR_BYTES;
 }
 
@@ -436,7 +421,7 @@ function writeText(into: Uint8Array, offset: number, bytes: Uint8Array): number 
 }
 
 /** Namespaces are ASCII without NUL (`command-validity.ts`), so nothing needs escaping. */
-function writeAsciiText(into: Uint8Array, offset: number, text: string): number {
+export function writeAsciiText(into: Uint8Array, offset: number, text: string): number {
   let at = offset;
   for (let i = 0; i < text.length; i++) into[at++] = text.charCodeAt(i);
   into[at++] = ESCAPE;

@@ -1,7 +1,8 @@
 /** What a storage reports about sinks. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import { isHoldName, MirrorTable } from '@kvstore/state-machine';
+import { isHoldName } from '@kvstore/state-machine';
+import { MirrorTable } from '../regions/apply/mirror/mirror-table.ts';
 import type { StorageFeature } from '../storage-feature.ts';
 import { type SinkLag, SinkTable } from './apply/sink-table.ts';
 

@@ -2,11 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
+import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import { clusterOf } from '@kvstore/sinks';
 import {
   type ActivePosition,
   type ActiveState,
-  encodeActiveParts,
   type RangeQuery,
   REGION_CHECKS_LEVEL,
   type ResultOf,

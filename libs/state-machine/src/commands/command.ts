@@ -3,9 +3,9 @@
  * `malformed` command. Its outcome is INVALID_ARGUMENT on every replica, so apply never throws
  * because of its input.
  */
-import type { ActiveActiveCommand } from '../../../features/src/regions/apply/active/active-active.ts';
-import type { MirrorApplyCommand } from '../../../features/src/regions/apply/mirror/mirror-apply.ts';
-import type { MirrorControlCommand } from '../../../features/src/regions/apply/mirror/mirror-control.ts';
+import type { ActiveActiveCommand } from '../formats/active-active.ts';
+import type { MirrorApplyCommand } from '../formats/mirror-apply.ts';
+import type { MirrorControlCommand } from '../formats/mirror-control.ts';
 import type { NestedTransactionCommand } from '../nested/nested-transaction.ts';
 import type { AdvanceRevisionCommand } from './advance-revision.ts';
 import type { ChangeDefinitionCommand } from './change-definition.ts';

@@ -1,10 +1,10 @@
 /** Lists all kinds of writes. If a kind is missing here, the code does not compile. */
 import { assert } from '@kvstore/std';
-import { activeActive } from '../../../features/src/regions/apply/active/active-active.ts';
+import { activeActive } from '../formats/active-active.ts';
 import { invalidWrite } from '../command-validity.ts';
 import type { DefinitionKinds } from '../definition-kinds.ts';
-import { mirrorApply } from '../../../features/src/regions/apply/mirror/mirror-apply.ts';
-import { mirrorControl } from '../../../features/src/regions/apply/mirror/mirror-control.ts';
+import { mirrorApply } from '../formats/mirror-apply.ts';
+import { mirrorControl } from '../formats/mirror-control.ts';
 import { nestedTransaction } from '../nested/nested-transaction.ts';
 import { advanceRevision } from './advance-revision.ts';
 import { changeDefinition } from './change-definition.ts';

@@ -40,7 +40,7 @@ import {
 import { type DefinitionId, readDefinitionId, writeDefinitionId } from '../definition-table.ts';
 import type { UserKey } from '../ordered-keys.ts';
 import type { RetentionRule } from '../retention.ts';
-import { MIRRORS_LEVEL, type MirrorState } from '../../../features/src/regions/apply/mirror/mirror-table.ts';
+import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 
 /** It takes effect with the next `commit` or `copied`, together with the others before that. */
 export type MirroredChange = UserKey &

@@ -1,5 +1,5 @@
 /**
- * What apply knows of sinks. A sink is a stored definition whose body begins with its cursor. The rest
+ * The header of a sink, which apply and restores read. A sink is a stored definition whose body begins with its cursor. The rest
  * of the body belongs to the gateways. The cursor is no key, so storing it makes no change to deliver.
  *
  *   body  u8 mode · u64 cursor · the rest
@@ -10,7 +10,7 @@ import { readU32, readU64 } from '../fixed-fields.ts';
 
 export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;
-/** Of log time. Another gateway takes over a sink after this. */
+/** Another gateway takes over a sink after this much log time. */
 export const SINK_CLAIM_MS = 5_000;
 /** Must never change. A sink holds history while it lags by no more than either. */
 export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
@@ -31,7 +31,7 @@ export function encodeSinkBody({ mode, cursor, rest }: SinkBody): Uint8Array {
   return writer.u8(MODES.indexOf(mode)).u64(cursor).raw(rest).finish();
 }
 
-/** Of a body that has passed `invalidSink`. `rest` is a view. */
+/** The body must have passed `invalidSink`. `rest` is a view. */
 export function decodeSinkBody(body: Uint8Array): SinkBody {
   const mode = MODES[body[0] as number] as SinkBody['mode'];
   return { mode, cursor: readU64(body, 1) as Revision, rest: body.subarray(HEADER_BYTES) };

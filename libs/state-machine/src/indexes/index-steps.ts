@@ -9,7 +9,6 @@
 import { prefixEnd } from '@kvstore/std';
 import type { DefinitionId } from '../definition-table.ts';
 import type { Keyspace } from '../keyspace.ts';
-import { MirrorTable } from '../../../features/src/regions/apply/mirror/mirror-table.ts';
 import { decodeRecord } from '../stored-record.ts';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
@@ -60,8 +59,7 @@ export function stepIndexes(keyspace: Keyspace): void {
  * during a resync or while they are older than the definition, and that must not fail its build.
  */
 function isCopy(keyspace: Keyspace, { state }: Index): boolean {
-  const mirror = keyspace.table(MirrorTable);
-  return mirror.state.role === 'standby' || state.isInherited === true;
+  return keyspace.features.isStandby() || state.isInherited === true;
 }
 
 function build(keyspace: Keyspace, index: Index): void {

@@ -1,8 +1,8 @@
 /** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
-import { ACTIVE_LEVEL } from '../../../features/src/regions/apply/active/active-table.ts';
+import { ACTIVE_LEVEL } from '../formats/active-state.ts';
 import { ETCD_LEVEL } from '../feature-level.ts';
 import { levelOfIndexQuery } from '../indexes/index-query.ts';
-import { MIRRORS_LEVEL } from '../../../features/src/regions/apply/mirror/mirror-table.ts';
+import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
 import type { Query } from './query.ts';
 import { USAGE_LEVEL } from '../formats/usage-query.ts';

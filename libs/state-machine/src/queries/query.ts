@@ -24,7 +24,7 @@ import {
   readActiveQuery,
   readActiveResult,
   writeActiveQuery,
-} from '../../../features/src/regions/apply/active/active-query.ts';
+} from '../formats/active-query.ts';
 import {
   type IndexQuery,
   type IndexResult,
@@ -33,7 +33,7 @@ import {
   writeIndexQuery,
 } from '../indexes/index-query.ts';
 import type { Keyspace } from '../keyspace.ts';
-import { type MirrorState, readMirrorState } from '../../../features/src/regions/apply/mirror/mirror-table.ts';
+import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
 import {
   type ChangesQuery,

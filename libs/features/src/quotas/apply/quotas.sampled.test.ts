@@ -4,6 +4,7 @@ import {
   type Outcome,
   readVersion,
   RejectCode,
+  Space,
   System,
 } from '@kvstore/state-machine';
 import { compareBytes, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
@@ -20,7 +21,6 @@ import {
   decodeIdentity,
   identityOf,
   isSameKey,
-  Space,
 } from '../../../../state-machine/src/ordered-keys.ts';
 import { decodeUpload } from '../../../../state-machine/src/upload-table.ts';
 import { QuotaTable } from './quota-table.ts';

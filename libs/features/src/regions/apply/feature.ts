@@ -1,15 +1,13 @@
 /** Regions in the state machine: the role of the store, and its active-active namespaces. */
-import {
-  ActiveTable,
-  type ApplyFeature,
-  become,
-  MirrorTable,
-  opaqueKind,
-  refusedAsActive,
-  refusedByRole,
-  runActiveQuery,
-  writeMirrorState,
-} from '@kvstore/state-machine';
+import { type ApplyFeature, opaqueKind, writeMirrorState } from '@kvstore/state-machine';
+import { applyActiveAction } from './active/active-active.ts';
+import { runActiveQuery } from './active/active-query.ts';
+import { ActiveTable } from './active/active-table.ts';
+import { refusedAsActive } from './active/refusals.ts';
+import { applyMirrorStep } from './mirror/mirror-apply.ts';
+import { applyMirrorControl, become } from './mirror/mirror-control.ts';
+import { MirrorTable } from './mirror/mirror-table.ts';
+import { refusedByRole } from './mirror/read-only.ts';
 
 export const regions: ApplyFeature = {
   definitionKinds: [
@@ -22,6 +20,11 @@ export const regions: ApplyFeature = {
     const { access, uploads } = keyspace;
     return {
       tables: [mirror, active],
+      commands: {
+        'mirror-apply': (command) => applyMirrorStep(keyspace, command),
+        'mirror-control': (command) => applyMirrorControl(keyspace, command),
+        'active-active': (command) => applyActiveAction(keyspace, command),
+      },
       queries: {
         mirror: (_query, { writer }) => writeMirrorState(writer.u64(access.revision), mirror.state),
         active: (query, { slice, writer }) =>
@@ -32,6 +35,7 @@ export const regions: ApplyFeature = {
       refuseCommand: (command) =>
         refusedByRole(keyspace, mirror.state, command) ??
         refusedAsActive(keyspace, active, command),
+      isStandby: () => mirror.state.role === 'standby',
       keyWritten: (namespace, key) => active.written(namespace, key),
       startedOver(cause) {
         if (cause !== 'restore-from-files') mirror.startsOver();

@@ -1,83 +1,32 @@
-/**
- * The states of the active-active namespaces, or of one with the next writes that its peer needs. Both are of the
- * same state of the store, which is what makes an acknowledgement safe. A large value ends the result.
- *
- *   query:  u8+namespace (empty: all) · u8 has a position · [position]
- *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more
- */
-import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+/** Answers the query `active`: first with the keys that a namespace had when it was added, then with its backlog. */
 import {
+  type ActivePosition,
+  type ActiveQuery,
+  type ActiveState,
+  KeyWalk,
   namespaceEnd,
   namespacePrefix,
   newestVersionKey,
+  readModRevision,
+  readVersion,
+  type Slice,
+  type Source,
+  type StampedWrite,
   userKeyOf,
   versionPrefixLength,
-} from '../../../../../state-machine/src/ordered-keys.ts';
-import { KeyWalk } from '../../../../../state-machine/src/queries/key-walk.ts';
-import type { Source } from '../../../../../state-machine/src/queries/read-point.ts';
-import type { Slice } from '../../../../../state-machine/src/queries/slice.ts';
-import { decodeRecord, readModRevision, readVersion, type StoredRecord } from '../../../../../state-machine/src/stored-record.ts';
-import {
-  type ActivePosition,
-  type ActiveState,
-  type ActiveTable,
-  readActivePosition,
-  readActiveState,
   writeActivePosition,
   writeActiveState,
-} from './active-table.ts';
-
-export interface ActiveQuery {
-  readonly kind: 'active';
-  /** Empty: all. */
-  readonly namespace: string;
-  /** Undefined: no writes. */
-  readonly after: ActivePosition | undefined;
-}
+} from '@kvstore/state-machine';
+import type { ByteWriter } from '@kvstore/std';
+import type { ActiveTable } from './active-table.ts';
 
 interface ActiveSource extends Pick<Source, 'store' | 'state' | 'uploads'> {
   readonly active: ActiveTable;
 }
 
-export interface ActiveResult {
-  /** Without the removed ones. */
-  readonly states: readonly ActiveState[];
-  readonly writes: readonly StampedWrite<StoredRecord | undefined>[];
-  readonly next: ActivePosition;
-  readonly more: boolean;
-}
-
-interface StampedWrite<Record> {
-  /** 0: the key is from before the namespace was added. */
-  readonly stamp: number;
-  readonly key: Uint8Array;
-  /** The key's present record. */
-  readonly record: Record;
-}
-
 /** The result becomes one command. The first write always fits. */
 const RESULT_MAX = { writes: 500, bytes: 160 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
-
-export function writeActiveQuery(writer: ByteWriter, { namespace, after }: ActiveQuery): void {
-  writer.bytes8(encodeUtf8(namespace)).u8(Number(after !== undefined));
-  if (after !== undefined) writeActivePosition(writer, after);
-}
-
-export function readActiveQuery(reader: ByteReader): ActiveQuery {
-  const namespace = decodeUtf8(reader.bytes8());
-  const after = reader.flag() ? readActivePosition(reader) : undefined;
-  return { kind: 'active', namespace, after };
-}
-
-export function readActiveResult(reader: ByteReader): ActiveResult {
-  const states = reader.list(reader.u8(), () => readActiveState(reader));
-  const writes = reader.list(reader.u16(), () => {
-    const [stamp, key, stored] = [reader.u64(), reader.bytes16(), reader.bytes32()];
-    return { stamp, key, record: stored.length === 0 ? undefined : decodeRecord(stored) };
-  });
-  return { states, writes, next: readActivePosition(reader), more: reader.flag() };
-}
 
 /** Appends the result. */
 export function runActiveQuery(
@@ -129,7 +78,8 @@ class Page {
   /** Keys that were written since the namespace was added are in the backlog, or have come from the peer. */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
     const { store, state } = this.#source;
-    [this.next, this.more] = [{ stamp: 0, key: undefined }, true];
+    this.next = { stamp: 0, key: undefined };
+    this.more = true;
     if (!isSeed) return;
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
     const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);
@@ -148,7 +98,7 @@ class Page {
     this.next = { stamp: 0, key: rest && userKeyOf(rest, keyAt) };
   }
 
-  /** False: it has no room. */
+  /** Returns false if the page is full. */
   #add(write: StampedWrite<Uint8Array>): boolean {
     const { key, record } = write;
     const { length } = this.writes;

@@ -3,11 +3,6 @@
  * here and is not acknowledged by the peer: the stamp of that write. The entry of a deleted key is its tombstone.
  * Values are not part of it, and it needs no history. See "Active-active" in DESIGN.md.
  *
- *   state    u8+namespace · u8 phase · u64 epoch · u8+peer · u64 its epoch · u8 wins ties · u8 is the seed · u64 since
- *            · u64 lineage · u64 clock · u64 acknowledged · u64 freed · u64 backlog · u64 its limit · position
- *            · u64 step · u8+holder · u64 synced at · u8 is behind · u16+problem · u64 conflicts · u64 upload (0: none)
- *            · [u64 offered, if the phase has 128 added]
- *   position u64 stamp · u8 is within the copy · [u16+next key]
  *   stamp    key → u64 stamp
  *   backlog  stamp → key
  *
@@ -18,81 +13,31 @@
  *   4. No stamp above `offered` has left this store. A peer that has one proves that this store has lost writes.
  */
 import {
-  ByteReader,
-  ByteWriter,
-  DecodeError,
-  decodeUtf8,
-  encodeUtf8,
-  revision,
-  type Revision,
-} from '@kvstore/std';
-import { readU64, u64Bytes } from '../../../../../state-machine/src/fixed-fields.ts';
+  ACTIVE_LEVEL,
+  type ActiveState,
+  asciiTextLength,
+  type OrderedStore,
+  readActiveState,
+  readU64,
+  System,
+  type SystemState,
+  u64Bytes,
+  writeActiveState,
+  writeAsciiText,
+} from '@kvstore/state-machine';
+import { ByteReader, ByteWriter } from '@kvstore/std';
 import type { MirrorTable } from '../mirror/mirror-table.ts';
-import { activeKey, ActivePart } from '../../../../../state-machine/src/ordered-keys.ts';
-import type { OrderedStore } from '../../../../../state-machine/src/ordered-store.ts';
-import type { SystemState } from '../../../../../state-machine/src/system-state.ts';
 
-export const ACTIVE_LEVEL = 15;
 /** A stamp is log time × this, plus a counter. */
 const STAMPS_PER_MS = 1_024;
 /** So that stamps stay safe integers, whatever a clock says. */
 const TIME_MS_MAX = 2 ** 42;
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
-/** Entries that one entry of the log frees. */
+/** How many backlog entries one log entry frees. */
 const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
 const NOTHING = new Uint8Array(0);
 
-/** All but the first are stopped, and ordinary namespaces. A removed one is gone once its backlog is freed. */
-const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
-const HAS_OFFERED = 128;
-
-/** A place in what a region sends: first the keys that it had, then its backlog. */
-export interface ActivePosition {
-  /** The entries up to this stamp are behind. */
-  readonly stamp: number;
-  /** The next key of the copy. Undefined: that is complete. */
-  readonly key: Uint8Array | undefined;
-}
-
-export interface ActiveState {
-  readonly namespace: string;
-  readonly phase: (typeof PHASES)[number];
-  /** Random, and new whenever the namespace is added. */
-  readonly epoch: number;
-  /** The id of the other cluster. */
-  readonly peer: string;
-  /** 0: nothing has come from it yet. */
-  readonly peerEpoch: number;
-  readonly winsTies: boolean;
-  /** It had keys when it was added, at revision `since`. Only one region may. */
-  readonly isSeed: boolean;
-  readonly since: Revision;
-  /** Of this store, when it was added. */
-  readonly lineage: number;
-  /** The highest stamp so far. */
-  readonly clock: number;
-  /** The clock when writes were last sent. Undefined: none were since feature level 21. */
-  readonly offered: number | undefined;
-  readonly acknowledged: number;
-  readonly freed: number;
-  readonly backlog: number;
-  readonly backlogMax: number;
-  /** What has come from the peer. */
-  readonly cursor: ActivePosition;
-  /** Rises with every command for this namespace. */
-  readonly step: number;
-  /** The gateway that made the last step. */
-  readonly holder: string;
-  /** Unix time in ms, by that gateway's clock, at which the peer had nothing newer. 0: never. */
-  readonly syncedAt: number;
-  /** The peer had more at the last step. */
-  readonly isBehind: boolean;
-  readonly problem: string;
-  /** Writes of the peer that met an unacknowledged write of the same key. */
-  readonly conflicts: number;
-  /** Takes the chunks of the next large value. */
-  readonly upload: number | undefined;
-}
+const ActivePart = { state: 0, stamp: 1, backlog: 2 } as const;
 
 type Mutable = { -readonly [Field in keyof ActiveState]: ActiveState[Field] };
 
@@ -117,7 +62,7 @@ export class ActiveTable {
     }
   }
 
-  /** By namespace, also the removed ones. */
+  /** Sorted by namespace. It includes removed namespaces. */
   get all(): readonly ActiveState[] {
     return [...this.#states.values()].toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1));
   }
@@ -181,7 +126,7 @@ export class ActiveTable {
     return result;
   }
 
-  /** Of the key's unacknowledged write. */
+  /** The stamp of the key's unacknowledged write, if it has one. */
   stampOf({ namespace, acknowledged }: ActiveState, key: Uint8Array): number | undefined {
     const stamp = this.#storedStamp(namespace, key);
     return stamp !== undefined && stamp > acknowledged ? stamp : undefined;
@@ -266,55 +211,10 @@ function backlogKey(namespace: string, stamp: number): Uint8Array {
   return activeKey(ActivePart.backlog, namespace, u64Bytes(stamp));
 }
 
-export function writeActivePosition(writer: ByteWriter, position: ActivePosition): ByteWriter {
-  writer.u64(position.stamp);
-  return position.key === undefined ? writer.u8(0) : writer.u8(1).bytes16(position.key);
-}
-
-export function readActivePosition(reader: ByteReader): ActivePosition {
-  return { stamp: reader.u64(), key: reader.flag() ? reader.bytes16().slice() : undefined };
-}
-
-export function writeActiveState(writer: ByteWriter, state: ActiveState): ByteWriter {
-  const code = PHASES.indexOf(state.phase) + (state.offered === undefined ? 0 : HAS_OFFERED);
-  writer.bytes8(encodeUtf8(state.namespace)).u8(code).u64(state.epoch);
-  writer.bytes8(encodeUtf8(state.peer)).u64(state.peerEpoch).u8(Number(state.winsTies));
-  writer.u8(Number(state.isSeed)).u64(state.since).u64(state.lineage).u64(state.clock);
-  writer.u64(state.acknowledged).u64(state.freed).u64(state.backlog).u64(state.backlogMax);
-  writeActivePosition(writer, state.cursor).u64(state.step).bytes8(encodeUtf8(state.holder));
-  writer.u64(state.syncedAt).u8(Number(state.isBehind)).bytes16(encodeUtf8(state.problem));
-  writer.u64(state.conflicts).u64(state.upload ?? 0);
-  return state.offered === undefined ? writer : writer.u64(state.offered);
-}
-
-/** Throws `DecodeError`. */
-export function readActiveState(reader: ByteReader): ActiveState {
-  const [namespace, code] = [decodeUtf8(reader.bytes8()), reader.u8()];
-  const phase = PHASES[code % HAS_OFFERED];
-  if (phase === undefined) throw new DecodeError('unknown phase of an active-active namespace');
-  return {
-    namespace,
-    phase,
-    epoch: reader.u64(),
-    peer: decodeUtf8(reader.bytes8()),
-    peerEpoch: reader.u64(),
-    winsTies: reader.flag(),
-    isSeed: reader.flag(),
-    since: revision(reader.u64()),
-    lineage: reader.u64(),
-    clock: reader.u64(),
-    acknowledged: reader.u64(),
-    freed: reader.u64(),
-    backlog: reader.u64(),
-    backlogMax: reader.u64(),
-    cursor: readActivePosition(reader),
-    step: reader.u64(),
-    holder: decodeUtf8(reader.bytes8()),
-    syncedAt: reader.u64(),
-    isBehind: reader.flag(),
-    problem: decodeUtf8(reader.bytes16()),
-    conflicts: reader.u64(),
-    upload: reader.u64() || undefined,
-    offered: code >= HAS_OFFERED ? reader.u64() : undefined,
-  };
+function activeKey(part: number, namespace: string, rest: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(3 + asciiTextLength(namespace) + rest.length);
+  bytes[1] = System.active;
+  bytes[2] = part;
+  bytes.set(rest, writeAsciiText(bytes, 3, namespace));
+  return bytes;
 }

@@ -1,13 +1,15 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import { type Command, RejectCode, startOver } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
-import type { Command } from '../../../../../state-machine/src/commands/command.ts';
 import { change } from '../../../../../state-machine/src/definitions.test-support.ts';
-import { addIndex, found, indexQuery } from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
+import {
+  addIndex,
+  found,
+  indexQuery,
+} from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
 import { del, put, write } from '../../../../../state-machine/src/machine.test-support.ts';
-import { RejectCode } from '../../../../../state-machine/src/outcome.ts';
-import { startOver } from '../../../../../state-machine/src/restore/start-over.ts';
-import { SCHEMA_KIND } from '../../../../../state-machine/src/schema-digests.ts';
+import { SCHEMA_KIND } from '../../../schemas/apply/schema-digests.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';
 
 const REFUSED = { code: RejectCode.activeActive };

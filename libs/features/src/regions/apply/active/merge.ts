@@ -3,13 +3,17 @@
  * write of this region was known to the peer before it read the part. As for a mirror, conditions, quotas and
  * schemas do not apply.
  */
+import {
+  type ActiveState,
+  isKey,
+  type Keyspace,
+  type MirroredChange,
+  type MirrorItem,
+  REGION_CHECKS_LEVEL,
+} from '@kvstore/state-machine';
 import { DecodeError } from '@kvstore/std';
-import { isKey } from '../../../../../state-machine/src/command-validity.ts';
-import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
-import type { MirroredChange, MirrorItem } from '../../../../../state-machine/src/formats/mirror-items.ts';
-import { type ActiveState, ActiveTable, STAMP_MAX } from './active-table.ts';
+import { ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
@@ -35,7 +39,8 @@ export function merge(
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
 
   const writes = (part.items as readonly MirroredChange[]).map((change, n) => {
-    const [stamp, own] = [part.stamps[n] as number, active.stampOf(state, change.key)];
+    const stamp = part.stamps[n] as number;
+    const own = active.stampOf(state, change.key);
     const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
     return { change, own, wins };
   });

@@ -3,12 +3,16 @@
  * forever, and the one with the highest stamp wins. The regions, which forget, must end with the same keys.
  * Each region has a second replica, which restarts, and drops the history below its watermark.
  */
+import { type Batch, type Command, keptPairs, putOperation } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import type { Batch, Command } from '../../../../../state-machine/src/commands/command.ts';
-import { putOperation } from '../../../../../state-machine/src/commands/transaction.ts';
-import { keptPairs } from '../../../../../state-machine/src/kept-pairs.ts';
-import { del, type EntryOptions, put, TestMachine, write } from '../../../../../state-machine/src/machine.test-support.ts';
+import {
+  del,
+  type EntryOptions,
+  put,
+  TestMachine,
+  write,
+} from '../../../../../state-machine/src/machine.test-support.ts';
 import { hex, MemoryStore } from '../../../../../state-machine/src/memory-store.test-support.ts';
 import { checkStore } from '../../../../../state-machine/src/store-check.test-support.ts';
 import { Side, sync } from './regions.test-support.ts';

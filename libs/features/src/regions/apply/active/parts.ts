@@ -5,15 +5,17 @@
  *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · position after it
  *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
  */
-import { ByteReader, ByteWriter } from '@kvstore/std';
-import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from '../../../../../state-machine/src/formats/mirror-items.ts';
-import type { ActiveResult } from './active-query.ts';
 import {
   type ActivePosition,
+  type ActiveResult,
   type ActiveState,
+  decodeMirrorItems,
+  type MirrorItem,
   readActivePosition,
   writeActivePosition,
-} from './active-table.ts';
+  writeMirrorItem,
+} from '@kvstore/state-machine';
+import { ByteReader, ByteWriter } from '@kvstore/std';
 
 export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'> {
   /** The sender had received the writes up to this stamp when it read the part. */
@@ -23,7 +25,7 @@ export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'
   readonly items: readonly MirrorItem[];
 }
 
-/** For a result of the query from `after`, which has found its namespace. `chunks`: of its last write. */
+/** Encodes the result of a query that began at `after` and found its namespace. `chunks` belong to its last write. */
 export function encodeActiveParts(
   after: ActivePosition,
   result: ActiveResult,

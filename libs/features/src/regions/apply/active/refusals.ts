@@ -1,8 +1,12 @@
 /** What cannot work where two regions write without asking each other: leases, additions, patches and unique indexes. */
-import type { WriteCommand } from '../../../../../state-machine/src/commands/command.ts';
-import { DefinitionKinds } from '../../../../../state-machine/src/definition-kinds.ts';
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
-import { RejectCode, type Rejected, rejected } from '../../../../../state-machine/src/outcome.ts';
+import {
+  DefinitionKinds,
+  type Keyspace,
+  RejectCode,
+  type Rejected,
+  rejected,
+  type WriteCommand,
+} from '@kvstore/state-machine';
 import type { ActiveTable } from './active-table.ts';
 
 /** For a valid command. */

@@ -1,13 +1,16 @@
 /** Two state machines that exchange the namespace `default` as gateways would. */
+import {
+  type ActiveAction,
+  type ActivePosition,
+  type ActiveResult,
+  type ActiveState,
+  type Command,
+  decodeResult,
+  type Outcome,
+  System,
+} from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import type { Command } from '../../../../../state-machine/src/commands/command.ts';
 import { TestMachine, write } from '../../../../../state-machine/src/machine.test-support.ts';
-import { System } from '../../../../../state-machine/src/ordered-keys.ts';
-import type { Outcome } from '../../../../../state-machine/src/outcome.ts';
-import { decodeResult } from '../../../../../state-machine/src/queries/query.ts';
-import type { ActiveAction } from './active-active.ts';
-import type { ActiveResult } from './active-query.ts';
-import type { ActivePosition, ActiveState } from './active-table.ts';
 import { encodeActiveParts } from './parts.ts';
 
 let epochs = 0;

@@ -2,14 +2,23 @@
  * Writes the changes of one revision of the source as one revision of the mirror. Conditions, quotas and
  * other checks of commands do not apply: the source has decided.
  */
+import {
+  CHUNK_BYTES_MAX,
+  decodeMirrorItems,
+  invalidContent,
+  isNamespace,
+  type KeyAtHand,
+  type Keyspace,
+  type MirroredChange,
+  type MirroredContent,
+  type MirrorState,
+  type NewValue,
+  REGION_CHECKS_LEVEL,
+  type Upload,
+  UPLOAD_CHUNKS_MAX,
+} from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
-import { invalidContent, isNamespace } from '../../../../../state-machine/src/command-validity.ts';
-import { REGION_CHECKS_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
-import type { KeyAtHand, NewValue } from '../../../../../state-machine/src/key-change.ts';
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
-import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../../../../../state-machine/src/upload-table.ts';
-import { decodeMirrorItems, type MirroredChange, type MirroredContent } from '../../../../../state-machine/src/formats/mirror-items.ts';
-import { type MirrorState, MirrorTable } from './mirror-table.ts';
+import { MirrorTable } from './mirror-table.ts';
 
 /** Remembers the upload that takes the chunks of the next large value. */
 export interface UploadSlot {
@@ -51,7 +60,7 @@ export function addChunk(
   return undefined;
 }
 
-/** The change with the chunks that have come. The next chunk begins another value. */
+/** Attaches the chunks received so far to the change. The next chunk begins another value. */
 export function withItsChunks(
   keyspace: Keyspace,
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
@@ -62,7 +71,7 @@ export function withItsChunks(
   return { ...change, kind: 'put-upload', upload };
 }
 
-/** Drops what has come of a revision without its end. */
+/** Drops the staged items and chunks of a revision whose `commit` has not arrived. */
 export function discardIncomplete(keyspace: Keyspace): void {
   for (const item of keyspace.table(MirrorTable).takeStaged().flatMap(decodeMirrorItems)) {
     const upload =
@@ -133,7 +142,7 @@ function invalidChanges(
   changes: readonly MirroredChange[],
   slot: UploadSlot,
 ): string | undefined {
-  let large = 0;
+  let valuesInSlot = 0;
   for (const change of changes) {
     if (!isNamespace(change.namespace)) return 'an invalid namespace';
     if (change.kind === 'delete') continue;
@@ -142,11 +151,8 @@ function invalidChanges(
     if (change.kind === 'put') continue;
     const upload = chunksOf(keyspace, change, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
-    if (
-      !isWhole ||
-      change.content.value.length > 0 ||
-      (change.kind === 'put-chunks' && ++large > 1)
-    ) {
+    if (change.kind === 'put-chunks') valuesInSlot += 1;
+    if (!isWhole || change.content.value.length > 0 || valuesInSlot > 1) {
       return 'a large value without its chunks';
     }
   }

@@ -1,7 +1,5 @@
 /**
- * Applies the next items of a mirror (`items.ts`). The namespace of the command only names the log.
- *
- *   u64 turn · u64 step · u32+items
+ * Applies the command `mirror-apply`: the next items that a mirror has read from its source.
  *
  * Invariants
  *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
@@ -10,41 +8,35 @@
  *      parts are staged until its end comes. Only one of more than 50 MiB, a delete of many long keys, is
  *      written as several.
  */
-import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
-import { isNamespace } from '../../../../../state-machine/src/command-validity.ts';
-import { changeDefinition, type DefinitionChange } from '../../../../../state-machine/src/commands/change-definition.ts';
-import { deleteRange } from '../../../../../state-machine/src/commands/delete-range.ts';
-import { setAccess } from '../../../../../state-machine/src/commands/set-access.ts';
-import { setRetention } from '../../../../../state-machine/src/commands/set-retention.ts';
-import { onKeyBytesMax } from '../../../../../state-machine/src/commands/wire-fields.ts';
-import type { WriteType } from '../../../../../state-machine/src/commands/write-type.ts';
-import type { Write } from '../../../../../state-machine/src/commands/write.ts';
-import { DefinitionKinds } from '../../../../../state-machine/src/definition-kinds.ts';
-import { ETCD_LEVEL } from '../../../../../state-machine/src/feature-level.ts';
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
-import { after } from '../../../../../state-machine/src/log-time.ts';
-import { type Outcome, RejectCode, rejected } from '../../../../../state-machine/src/outcome.ts';
-import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
 import {
+  after,
+  changeDefinition,
   decodeMirrorItems,
+  type DefinitionChange,
+  DefinitionKinds,
+  deleteRange,
+  ETCD_LEVEL,
+  isNamespace,
+  type Keyspace,
+  type MirrorApplyCommand,
   type MirroredChange,
   type MirrorItem,
+  type MirrorState,
+  type Outcome,
+  RejectCode,
+  rejected,
+  setAccess,
+  setRetention,
+  type Write,
   writeMirrorItem,
-} from '../../../../../state-machine/src/formats/mirror-items.ts';
-import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState, MirrorTable } from './mirror-table.ts';
-
-export interface MirrorApplyCommand extends Write {
-  readonly kind: 'mirror-apply';
-  readonly turn: number;
-  /** 1, 2, 3… within the turn. */
-  readonly step: number;
-  readonly items: Uint8Array;
-}
+  type WriteType,
+} from '@kvstore/state-machine';
+import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
+import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
+import { MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /** Up to level 16, the largest revision has 512 values with 16 tags each, which is less than 20 parts. */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
-/** Room for the key in the outcome of a sweep. */
-const LONGEST_KEY = new Uint8Array(1_024);
 const ORIGIN = {
   namespace: 'default',
   principal: 'mirror',
@@ -52,35 +44,22 @@ const ORIGIN = {
   digest: 0,
 } as const;
 
-export const mirrorApply: WriteType<MirrorApplyCommand> = {
-  number: 21,
-  level: () => MIRRORS_LEVEL,
-  bytesMax: ({ items }) => onKeyBytesMax(LONGEST_KEY, []) + items.length,
-  encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
-  decode: (reader, origin) => ({
-    kind: 'mirror-apply',
-    ...origin,
-    idempotencyKey: undefined,
-    digest: 0,
-    turn: reader.u64(),
-    step: reader.u64(),
-    items: reader.bytes32(),
-  }),
-  invalidReason: () => undefined,
-  apply(keyspace, { turn, step, items }) {
-    const { revision, logTime } = keyspace;
-    const mirror = keyspace.table(MirrorTable);
-    const { state } = mirror;
-    if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
-      const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
-      return rejected(RejectCode.conditionFailed, revision, detail);
-    }
-    const outcome = new Step(keyspace).apply(items);
-    if (outcome.kind === 'rejected') mirror.update({ turn: turn + 1, holder: '' });
-    else mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
-    return outcome;
-  },
-};
+export function applyMirrorStep(
+  keyspace: Keyspace,
+  { turn, step, items }: MirrorApplyCommand,
+): Outcome {
+  const { revision, logTime } = keyspace;
+  const mirror = keyspace.table(MirrorTable);
+  const { state } = mirror;
+  if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
+    const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
+    return rejected(RejectCode.conditionFailed, revision, detail);
+  }
+  const outcome = new Step(keyspace).apply(items);
+  if (outcome.kind === 'rejected') mirror.update({ turn: turn + 1, holder: '' });
+  else mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
+  return outcome;
+}
 
 class Step {
   readonly #keyspace: Keyspace;
@@ -96,12 +75,7 @@ class Step {
   }
 
   apply(bytes: Uint8Array): Outcome {
-    let invalid: string | undefined;
-    for (const item of itemsOf(bytes) ?? [undefined]) {
-      invalid = item === undefined ? 'items that cannot be decoded' : this.#applyItem(item);
-      if (invalid !== undefined) break;
-    }
-    invalid ??= this.#stage();
+    const invalid = this.#applyItems(bytes) ?? this.#stage();
     const { revision } = this.#keyspace;
     const mirror = this.#keyspace.table(MirrorTable);
     mirror.update({ cursor: this.#cursor });
@@ -109,7 +83,17 @@ class Step {
     return rejected(RejectCode.invalidArgument, revision, invalid);
   }
 
-  /** Returns why it is invalid. */
+  /** Stops at the first invalid item, and returns the reason. */
+  #applyItems(bytes: Uint8Array): string | undefined {
+    const items = itemsOf(bytes);
+    if (items === undefined) return 'items that cannot be decoded';
+    for (const item of items) {
+      const invalid = this.#applyItem(item);
+      if (invalid !== undefined) return invalid;
+    }
+    return undefined;
+  }
+
   #applyItem(item: MirrorItem): string | undefined {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);

@@ -1,18 +1,33 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
+import {
+  type Command,
+  decodeResult,
+  encodeSinkBody,
+  HOLD_MAX,
+  holdName,
+  type MirrorAction,
+  type MirrorItem,
+  type MirrorState,
+  RejectCode,
+  SINK_KIND,
+  startOver,
+  writeMirrorItem,
+} from '@kvstore/state-machine';
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
-import type { Command } from '../../../../../state-machine/src/commands/command.ts';
 import { change, quota } from '../../../../../state-machine/src/definitions.test-support.ts';
-import { addIndex, found, indexQuery } from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
-import { del, put, TestMachine, write } from '../../../../../state-machine/src/machine.test-support.ts';
-import { RejectCode } from '../../../../../state-machine/src/outcome.ts';
-import { decodeResult } from '../../../../../state-machine/src/queries/query.ts';
-import { startOver } from '../../../../../state-machine/src/restore/start-over.ts';
-import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../../../../../state-machine/src/formats/sink-body.ts';
-import { holdName } from '../../../../../state-machine/src/formats/hold-name.ts';
-import { type MirrorItem, writeMirrorItem } from '../../../../../state-machine/src/formats/mirror-items.ts';
-import type { MirrorAction } from './mirror-control.ts';
-import { MIRROR_CLAIM_MS, type MirrorState } from './mirror-table.ts';
+import {
+  addIndex,
+  found,
+  indexQuery,
+} from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
+import {
+  del,
+  put,
+  TestMachine,
+  write,
+} from '../../../../../state-machine/src/machine.test-support.ts';
+import { MIRROR_CLAIM_MS } from './mirror-table.ts';
 
 const BASE = revision(2 ** 44);
 const NOTHING = new Uint8Array(0);

@@ -1,6 +1,5 @@
 /** The refusal of a store that takes no writes. */
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
-import { rejected, RejectCode, type Rejected } from '../../../../../state-machine/src/outcome.ts';
+import { type Keyspace, RejectCode, type Rejected, rejected } from '@kvstore/state-machine';
 
 const ROLES = {
   demoted: 'this store was demoted',

@@ -1,9 +1,11 @@
 /** Which writes a store refuses unless it is a primary. A new kind of write does not compile until it is listed. */
-import type { WriteCommand } from '../../../../../state-machine/src/commands/command.ts';
-import { DefinitionKinds } from '../../../../../state-machine/src/definition-kinds.ts';
-import type { Keyspace } from '../../../../../state-machine/src/keyspace.ts';
-import type { Rejected } from '../../../../../state-machine/src/outcome.ts';
-import type { MirrorState } from './mirror-table.ts';
+import {
+  DefinitionKinds,
+  type Keyspace,
+  type MirrorState,
+  type Rejected,
+  type WriteCommand,
+} from '@kvstore/state-machine';
 import { notPrimary } from './not-primary.ts';
 
 export function refusedByRole(

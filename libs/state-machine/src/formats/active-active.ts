@@ -1,0 +1,134 @@
+/**
+ * Adds or removes the command's namespace as active-active, or takes a step of its exchange with the peer.
+ *
+ *   u8 action
+ *     add     u64 epoch · u8+peer · u8 wins ties · u64 limit of the backlog · u8 was empty · [u64 at revision]
+ *     remove
+ *     merge   u64 step · u8+holder · u8 is first · u64 synced at · u32+part
+ *     report  u64 step · u8+holder · u16+problem
+ *     offer
+ */
+import {
+  assertNever,
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  revision,
+  type Revision,
+} from '@kvstore/std';
+import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import type { WriteType } from '../commands/write-type.ts';
+import type { Write } from '../commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
+import { utf8Length } from '../fixed-fields.ts';
+import { ACTIVE_LEVEL, type ActiveState } from './active-state.ts';
+
+export type ActiveAction =
+  | AddActiveAction
+  | { readonly kind: 'remove' }
+  /** The writes so far are about to be sent to the peer. */
+  | { readonly kind: 'offer' }
+  | (Step & {
+      readonly kind: 'merge';
+      /** The part begins a page, so the chunks of an earlier page are dropped. */
+      readonly isFirst: boolean;
+      /** 0: the peer has more. */
+      readonly syncedAt: number;
+      readonly part: Uint8Array;
+    })
+  | (Step & { readonly kind: 'report'; readonly problem: string });
+
+type Step = Pick<ActiveState, 'step' | 'holder'>;
+
+export interface AddActiveAction extends Pick<
+  ActiveState,
+  'epoch' | 'peer' | 'winsTies' | 'backlogMax'
+> {
+  readonly kind: 'add';
+  /** A revision at which the namespace had no keys. Undefined: it has some, which the peer gets. */
+  readonly emptyAt: Revision | undefined;
+}
+
+export interface ActiveActiveCommand extends Write {
+  readonly kind: 'active-active';
+  readonly action: ActiveAction;
+}
+
+const ACTIONS = ['add', 'remove', 'merge', 'report', 'offer'] as const;
+const PROBLEM_BYTES_MAX = 4_096;
+const FIELDS_MAX = new Uint8Array(320);
+
+export const activeActive: WriteType<ActiveActiveCommand> = {
+  number: 27,
+  level: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
+  bytesMax: ({ action }) =>
+    onKeyBytesMax(FIELDS_MAX, []) +
+    (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
+  encode: (writer, { action }) => writeAction(writer, action),
+  decode: (reader, origin) => ({
+    kind: 'active-active',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    action: readAction(reader),
+  }),
+  invalidReason({ action }) {
+    if (action.kind === 'add') return action.epoch === 0 ? 'an epoch is not 0' : undefined;
+    const isLong = action.kind === 'report' && utf8Length(action.problem) > PROBLEM_BYTES_MAX;
+    return isLong ? `a problem has at most ${PROBLEM_BYTES_MAX} bytes` : undefined;
+  },
+  apply: (keyspace, command) => keyspace.features.apply(command),
+};
+
+function writeAction(writer: ByteWriter, action: ActiveAction): void {
+  writer.u8(ACTIONS.indexOf(action.kind));
+  if ('step' in action) writer.u64(action.step).bytes8(encodeUtf8(action.holder));
+  switch (action.kind) {
+    case 'add':
+      writer.u64(action.epoch).bytes8(encodeUtf8(action.peer)).u8(Number(action.winsTies));
+      writer.u64(action.backlogMax).u8(Number(action.emptyAt !== undefined));
+      return void (action.emptyAt !== undefined && writer.u64(action.emptyAt));
+    case 'offer':
+    case 'remove':
+      return;
+    case 'merge':
+      return void writer.u8(Number(action.isFirst)).u64(action.syncedAt).bytes32(action.part);
+    case 'report':
+      return void writer.bytes16(encodeUtf8(action.problem));
+    default:
+      assertNever(action);
+  }
+}
+
+function readAction(reader: ByteReader): ActiveAction {
+  const kind = ACTIONS[reader.u8()];
+  const step = (): Step => ({ step: reader.u64(), holder: decodeUtf8(reader.bytes8()) });
+  switch (kind) {
+    case 'add':
+      return {
+        kind,
+        epoch: reader.u64(),
+        peer: decodeUtf8(reader.bytes8()),
+        winsTies: reader.flag(),
+        backlogMax: reader.u64(),
+        emptyAt: reader.flag() ? revision(reader.u64()) : undefined,
+      };
+    case 'offer':
+    case 'remove':
+      return { kind };
+    case 'merge':
+      return {
+        kind,
+        ...step(),
+        isFirst: reader.flag(),
+        syncedAt: reader.u64(),
+        part: reader.bytes32(),
+      };
+    case 'report':
+      return { kind, ...step(), problem: decodeUtf8(reader.bytes16()) };
+    default:
+      throw new DecodeError('unknown action of an active-active namespace');
+  }
+}

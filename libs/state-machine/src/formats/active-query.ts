@@ -1,0 +1,60 @@
+/**
+ * The states of the active-active namespaces, or of one with the next writes that its peer needs. Both are of the
+ * same state of the store, which is what makes an acknowledgement safe. A large value ends the result.
+ *
+ *   query:  u8+namespace (empty: all) · u8 has a position · [position]
+ *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more
+ */
+import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { decodeRecord, type StoredRecord } from '../stored-record.ts';
+import {
+  type ActivePosition,
+  type ActiveState,
+  readActivePosition,
+  readActiveState,
+  writeActivePosition,
+} from './active-state.ts';
+
+export interface ActiveQuery {
+  readonly kind: 'active';
+  /** Empty: all. */
+  readonly namespace: string;
+  /** Undefined: no writes. */
+  readonly after: ActivePosition | undefined;
+}
+
+export interface ActiveResult {
+  /** Without the removed ones. */
+  readonly states: readonly ActiveState[];
+  readonly writes: readonly StampedWrite<StoredRecord | undefined>[];
+  readonly next: ActivePosition;
+  readonly more: boolean;
+}
+
+export interface StampedWrite<Record> {
+  /** 0: the key is from before the namespace was added. */
+  readonly stamp: number;
+  readonly key: Uint8Array;
+  /** The key's present record. */
+  readonly record: Record;
+}
+
+export function writeActiveQuery(writer: ByteWriter, { namespace, after }: ActiveQuery): void {
+  writer.bytes8(encodeUtf8(namespace)).u8(Number(after !== undefined));
+  if (after !== undefined) writeActivePosition(writer, after);
+}
+
+export function readActiveQuery(reader: ByteReader): ActiveQuery {
+  const namespace = decodeUtf8(reader.bytes8());
+  const after = reader.flag() ? readActivePosition(reader) : undefined;
+  return { kind: 'active', namespace, after };
+}
+
+export function readActiveResult(reader: ByteReader): ActiveResult {
+  const states = reader.list(reader.u8(), () => readActiveState(reader));
+  const writes = reader.list(reader.u16(), () => {
+    const [stamp, key, stored] = [reader.u64(), reader.bytes16(), reader.bytes32()];
+    return { stamp, key, record: stored.length === 0 ? undefined : decodeRecord(stored) };
+  });
+  return { states, writes, next: readActivePosition(reader), more: reader.flag() };
+}

@@ -1,0 +1,38 @@
+/**
+ * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace only names the log.
+ *
+ *   u64 turn · u64 step · u32+items
+ */
+import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import type { WriteType } from '../commands/write-type.ts';
+import type { Write } from '../commands/write.ts';
+import { MIRRORS_LEVEL } from './mirror-state.ts';
+
+export interface MirrorApplyCommand extends Write {
+  readonly kind: 'mirror-apply';
+  readonly turn: number;
+  /** 1, 2, 3… within the turn. */
+  readonly step: number;
+  readonly items: Uint8Array;
+}
+
+/** Room for the key in the outcome of a sweep. */
+const LONGEST_KEY = new Uint8Array(1_024);
+
+export const mirrorApply: WriteType<MirrorApplyCommand> = {
+  number: 21,
+  level: () => MIRRORS_LEVEL,
+  bytesMax: ({ items }) => onKeyBytesMax(LONGEST_KEY, []) + items.length,
+  encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
+  decode: (reader, origin) => ({
+    kind: 'mirror-apply',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    turn: reader.u64(),
+    step: reader.u64(),
+    items: reader.bytes32(),
+  }),
+  invalidReason: () => undefined,
+  apply: (keyspace, command) => keyspace.features.apply(command),
+};

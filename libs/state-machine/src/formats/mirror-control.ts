@@ -1,0 +1,142 @@
+/**
+ * Changes the role of the store, or claims its mirror for a gateway. The namespace of the command only
+ * names the log.
+ *
+ *   u8 action
+ *     follow   u8 is an edge · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 base · u8 discards
+ *     claim    u8+holder
+ *     promote  u8 how · drained: u64 turn
+ *     demote   u64 copied
+ *     restore
+ *     advance  u64 base
+ */
+import {
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  revision,
+  type Revision,
+} from '@kvstore/std';
+import { isNamespace } from '../command-validity.ts';
+import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import type { WriteType } from '../commands/write-type.ts';
+import type { Write } from '../commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
+import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
+
+export type MirrorAction =
+  | FollowAction
+  /** Begins a turn. Refused until the claim of another holder has expired. */
+  | { readonly kind: 'claim'; readonly holder: string }
+  | { readonly kind: 'promote'; readonly how: Promotion }
+  /** `copied`: the successor has the revisions up to this one. 0: not known. */
+  | { readonly kind: 'demote'; readonly copied: Revision }
+  /** A restore is about to remove all keys. Mirrors must not copy that. */
+  | { readonly kind: 'restore' }
+  /** A primary continues above this revision and these ids. It keeps its keys and its lineage, and drops its history. */
+  | { readonly kind: 'advance'; readonly base: Revision };
+
+export interface FollowAction extends Pick<
+  MirrorState,
+  'source' | 'sourceLineage' | 'namespace' | 'prefix'
+> {
+  readonly kind: 'follow';
+  readonly role: 'standby' | 'edge';
+  /** The store's next revisions and lease ids are above this, so none of the source fits them. */
+  readonly base: Revision;
+  /** The keys that it has are replaced by those of the source. Otherwise, or as a primary, it must have none. */
+  readonly discards: boolean;
+}
+
+export type Promotion =
+  /** Requires that the standby has copied every write up to the demotion of its source in this turn. */
+  | { readonly kind: 'drained'; readonly turn: number }
+  /** Promotes a lagging standby or a demoted store, but not a standby during a full copy. */
+  | { readonly kind: 'forced' }
+  /** Promotes a standby even during a full copy. */
+  | { readonly kind: 'incomplete' };
+
+export interface MirrorControlCommand extends Write {
+  readonly kind: 'mirror-control';
+  readonly action: MirrorAction;
+}
+
+const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore', 'advance'] as const;
+const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
+const BASE_MAX = 2 ** 52;
+const PREFIX_BYTES_MAX = 1_024;
+const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
+
+export const mirrorControl: WriteType<MirrorControlCommand> = {
+  number: 22,
+  level: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
+  bytesMax: () => onKeyBytesMax(FIELDS_MAX, []),
+  encode: (writer, { action }) => writeAction(writer, action),
+  decode: (reader, origin) => ({
+    kind: 'mirror-control',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    action: readAction(reader),
+  }),
+  invalidReason({ action }) {
+    if (action.kind === 'claim') return action.holder === '' ? 'a claim has a holder' : undefined;
+    if ('base' in action && action.base > BASE_MAX) return 'a revision advances to 2^52 at most';
+    if (action.kind !== 'follow') return undefined;
+    const { role, namespace, prefix } = action;
+    const isRange = role === 'edge' ? isNamespace(namespace) : !namespace && prefix.length === 0;
+    const isValid = isRange && prefix.length <= PREFIX_BYTES_MAX;
+    return isValid ? undefined : 'an edge has a range, and a standby has none';
+  },
+  apply: (keyspace, command) => keyspace.features.apply(command),
+};
+
+function writeAction(writer: ByteWriter, action: MirrorAction): void {
+  writer.u8(ACTIONS.indexOf(action.kind));
+  if (action.kind === 'follow') {
+    writer.u8(Number(action.role === 'edge'));
+    writer.bytes8(encodeUtf8(action.source)).u64(action.sourceLineage);
+    writer.bytes8(encodeUtf8(action.namespace)).bytes16(action.prefix);
+    writer.u64(action.base).u8(Number(action.discards));
+  }
+  if (action.kind === 'claim') writer.bytes8(encodeUtf8(action.holder));
+  if (action.kind === 'demote') writer.u64(action.copied);
+  if (action.kind === 'advance') writer.u64(action.base);
+  if (action.kind !== 'promote') return;
+  writer.u8(PROMOTIONS.indexOf(action.how.kind));
+  if (action.how.kind === 'drained') writer.u64(action.how.turn);
+}
+
+function readAction(reader: ByteReader): MirrorAction {
+  const kind = ACTIONS[reader.u8()];
+  switch (kind) {
+    case 'follow':
+      return {
+        kind,
+        role: reader.flag() ? 'edge' : 'standby',
+        source: decodeUtf8(reader.bytes8()),
+        sourceLineage: reader.u64(),
+        namespace: decodeUtf8(reader.bytes8()),
+        prefix: reader.bytes16(),
+        base: revision(reader.u64()),
+        discards: reader.flag(),
+      };
+    case 'claim':
+      return { kind, holder: decodeUtf8(reader.bytes8()) };
+    case 'promote': {
+      const how = PROMOTIONS[reader.u8()];
+      if (how === undefined) throw new DecodeError('unknown kind of promotion');
+      return { kind, how: how === 'drained' ? { kind: how, turn: reader.u64() } : { kind: how } };
+    }
+    case 'demote':
+      return { kind, copied: revision(reader.u64()) };
+    case 'restore':
+      return { kind };
+    case 'advance':
+      return { kind, base: revision(reader.u64()) };
+    default:
+      throw new DecodeError('unknown action of a mirror');
+  }
+}

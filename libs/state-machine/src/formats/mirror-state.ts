@@ -1,0 +1,115 @@
+/**
+ * The role of a store and the progress of its copy, as stored and as the query `mirror` returns them.
+ *
+ *   state   u8 role · u64 lineage · u64 changed at · u64 revision then · u64 turn · u64 step · u8+holder
+ *           · u64 claim expiry · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 cursor
+ *           · u64 revision of the source · u64 synced at · u64 drained · u8 forced · u16+problem
+ *           · u8 has a copy · [u64 not after · u16+place] · u8 staged parts · u8+upload namespace · u64 upload
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  logTimeMs,
+  type LogTimeMs,
+  revision,
+  type Revision,
+} from '@kvstore/std';
+
+export const MIRRORS_LEVEL = 13;
+export const MIRROR_ROLES = ['primary', 'demoted', 'standby', 'edge'] as const;
+export type MirrorRole = (typeof MIRROR_ROLES)[number];
+
+export interface MirrorState {
+  readonly role: MirrorRole;
+  /** Rises whenever the store starts over: a restore, a recovery with lost writes, a new source. */
+  readonly lineage: number;
+  /** When the role was taken, and the store's own revision then. */
+  readonly changedAt: LogTimeMs;
+  readonly changedRevision: Revision;
+  readonly turn: number;
+  /** Commands that were applied in this turn. */
+  readonly step: number;
+  /** The gateway that copies. Empty: none. */
+  readonly holder: string;
+  readonly claimExpiresAt: LogTimeMs;
+  /** The cluster that it follows, or followed until its promotion. Empty: none, or not reached yet. */
+  readonly source: string;
+  readonly sourceLineage: number;
+  /** The range of an edge. */
+  readonly namespace: string;
+  readonly prefix: Uint8Array;
+  /** The last copied revision of the source. At a demoted store: its last revision that the successor has copied. */
+  readonly cursor: Revision;
+  /** The newest revision of the source that the mirror has seen. */
+  readonly sourceRevision: Revision;
+  /** Unix time in ms, by the holder's clock, at which the source had nothing newer. 0: never. */
+  readonly syncedAt: number;
+  /** The turn of the source's demotion, once all before it is copied. Otherwise 0. */
+  readonly drained: number;
+  /** The store was promoted before it had drained its source. */
+  readonly isForced: boolean;
+  /** Why it does not copy. Empty: no reason is known. */
+  readonly problem: string;
+  /** A full copy of the keys as of `cursor` is under way. */
+  readonly copy: Copy | undefined;
+  readonly stagedParts: number;
+  /** The upload that collects the chunks of the next large value. */
+  readonly upload: { readonly namespace: string; readonly id: number } | undefined;
+}
+
+interface Copy {
+  /** Keys that were not written after this own revision are gone at the source. */
+  readonly notAfter: Revision;
+  /** Where the copy continues. Only the source reads it. */
+  readonly place: string;
+}
+
+export function writeMirrorState(writer: ByteWriter, state: MirrorState): void {
+  const { copy, upload } = state;
+  writer.u8(MIRROR_ROLES.indexOf(state.role)).u64(state.lineage);
+  writer.u64(state.changedAt).u64(state.changedRevision).u64(state.turn).u64(state.step);
+  writer.bytes8(encodeUtf8(state.holder)).u64(state.claimExpiresAt);
+  writer.bytes8(encodeUtf8(state.source)).u64(state.sourceLineage);
+  writer.bytes8(encodeUtf8(state.namespace)).bytes16(state.prefix);
+  writer.u64(state.cursor).u64(state.sourceRevision).u64(state.syncedAt).u64(state.drained);
+  writer.u8(Number(state.isForced)).bytes16(encodeUtf8(state.problem));
+  if (copy === undefined) writer.u8(0);
+  else writer.u8(1).u64(copy.notAfter).bytes16(encodeUtf8(copy.place));
+  writer.u8(state.stagedParts).bytes8(encodeUtf8(upload?.namespace ?? ''));
+  if (upload !== undefined) writer.u64(upload.id);
+}
+
+/** Throws `DecodeError`. */
+export function readMirrorState(reader: ByteReader): MirrorState {
+  const role = MIRROR_ROLES[reader.u8()];
+  if (role === undefined) throw new DecodeError('unknown role of a store');
+  const uploadIn = (namespace: string) => (namespace ? { namespace, id: reader.u64() } : undefined);
+  return {
+    role,
+    lineage: reader.u64(),
+    changedAt: logTimeMs(reader.u64()),
+    changedRevision: revision(reader.u64()),
+    turn: reader.u64(),
+    step: reader.u64(),
+    holder: decodeUtf8(reader.bytes8()),
+    claimExpiresAt: logTimeMs(reader.u64()),
+    source: decodeUtf8(reader.bytes8()),
+    sourceLineage: reader.u64(),
+    namespace: decodeUtf8(reader.bytes8()),
+    prefix: reader.bytes16(),
+    cursor: revision(reader.u64()),
+    sourceRevision: revision(reader.u64()),
+    syncedAt: reader.u64(),
+    drained: reader.u64(),
+    isForced: reader.flag(),
+    problem: decodeUtf8(reader.bytes16()),
+    copy: reader.flag()
+      ? { notAfter: revision(reader.u64()), place: decodeUtf8(reader.bytes16()) }
+      : undefined,
+    stagedParts: reader.u8(),
+    upload: uploadIn(decodeUtf8(reader.bytes8())),
+  };
+}
