@@ -7,7 +7,7 @@ export interface Slot extends Pick<Field, 'number' | 'kind'> {
   readonly name: string;
   readonly isList: boolean;
   readonly names: readonly string[];
-  /** Of a message. */
+  /** The layout of a nested message. */
   of: Layout | undefined;
 }
 
@@ -15,7 +15,7 @@ export interface Layout {
   readonly schema: Schema;
   readonly slots: readonly Slot[];
   readonly byNumber: readonly (Slot | undefined)[];
-  /** Also by the names in lowerCamelCase. */
+  /** Has each field under its declared name and in lowerCamelCase. */
   readonly byName: ReadonlyMap<string, Slot>;
   /** Every field with its default. */
   readonly blank: Readonly<Message>;
@@ -53,7 +53,7 @@ export function layoutOf(schema: Schema): Layout {
     ),
     blank: blank(schema) as Message,
   };
-  // Why before its fields: they may lead back to it.
+  // The layout is cached first, because its fields may refer back to it.
   layouts.set(schema, layout);
   for (const slot of slots) {
     const nested = schema.fields[slot.name]?.of?.();
@@ -75,7 +75,7 @@ export function assign(message: Message, layout: Layout, slot: Slot, value: unkn
 export class NestingLimit {
   #count = 0;
 
-  /** For each nested message. Throws `FailureException`. */
+  /** Counts one nested message. Throws `FailureException`. */
   count(depth: number): void {
     if (depth > DEPTH_MAX || ++this.#count > MESSAGES_MAX) raise(EtcdErrors.tooManyOperations);
   }

@@ -1,4 +1,4 @@
-/** etcd's messages as protobuf. Bytes of a request are views of it. */
+/** etcd's messages as protobuf. Decoded byte fields are views of the input. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { isPaged, KeyValue, ResponseHeader } from '@kvstore/features/etcd/api';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
@@ -66,7 +66,7 @@ function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: n
   return message;
 }
 
-/** Undefined: it has another wire type, and was skipped. */
+/** Skips a field of the wrong wire type, and returns undefined for it. */
 function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
   if (kind === 'bytes') return reader.is(WireType.bytes) ? reader.bytes() : undefined;
   if (kind === 'text') return reader.is(WireType.bytes) ? reader.text() : undefined;
@@ -100,7 +100,7 @@ function writeValue(writer: ProtoWriter, { number, kind, of }: Slot, value: unkn
   return writer.close(start);
 }
 
-// Why by hand: most of what is sent is one of these two.
+// These two messages make up most of the traffic, so they have writers of their own.
 
 function writeKeyValue(writer: ProtoWriter, kv: KeyValue): void {
   writer.bytes(1, kv.key).uint(2, kv.create_revision).uint(3, kv.mod_revision);

@@ -18,7 +18,7 @@ const EXPECTED = {
   text: 'a string',
 };
 
-/** Throws `FailureException`. No text is the empty message. */
+/** Throws `FailureException`. An empty body is the empty message. */
 export function decodeJson(layout: Layout, text: string): Message {
   return read(layout, text.trim() === '' ? {} : parse(text), new NestingLimit(), 0);
 }
@@ -36,7 +36,7 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
   return enclosed('{', members, '}');
 }
 
-/** Undefined: the field has its default. */
+/** Returns undefined if the field has its default. */
 function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   const { name, of, isList } = slot;
   const value = message[name];
@@ -90,7 +90,7 @@ function read(layout: Layout, given: unknown, limit: NestingLimit, depth: number
   return message;
 }
 
-/** Undefined: it is not of this kind. */
+/** Returns undefined if the value does not fit the kind of the field. */
 function scalarOf({ kind, names }: Slot, value: unknown): unknown {
   if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
   if (kind === 'text') return typeof value === 'string' ? value : undefined;

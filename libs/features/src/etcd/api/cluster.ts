@@ -3,7 +3,7 @@
  * presents itself as the only member and its leader, with the client URLs of all gateways.
  */
 import type { TLSSocket } from 'node:tls';
-import { GrpcStatus } from '@kvstore/contract';
+import { GrpcStatus, isFailure } from '@kvstore/contract';
 import type { Call, OperationContext } from '@kvstore/service';
 import { etcdError, EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
@@ -11,7 +11,7 @@ import { AlarmAction, AlarmType, type StatusResponse } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
 import { ETCD_VERSION } from './version.ts';
 
-/** A member that is down delays the answer by this. */
+/** How long Status waits for a member that is down. */
 const STATUS_MS = 250;
 const NO_ALARMS = etcdError(
   'INVALID_ARGUMENT',
@@ -29,8 +29,8 @@ export function serveCluster(
   registry.unary('Alarm', async (request, context) => {
     if (request.action === AlarmAction.ACTIVATE) return NO_ALARMS;
     const header = await headerFor(context);
-    if (request.alarm === AlarmType.CORRUPT || !(await alarm.isOn(context.timeoutMs)))
-      return { header };
+    if (request.alarm === AlarmType.CORRUPT) return { header };
+    if (!(await alarm.isOn(context.timeoutMs))) return { header };
     if (request.action === AlarmAction.DEACTIVATE) {
       alarm.disarm();
       // This response lists the alarms that were turned off.
@@ -67,10 +67,10 @@ export function serveCluster(
   });
 }
 
-/** They are about the whole store, so only a caller with `cluster:read` gets them. */
+/** These figures describe the whole store, so only a caller with `cluster:read` gets them. */
 async function figuresFor({ client, timeoutMs }: OperationContext): Promise<StatusResponse> {
   const nodes = await client.status(Math.min(timeoutMs, STATUS_MS));
-  if ('code' in nodes) return {};
+  if (isFailure(nodes)) return {};
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
   const dbSize = Math.max(0, ...storages.map((each) => each.segmentBytes + each.memtableBytes));
   return {

@@ -12,15 +12,15 @@ import {
 } from '@kvstore/contract';
 
 export interface EtcdStatus {
-  /** Of gRPC. */
+  /** The gRPC status code. */
   readonly code: number;
   readonly message: string;
 }
 
-/** By text, where etcd's status is not that of our code. */
+/** The gRPC status of each of etcd's error texts. */
 const statuses = new Map<string, number>();
 
-/** For module level only: it registers the text. */
+/** Declares an error of etcd. Call it only at module level, because it registers the text for good. */
 export function etcdError(code: ErrorCode, text: string, status?: number): Failure {
   statuses.set(text, status ?? errorRow(code).grpc);
   return failure(code, text);
@@ -77,7 +77,7 @@ const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
   UNAUTHENTICATED: EtcdErrors.invalidToken,
 };
 
-/** By the `reason` of a rejection. */
+/** etcd's errors by the `reason` of our rejection. */
 const REASONS = new Map<unknown, Failure>([
   ['lease-exists', EtcdErrors.leaseExists],
   ['future-revision', EtcdErrors.futureRevision],

@@ -4,7 +4,7 @@
  * another namespace. No call is served before the cluster has the feature level of this API.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
-import { ETCD_PORT_NAMESPACE, failure, Limits, orThrow } from '@kvstore/contract';
+import { ETCD_PORT_NAMESPACE, failure, isFailure, Limits, orThrow } from '@kvstore/contract';
 import { KvApi } from '@kvstore/service';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { raise } from './errors.ts';
@@ -48,25 +48,22 @@ export class FirstRevision {
     );
     let { revision } = result;
     if (revision === result.oldest) {
-      const kv = new KvApi(this.#client);
-      const put = plainPut(
-        ETCD_PORT_NAMESPACE,
-        PRINCIPAL,
-        Buffer.from(crypto.randomUUID()),
-        Buffer.alloc(0),
-      );
-      // Why a time to live: the delete may fail.
-      const written = await kv.write({ ...put, ttlMs: Limits.timeoutMsMax }, timeoutMs);
-      const done =
-        written.kind === 'failure'
-          ? written
-          : await kv.write({ ...put, kind: 'delete' }, timeoutMs);
-      if (done.kind !== 'failure') ({ revision } = done);
+      const done = await this.#putAndDelete(timeoutMs);
+      if (!isFailure(done)) ({ revision } = done);
       // A standby serves reads as it is.
       else if (done.code === 'NOT_PRIMARY') return;
       else raise(failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`));
     }
     this.#keyspace.header(revision);
     this.isReached = true;
+  }
+
+  async #putAndDelete(timeoutMs: number) {
+    const kv = new KvApi(this.#client);
+    const key = Buffer.from(crypto.randomUUID());
+    const put = plainPut(ETCD_PORT_NAMESPACE, PRINCIPAL, key, Buffer.alloc(0));
+    // The time to live removes the key if the delete fails.
+    const written = await kv.write({ ...put, ttlMs: Limits.timeoutMsMax }, timeoutMs);
+    return isFailure(written) ? written : kv.write({ ...put, kind: 'delete' }, timeoutMs);
   }
 }

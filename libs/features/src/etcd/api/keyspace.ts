@@ -5,7 +5,7 @@ import type { GatewayIdentity } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import type { ResponseHeader } from './messages.ts';
 
-/** As the gateway has last heard. */
+/** The term and the leader that this gateway last heard of. */
 export interface Leadership {
   readonly term: number;
   readonly leader: string | undefined;
@@ -16,7 +16,7 @@ export class EtcdKeyspace {
   readonly memberId: number;
   readonly #clusterId: number;
   readonly #leadership: Leadership;
-  #told = 0;
+  #highestRevision = 0;
 
   constructor(namespace: string, identity: GatewayIdentity, leadership: Leadership) {
     this.namespace = namespace;
@@ -29,14 +29,17 @@ export class EtcdKeyspace {
     return this.#leadership.leader !== undefined;
   }
 
-  /** The highest revision in a header of this gateway. */
-  get told(): Revision {
-    return this.#told as Revision;
+  /** The highest revision that this gateway has sent in a header. */
+  get highestRevision(): Revision {
+    return this.#highestRevision as Revision;
   }
 
-  /** For a read that need not ask the leader, and yet never goes back. */
+  /** Options for a read that skips the leader, but is never older than an earlier response. */
   get serializable(): QueryOptions {
-    return { consistency: { kind: 'session', minRevision: this.told }, minRevision: undefined };
+    return {
+      consistency: { kind: 'session', minRevision: this.highestRevision },
+      minRevision: undefined,
+    };
   }
 
   /** The fields that every command has. */
@@ -44,9 +47,9 @@ export class EtcdKeyspace {
     return { namespace: this.namespace, principal, idempotencyKey: undefined };
   }
 
-  /** `revision` is one that the store has reached. */
+  /** Builds a response header. The store must have reached `revision`. */
   header(revision: number): ResponseHeader {
-    if (revision > this.#told) this.#told = revision;
+    if (revision > this.#highestRevision) this.#highestRevision = revision;
     return {
       cluster_id: this.#clusterId,
       member_id: this.memberId,
@@ -56,7 +59,7 @@ export class EtcdKeyspace {
   }
 }
 
-/** 48 bits, so that it is exact as a number. */
+/** Hashes a name to 48 bits, which a number holds exactly. */
 export function stableId(name: string): number {
   return createHash('sha256').update(name).digest().readUIntBE(0, 6);
 }

@@ -18,7 +18,7 @@ import type { EtcdRegistry, EtcdStream } from './registry.ts';
 /** As in etcd, which grants the minimum for any shorter time. */
 const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
-/** Of one stream. A client sends those of all its leases there, and each is a write. */
+/** The limit for one stream. A client renews all its leases on one stream, and each renewal is a write. */
 const KEEP_ALIVES_AT_ONCE = 256;
 
 export function serveLeases(registry: EtcdRegistry): void {
@@ -46,7 +46,8 @@ export function serveLeases(registry: EtcdRegistry): void {
 async function listLeases(keyspace: EtcdKeyspace, { client, timeoutMs }: OperationContext) {
   const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
   const leases: LeaseId[] = [];
-  for (let from: number | undefined = 0; from !== undefined;) {
+  let from: number | undefined = 0;
+  while (from !== undefined) {
     const page: LeasesResult = await run.ask({
       kind: 'leases',
       namespace: keyspace.namespace,
@@ -71,7 +72,8 @@ async function timeToLive(
     withoutKeys: !withKeys,
   } as const;
   const keys: Uint8Array[] = [];
-  for (let from = NO_BYTES; ;) {
+  let from = NO_BYTES;
+  for (;;) {
     const { lease }: LeaseResult = await run.ask({ ...query, from });
     const header = keyspace.header(run.revision ?? 0);
     if (lease === undefined) return { header, ID, TTL: -1 };
@@ -90,7 +92,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
   const renew = registry.step<LeaseId, LeaseResponse>('LeaseRenew', async ({ ID }, context) => {
     const command = { kind: 'lease-keep-alive', ...keyspace.writeBy(context), lease: ID } as const;
     const done = await context.kv.write(command, context.timeoutMs);
-    if (done.kind !== 'failure')
+    if (!isFailure(done))
       return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };
     if (done.code !== 'LEASE_NOT_FOUND') return done;
     return { header: keyspace.header(Number(done.extra?.['revision'])), ID, TTL: 0 };
@@ -114,7 +116,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
   });
 }
 
-/** It stays pending if the stream ends first: then nothing is left to do. */
+/** Resolves when the stream has room again, and never if the stream ends first. */
 function drained(stream: EtcdStream<never>): Promise<void> {
   return new Promise((resolve) => (stream.onDrain = resolve));
 }

@@ -4,7 +4,7 @@ import type { MessageOf, Schema } from './schema.ts';
 
 export interface Method<Request = unknown, Response = unknown> {
   readonly service: string;
-  /** Below `/v3/`. */
+  /** The JSON paths, relative to `/v3/`. */
   readonly routes: readonly string[];
   readonly request: Schema<Request>;
   readonly response: Schema<Response>;

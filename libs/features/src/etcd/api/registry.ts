@@ -16,21 +16,21 @@ export type EtcdHandler<Request, Response> = (
 ) => Promise<Response | Failure>;
 
 /**
- * It also ends when its caller is revoked, when the gateway stops, and, if the client has asked for
+ * A stream also ends when its caller is revoked, when the gateway stops, and, if the client has asked for
  * that, when there is no leader.
  */
 export interface EtcdStream<Response> {
-  /** Of the call that has opened it. */
+  /** The context of the call that opened the stream. */
   readonly context: OperationContext;
   /** Aborts when either side ends the stream. */
   readonly signal: AbortSignal;
   /** Called after `send` has returned false, when there is room again. */
   onDrain: (() => void) | undefined;
-  /** False: wait for `onDrain`. A sender that does not wait is cut off when 1 MiB is unsent. */
+  /** Returns false if the sender must wait for `onDrain`. A sender that does not wait is cut off when 1 MiB is unsent. */
   send(response: Response): boolean;
-  /** After what was sent. Without `why`, the status is OK. */
+  /** Ends the stream after the responses already sent. Without `why`, the status is OK. */
   end(why?: Failure): void;
-  /** For an exception of work in the background. That of a bug is logged. */
+  /** Converts an exception of background work to a failure, and logs it if it is a bug. */
   failureOf(error: unknown): Failure;
 }
 
@@ -72,7 +72,7 @@ export interface EtcdRegistry {
   ): void;
   /**
    * Makes a message of a stream a call of its own, with limits, metrics and an audit record under
-   * `name`. What it returns never rejects.
+   * `name`. The returned function never rejects.
    */
   step<Request extends object, Response extends object>(
     name: string,

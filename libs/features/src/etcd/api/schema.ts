@@ -10,9 +10,9 @@ export interface Field<Value = unknown> {
   readonly number: number;
   readonly kind: FieldKind;
   readonly isList?: boolean;
-  /** Of an enum, by their numbers. */
+  /** The names of an enum's values, indexed by number. */
   readonly names?: readonly string[];
-  /** Of a message. A function, because a transaction contains transactions. */
+  /** The schema of a nested message. It is a function, because a transaction contains transactions. */
   readonly of?: () => Schema;
   readonly value?: Value;
 }
@@ -41,7 +41,7 @@ export const bool = (number: number): Field<boolean> => ({ number, kind: 'bool' 
 export const bytes = (number: number): Field<Uint8Array> => ({ number, kind: 'bytes' });
 export const text = (number: number): Field<string> => ({ number, kind: 'text' });
 
-/** Its value is the number, which a client may also choose beyond `values`. */
+/** An enum field. Its value is a number, and a client may send one that is not in `values`. */
 export function choice(number: number, values: Readonly<Record<string, number>>): Field<number> {
   return { number, kind: 'enum', names: Object.keys(values) };
 }
@@ -57,12 +57,12 @@ export function list<Value>(field: Field<Value>): Field<readonly NonNullable<Val
   return { ...(field as Field<never>), isList: true };
 }
 
-/** Every field is there, with its default if it was not sent. */
+/** Declares a message in which a field that was not sent has its default. */
 export function message<Of extends Fields>(fields: Of): Schema<Values<Of>> {
   return { fields, isOneOf: false };
 }
 
-/** Fields may be left out. */
+/** Declares a message whose fields are optional. */
 export function reply<Of extends Fields>(fields: Of): Schema<Optional<Values<Of>>> {
   return { fields, isOneOf: false };
 }

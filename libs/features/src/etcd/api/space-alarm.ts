@@ -3,7 +3,7 @@
  * is also on after this gateway has had a write refused, until there is more room than there was then.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '../../quotas/apply/index.ts';
 import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
@@ -22,17 +22,17 @@ export class SpaceAlarm {
     this.#keyspace = keyspace;
   }
 
-  /** It needs no leader. Undefined: the namespace has none. */
+  /** Reads the quota of the namespace, if it has one. The read needs no leader. */
   async quota(timeoutMs = READ_MS): Promise<Quota | Failure | undefined> {
     const { namespace, serializable } = this.#keyspace;
     const found = await this.#definitions.listIn(QUOTA_KIND, namespace, timeoutMs, serializable);
-    return 'code' in found ? found : found.map(decodeQuota)[0];
+    return isFailure(found) ? found : found.map(decodeQuota)[0];
   }
 
-  /** The quota has refused a write. */
+  /** Records that the quota has refused a write. */
   noteRefusal(): void {
     this.#noting ??= this.quota().then((quota) => {
-      if (quota !== undefined && !('code' in quota)) this.#atRefusal = quota;
+      if (quota !== undefined && !isFailure(quota)) this.#atRefusal = quota;
       this.#noting = undefined;
     });
   }
@@ -41,12 +41,12 @@ export class SpaceAlarm {
   async isOn(timeoutMs: number): Promise<boolean> {
     await this.#noting;
     const quota = await this.quota(timeoutMs);
-    if (quota !== undefined && 'code' in quota) raise(quota);
+    if (isFailure(quota)) raise(quota);
     if (quota === undefined || hasMoreRoom(quota, this.#atRefusal ?? quota)) this.disarm();
     return quota !== undefined && (this.#atRefusal !== undefined || usedPercent(quota) >= 100);
   }
 
-  /** It stays on if the quota is used up. */
+  /** Forgets the last refusal. The alarm stays on if the quota is used up. */
   disarm(): void {
     this.#atRefusal = undefined;
   }

@@ -24,7 +24,7 @@ const PARAMETERS = {
   start_revision: 'from_revision',
 };
 
-/** By the field that holds a range. Deletes come first, because the list is cut. */
+/** The operation of each field that holds a range. Deletes come first, because a long list is truncated. */
 const RANGE_OPERATIONS = {
   request_delete_range: 'delete',
   compare: 'compare',
@@ -59,7 +59,7 @@ export function etcdSubjectOf(namespace: string, request: object, response: Leas
   };
 }
 
-/** Itself, and those at any depth in it. */
+/** Returns the message and all messages nested in it. */
 function messagesIn(message: Message): Message[] {
   const inner = NESTED_FIELDS.flatMap((field) => message[field] ?? []) as Message[];
   return [message, ...inner.flatMap(messagesIn)];
@@ -84,7 +84,7 @@ function shown(value: unknown): unknown {
   return typeof value === 'bigint' && value !== 0n ? String(value) : value;
 }
 
-/** The request may not have been checked. */
+/** Truncates the key, because invalid requests are audited too. */
 function shortText(key: Uint8Array): string {
   return textOf(key.subarray(0, Limits.keyBytesMax));
 }

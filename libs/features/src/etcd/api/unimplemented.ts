@@ -4,7 +4,7 @@ import type { EtcdStatus } from './errors.ts';
 
 interface UnimplementedMethod {
   readonly grpcPath: string;
-  /** Below `/v3/`. */
+  /** The JSON path, relative to `/v3/`. */
   readonly route: string;
   readonly status: EtcdStatus;
 }

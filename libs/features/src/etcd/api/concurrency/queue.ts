@@ -18,11 +18,11 @@ import * as m from '../messages.ts';
 
 export interface Holder {
   readonly header: m.ResponseHeader | undefined;
-  /** Undefined: there is none. */
+  /** Undefined if the queue is empty. */
   readonly kv: m.KeyValue | undefined;
 }
 
-/** Of the lease for a request that names none, as in etcd. */
+/** A request without a lease gets one with this time to live, as in etcd. */
 const TTL_MS = 60_000;
 const CANCELLED = failure('DEADLINE_EXCEEDED', 'The call was cancelled while it waited.');
 
@@ -30,7 +30,7 @@ export class Queue {
   readonly #kv: KvService;
   readonly #keyspace: EtcdKeyspace;
   readonly #context: OperationContext;
-  /** Its `key` is the prefix. */
+  /** The request that lists the candidates. Its `key` is their prefix. */
   readonly #oldestFirst: m.RangeRequest;
 
   constructor(kv: KvService, keyspace: EtcdKeyspace, name: Uint8Array, context: OperationContext) {
@@ -46,14 +46,14 @@ export class Queue {
     };
   }
 
-  /** Revision 0: the present. */
+  /** Reads the oldest candidate at a revision, by default the current one. */
   async holder(revision = 0): Promise<Holder> {
     const request = { ...this.#oldestFirst, limit: 1, revision };
     const { header, kvs } = await this.#kv.range(request, this.#context);
     return { header, kv: kvs?.[0] };
   }
 
-  /** Waits for its turn. The result has no `kv` if its key was removed meanwhile. */
+  /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
   async acquire(given: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
     const lease = given || (await this.#grant());
     const key = suffixed(this.#oldestFirst.key, lease.toString(16));
@@ -68,9 +68,9 @@ export class Queue {
         const kv = kvs?.find((each) => hasKey(each, key));
         const ahead = kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
         if (ahead === undefined) return { header, kv };
-        const counts = (change: Change): boolean =>
+        const isRelevant = (change: Change): boolean =>
           isRemoval(change) && (hasKey(change, ahead.key) || hasKey(change, key));
-        await this.nextChange(header?.revision ?? 0, counts, signal);
+        await this.nextChange(header?.revision ?? 0, isRelevant, signal);
         ({ header, kvs } = await this.#kv.range(request_range, this.#context));
       }
     } catch (error) {
@@ -79,10 +79,10 @@ export class Queue {
     }
   }
 
-  /** The first revision above `after` with a change that `counts`. */
+  /** Waits for the first revision above `after` with a relevant change. */
   async nextChange(
     after: number,
-    counts: (change: Change) => boolean,
+    isRelevant: (change: Change) => boolean,
     signal: AbortSignal,
   ): Promise<number> {
     const { client, timeoutMs } = this.#context;
@@ -96,7 +96,7 @@ export class Queue {
       {
         open: () => undefined,
         deliver({ revision, changes }) {
-          if (changes.some(counts)) resolve(revision);
+          if (changes.some(isRelevant)) resolve(revision);
           return true;
         },
         end: resolve,

@@ -11,15 +11,16 @@ interface Written {
   readonly deleted: bigint;
 }
 
-/** `writes` are all of `root`. Throws `FailureException`. */
+/** `writes` lists the puts and deletes of `root` at any depth. Throws `FailureException`. */
 export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   const keys: Uint8Array[] = [];
   for (const { kind, key } of writes) if (kind === 'put') keys.push(key);
   keys.sort(compareBytes);
-  const mayCollide =
-    keys.length < writes.length ||
-    keys.some((key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0);
-  if (mayCollide) writtenBy({ kind: 'branch', ...root }, keys);
+  const hasDeletes = keys.length < writes.length;
+  const repeatsKey = keys.some(
+    (key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0,
+  );
+  if (hasDeletes || repeatsKey) writtenBy({ kind: 'branch', ...root }, keys);
 }
 
 function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Written {
@@ -28,11 +29,10 @@ function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Wri
     return union(writtenByAll(operation.success, keys), writtenByAll(operation.failure, keys));
   const end = operation.kind === 'put' ? undefined : operation.end;
   const before = leading(keys, (key) => compareBytes(key, operation.key) < 0);
-  const upToEnd = leading(keys, (key) =>
-    end === undefined
-      ? compareBytes(key, operation.key) <= 0
-      : end.length === 0 || compareBytes(key, end) < 0,
-  );
+  const upToEnd = leading(keys, (key) => {
+    if (end === undefined) return compareBytes(key, operation.key) <= 0;
+    return end.length === 0 || compareBytes(key, end) < 0;
+  });
   const mask = upToEnd & ~before;
   return operation.kind === 'put' ? { put: mask, deleted: 0n } : { put: 0n, deleted: mask };
 }
@@ -44,8 +44,9 @@ function writtenByAll(
   let all = { put: 0n, deleted: 0n };
   for (const operation of operations) {
     const next = writtenBy(operation, keys);
-    if (next.put & (all.put | all.deleted) || next.deleted & all.put)
-      raise(EtcdErrors.duplicateKey);
+    const putsWrittenKey = (next.put & (all.put | all.deleted)) !== 0n;
+    const deletesPutKey = (next.deleted & all.put) !== 0n;
+    if (putsWrittenKey || deletesPutKey) raise(EtcdErrors.duplicateKey);
     all = union(all, next);
   }
   return all;
@@ -55,7 +56,7 @@ function union(a: Written, b: Written): Written {
   return { put: a.put | b.put, deleted: a.deleted | b.deleted };
 }
 
-/** The first keys, for which `holds` is true. */
+/** Returns the mask of the leading keys for which `holds` is true, by binary search. */
 function leading(keys: readonly Uint8Array[], holds: (key: Uint8Array) => boolean): bigint {
   let [low, high] = [0, keys.length];
   while (low < high) {

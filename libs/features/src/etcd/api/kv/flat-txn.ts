@@ -18,7 +18,7 @@ import type { Decision } from './txn-answer.ts';
 
 const NO_TAGS = [] as const;
 
-/** Undefined: it needs a nested transaction. */
+/** Returns undefined if the Txn needs a nested transaction. */
 export function flatOf(root: Branch): Pick<TransactionCommand, keyof Branch> | undefined {
   const { compares } = root;
   const parts = compares.length + root.success.length + root.failure.length;
@@ -36,7 +36,8 @@ export function decisionOf({ revision, succeeded, results }: TransactionOutcome)
 
 function isFlat(compare: SpanCompare): compare is SpanCompare & Compare {
   const { key, end, operand } = compare;
-  return end === undefined && typeof operand === 'number' && operand >= 0 && !checkKey(key);
+  const isOneValidKey = end === undefined && checkKey(key) === undefined;
+  return isOneValidKey && typeof operand === 'number' && operand >= 0;
 }
 
 function operationsOf(nested: readonly NestedOperation[]): readonly Operation[] | undefined {
@@ -45,13 +46,13 @@ function operationsOf(nested: readonly NestedOperation[]): readonly Operation[] 
 }
 
 function operationOf(operation: NestedOperation): Operation | undefined {
-  if (operation.kind === 'branch' || operation.kind === 'delete' || checkKey(operation.key))
-    return undefined;
+  if (operation.kind === 'branch' || operation.kind === 'delete') return undefined;
   const { key } = operation;
-  if (operation.kind === 'range')
-    return operation.end === undefined && operation.revision === 0
-      ? { kind: 'get', key }
-      : undefined;
+  if (checkKey(key) !== undefined) return undefined;
+  if (operation.kind === 'range') {
+    const readsOneCurrentKey = operation.end === undefined && operation.revision === 0;
+    return readsOneCurrentKey ? { kind: 'get', key } : undefined;
+  }
   const { value, lease, keepsValue, keepsLease, withPrevious } = operation;
   if (lease !== 0n || keepsValue || keepsLease || withPrevious) return undefined;
   return {

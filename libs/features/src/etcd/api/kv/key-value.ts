@@ -20,7 +20,7 @@ export function keyValueOf(key: Uint8Array, record: Stored): KeyValue {
   };
 }
 
-/** The caller bounds how many it holds. Throws `FailureException`. */
+/** Reads a value from its chunks. The caller limits the memory of such values. Throws `FailureException`. */
 export async function wholeValue(
   entry: KvEntry,
   { kv, timeoutMs }: OperationContext,

@@ -106,7 +106,7 @@ export class KvService {
     }
   }
 
-  /** It drops nothing: see `compaction-marks.ts` of the state machine. */
+  /** Marks revisions as compacted, without deleting history: see `compaction-marks.ts` of the state machine. */
   async compact(request: m.CompactionRequest, context: OperationContext): Promise<m.HeaderOnly> {
     if (request.revision < 0) raise(EtcdErrors.compacted);
     const revision = safe(request.revision) as Revision;
@@ -153,7 +153,7 @@ export function plainPut(namespace: string, principal: string, key: Uint8Array, 
   } as const;
 }
 
-/** Our own put can carry it out, which is cheaper than a transaction. */
+/** Whether the request fits our own put, which is cheaper than a transaction. */
 function isPlain(put: m.PutRequest): boolean {
   const hasOptions = put.lease !== 0n || put.prev_kv || put.ignore_value || put.ignore_lease;
   return (

@@ -15,7 +15,7 @@ import { byKey, NO_BYTES, spanOf } from './span.ts';
 
 type Order = (a: Row, b: Row) => number;
 
-/** Values that a large, sorted range reads at once. */
+/** How many values a large, sorted range reads concurrently. */
 const GETS_AT_ONCE = 32;
 
 const ORDERS: Readonly<Record<number, Order>> = {
@@ -105,7 +105,7 @@ async function pagedByAttribute(
   return { header, paged, more, count };
 }
 
-/** `scanned` was read by `scanOf(request)`. Of the values in chunks, it reads those that are needed. */
+/** `scanned` was read by `scanOf(request)`. Chunked values are read only if the response needs them. */
 export async function rangeResponse(
   request: RangeRequest,
   scanned: Scanned,
@@ -120,7 +120,7 @@ export async function rangeResponse(
   return request.keys_only ? response : { ...response, kvs: await reads.whole(response.kvs ?? []) };
 }
 
-/** Keys that sort as equal stay in ascending order. */
+/** Applies the filters, the order and the limit. Keys that sort as equal stay in ascending order. */
 export function selection(
   request: RangeRequest,
   { rows, count }: Scanned,
@@ -140,7 +140,7 @@ export function selection(
   return { header, kvs, more, count };
 }
 
-/** Drops the rows of a response that was encoded, for the reason of `RangeResult.release`. */
+/** Drops the rows of a response that was encoded. `RangeResult.release` explains why. */
 export function releaseRows({ kvs }: RangeResponse): void {
   if (kvs !== undefined) (kvs as Row[]).length = 0;
 }

@@ -7,7 +7,7 @@ import type { Reads } from './reads.ts';
 import { NO_BYTES } from './span.ts';
 import type { Decision } from './txn-answer.ts';
 
-/** It has only serializable ranges, and at least one. */
+/** Whether the Txn consists of one or more serializable ranges. */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   const all = [...success, ...failure];
   return all.length > 0 && all.every((each) => each.request_range?.serializable);

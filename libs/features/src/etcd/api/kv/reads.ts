@@ -23,7 +23,7 @@ import { keyValueOf, wholeValue } from './key-value.ts';
 import { NO_BYTES } from './span.ts';
 
 const ANSWERS_BYTES_MAX = 256 * 1024 * 1024;
-/** The ranges of a request are large above this size, or above the second while half of the memory is taken. */
+/** Ranges above this size are sent in pages. The lower limit applies while half of the memory is in use. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_BYTES_MAX_WHEN_BUSY = 256 * 1024;
 /** The largest message that etcd's clients take, less some room for headers. */
@@ -39,7 +39,10 @@ const RESPONSE_TOO_LARGE = failure(
   'VALUE_TOO_LARGE',
   'The response would exceed 2 GiB, which is the limit. Read the range in pages, with a limit.',
 );
-const TOO_LATE = failure('DEADLINE_EXCEEDED', 'There was no time to read all of it.');
+const TOO_LATE = failure(
+  'DEADLINE_EXCEEDED',
+  'The request timed out before all of its keys were read.',
+);
 
 export interface Row extends KeyValue {
   /** Set while the value is in chunks that were not read. */
@@ -47,20 +50,20 @@ export interface Row extends KeyValue {
 }
 
 export interface Scan extends Pick<RangeQuery, 'give' | 'reverse'> {
-  /** It may be infinite. */
+  /** The maximum number of rows, or `Infinity`. */
   readonly limit: number;
 }
 
 export interface Scanned {
   readonly rows: readonly Row[];
-  /** Of the whole span, whatever the limit. */
+  /** The number of keys in the whole span, regardless of the limit. */
   readonly count: number;
 }
 
-/** Its `count` is its share of that of the span. */
+/** The counts of all pages add up to the count of the span. */
 interface Page extends Scanned {
   readonly at: ReadPoint;
-  /** What it takes in memory. */
+  /** The size of the page in memory. */
   readonly bytes: number;
 }
 
@@ -70,7 +73,7 @@ export type Delivery = 'whole' | 'paged';
 export class Reads {
   /** Maps a failure that occurs while the response is sent. */
   lateFailureOf: ((why: Failure) => Failure) | undefined;
-  /** Of the store at the first read, unless `follow` was called. */
+  /** The revision of the store at the first read, unless `follow` was called. */
   revision = 0 as Revision;
   readonly #namespace: string;
   readonly #context: OperationContext;
@@ -79,10 +82,10 @@ export class Reads {
   readonly #delivery: Delivery;
   #options: QueryOptions;
   #bytes = 0;
-  /** Of its ranges, including the values in chunks. */
+  /** The size of the ranges read so far, including chunked values. */
   #rangeBytes = 0;
   #pagedBytes = 0;
-  /** Then the time limit applies to each read, and the client ends the request by leaving. */
+  /** In a large request the timeout applies to each read, and only the client limits the total time. */
   #isLarge = false;
   #isClosed = false;
 
@@ -108,7 +111,7 @@ export class Reads {
     this.#options = followUp(minRevision);
   }
 
-  /** Without `at` it reads the present, and must be the only scan. One key always has its row. */
+  /** Without `at` it reads the present, and must be the only scan. A single key is returned even if only a count was asked for. */
   async scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
     if (span.end === undefined) {
       const found = await this.get(span.key, at);
@@ -177,7 +180,7 @@ export class Reads {
     this.#shared.bytes -= this.#bytes;
   }
 
-  /** It does not count the memory of the row. */
+  /** Reads one key, without counting its memory. */
   async get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
     const { consistency, minRevision, isFollowUp } = this.#options;
     const get = {
@@ -190,9 +193,10 @@ export class Reads {
     };
     const found = orThrow(await this.#context.client.get(get, this.#leftMs));
     if (at === undefined) this.revision = found.revision;
-    if (found.kind === 'not-found' || (found.entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0))
-      return { rows: [], count: 0 };
+    if (found.kind === 'not-found') return { rows: [], count: 0 };
     const { entry } = found;
+    const hasExpired = (entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0);
+    if (hasExpired) return { rows: [], count: 0 };
     const row = keyValueOf(key, entry);
     return { rows: [entry.chunks === undefined ? row : { ...row, chunked: entry }], count: 1 };
   }
@@ -202,7 +206,9 @@ export class Reads {
     let taken = 0;
     let at = point;
     let count = 0;
-    for (let from = key, to = end; ;) {
+    let from = key;
+    let to = end;
+    for (;;) {
       const give = taken < scan.limit ? scan.give : 'count';
       const query: RangeQuery = {
         kind: 'range',
@@ -291,7 +297,8 @@ export class Reads {
 
 function rowsOf(page: RangeResult): Row[] {
   const rows: Row[] = [];
-  for (const items = new RangeItems(page.items); items.nextEntry() && items.record;) {
+  const items = new RangeItems(page.items);
+  while (items.nextEntry() && items.record) {
     const { key, record } = items;
     const row = keyValueOf(key, record);
     rows.push(record.chunks === undefined ? row : { ...row, chunked: record.toRecord() });

@@ -15,7 +15,7 @@ export function contains({ key: from, end }: Span, key: Uint8Array): boolean {
   return order >= 0 && (end.length === 0 || compareBytes(key, end) < 0);
 }
 
-/** It may also be true for a range that is empty. */
+/** Whether two spans share a key. An empty range may give a false positive. */
 export function overlap(a: Span, b: Span): boolean {
   return contains(a, b.key) || contains(b, a.key);
 }

@@ -32,7 +32,7 @@ import { byKey, contains, overlap, spanOf } from './span.ts';
 
 export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 'deleted'> {
   readonly before: ReadPoint;
-  /** Of a flat transaction, by operation. */
+  /** The result of each operation, if the Txn ran as a flat transaction. */
   readonly results?: readonly OperationResult[];
 }
 
@@ -45,9 +45,9 @@ const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
 export class TxnAnswer {
   readonly #decision: Decision;
   readonly #reads: Reads;
-  /** Of the operations that have changed something, in order. */
+  /** The spans of the operations that changed something, in order. */
   readonly #written: Span[] = [];
-  /** Each completes one response. */
+  /** The reads that are still needed. Each fills in one response. */
   readonly #pending: (() => Promise<void>)[] = [];
   #branches = 0;
   #deletes = 0;
@@ -133,7 +133,7 @@ export class TxnAnswer {
     return { revision: this.#written.length === 0 ? before.revision : revision };
   }
 
-  /** The range as it was after so many of the writes. */
+  /** Reads a range as it was after the first `writes` writes of the Txn. */
   async #readAfter(
     writes: number,
     request: RangeRequest,
@@ -167,7 +167,7 @@ export class TxnAnswer {
   }
 }
 
-/** Undefined: the key has to be read. */
+/** Takes a key from the outcome. Returns undefined if it must be read from a storage. */
 function scannedIn(result: OperationResult | undefined, key: Uint8Array): Scanned | undefined {
   if (result?.kind !== 'got') return undefined;
   if (result.modRevision === 0) return { rows: [], count: 0 };
@@ -176,7 +176,7 @@ function scannedIn(result: OperationResult | undefined, key: Uint8Array): Scanne
   return { rows: [keyValueOf(key, record)], count: 1 };
 }
 
-/** Of ascending rows, those inside or those outside of the spans, in one pass. */
+/** Selects the rows inside or outside the spans in one pass. `rows` must be in key order. */
 function rowsBy(rows: Scanned['rows'], spans: readonly Span[], inside: boolean): Scanned['rows'] {
   const ahead = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {

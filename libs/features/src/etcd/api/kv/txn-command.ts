@@ -23,9 +23,9 @@ import { checkDuplicates } from './duplicates.ts';
 import { checkRange, scanOf } from './range.ts';
 import { spanOf } from './span.ts';
 
-/** etcd's default. */
+/** The default of etcd's `--max-request-bytes`. */
 const WRITTEN_BYTES_MAX = 1.5 * 1024 * 1024;
-/** By `CompareResult`. */
+/** Indexed by `CompareResult`. */
 const RELATIONS = ['equal', 'greater', 'less', 'not-equal'] as const;
 const UNKNOWN_COMPARE = failure('INVALID_ARGUMENT', 'A compare has an unknown result or target.');
 const TOO_MANY = failure(
@@ -49,7 +49,7 @@ export function commandOf(request: TxnRequest): {
   return { root, isWrite: writes.length > 0 };
 }
 
-/** A number beyond 2^53 compares with every revision and version as this one does. */
+/** Clamps to a safe integer, which changes no comparison with a revision or a version. */
 export function safe(integer: number): number {
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(integer, Number.MAX_SAFE_INTEGER));
 }

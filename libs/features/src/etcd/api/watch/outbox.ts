@@ -8,33 +8,40 @@
  *   3. A revision is within one response, unless its watch allows fragments.
  *   4. Revisions from before the creation of a watch share a response if they arrive together, up to the size of a fragment.
  */
-import { setTimeout as passed } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { KvEntry } from '@kvstore/cluster-client';
-import { errorRow, type Failure, failure, FailureException } from '@kvstore/contract';
+import {
+  errorRow,
+  type Failure,
+  failure,
+  FailureException,
+  isFailure,
+  orThrow,
+} from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './watch-messages.ts';
 import type { WatchSource } from './watch-source.ts';
 
 export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | 'allowsFragments'> {
-  /** The revision of the store at its creation. */
+  /** The revision of the store when the watch was created. */
   readonly createdAt: number;
-  /** Its events are dropped. */
+  /** The events of a failed watch are dropped. */
   readonly hasFailed: boolean;
 }
 
 export interface OutboxOwner<To extends Recipient> {
-  /** After `addEvents` has returned false. */
+  /** Called when there is room again after `addEvents` returned false. */
   hasRoom(): void;
   /** An event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send in its place. */
   failed(to: To, why: Failure, revision: number): StreamResponse | undefined;
-  /** For a bug. */
+  /** Called with an unexpected exception. */
   threw(error: unknown): void;
 }
 
 export interface OutboxLimits {
-  /** Previous entries that are read at once. Each may have 320 KiB. */
+  /** How many previous entries are read concurrently. Each may have 320 KiB. */
   readonly batchEvents: number;
-  /** What may wait, with `EVENT_BYTES` for each event besides its key and value. */
+  /** The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value. */
   readonly waitingBytes: number;
   readonly fragmentBytes: number;
   readonly responseBytes: number;
@@ -73,7 +80,7 @@ export class Outbox<To extends Recipient> {
   /** Events of a revision whose response is not complete yet. */
   #begun: WatchEvent[] = [];
   #begunBytes = 0;
-  /** It is sent before anything else, and at the latest when the queue is empty. */
+  /** Past revisions that share a response. They are sent before anything else, and at the latest when the queue is empty. */
   #gathered: Gathered<To> | undefined;
   /** Set while the output is full. */
   #room: PromiseWithResolvers<void> | undefined;
@@ -101,13 +108,13 @@ export class Outbox<To extends Recipient> {
     return !this.#isSending && this.#room === undefined;
   }
 
-  /** It is dropped if `to` fails before its turn. */
+  /** Queues a response. It is dropped if the watch `to` fails first. */
   add(response: StreamResponse, to?: To): void {
     if (this.isIdle) return this.#send(response);
     this.#enqueue({ to, response });
   }
 
-  /** False: add no more events until `hasRoom` is called. */
+  /** If this returns false, add no more events until `hasRoom` is called. */
   addEvents(to: To, revision: number, changes: readonly Change[]): boolean {
     const { batchEvents, fragmentBytes } = this.#limits;
     const isComplete = changes.every((change) => !lacksPrevious(to, change) && !hasChunks(change));
@@ -240,7 +247,7 @@ export class Outbox<To extends Recipient> {
 
   /** Throws `FailureException`. */
   async #eventOf({ key, record }: Change, before?: KvEntry | Failure): Promise<WatchEvent> {
-    if (before !== undefined && 'code' in before) throw new FailureException(before);
+    if (isFailure(before)) throw new FailureException(before);
     return {
       key,
       record: record.kind === 'value' && record.chunks ? await this.#whole(record) : record,
@@ -249,8 +256,7 @@ export class Outbox<To extends Recipient> {
   }
 
   async #whole<Entry extends KvEntry>(entry: Entry): Promise<Entry> {
-    const value = await this.#retried(() => this.#source.value(entry));
-    if ('code' in value) throw new FailureException(value);
+    const value = orThrow(await this.#retried(() => this.#source.value(entry)));
     return { ...entry, value };
   }
 
@@ -259,9 +265,9 @@ export class Outbox<To extends Recipient> {
   ): Promise<Result | Failure> {
     for (let attempt = 1; ; attempt++) {
       const result = await read();
-      const isTransient = 'code' in result && errorRow(result.code).retryable;
+      const isTransient = isFailure(result) && errorRow(result.code).retryable;
       if (!isTransient || attempt === ATTEMPTS_MAX || this.#isClosed) return result;
-      await passed(PAUSE_MS);
+      await sleep(PAUSE_MS);
     }
   }
 

@@ -13,7 +13,7 @@ export interface CreateRequest {
   readonly key: Uint8Array;
   /** Empty: only `key`. One zero byte: all keys from `key` on. */
   readonly rangeEnd: Uint8Array;
-  /** Of the first event. 0: the next revision. */
+  /** The revision of the first event, or 0 for the next revision. */
   readonly startRevision: number;
   readonly withPuts: boolean;
   readonly withDeletes: boolean;
@@ -50,8 +50,8 @@ export interface StreamResponse {
 }
 
 export interface StreamOutput {
-  /** False: nothing more is sent until the stream's `resume` is called. */
+  /** If this returns false, nothing more is sent until the stream's `resume` is called. */
   send(response: StreamResponse): boolean;
-  /** The last call. The client continues on a new stream, from the last revision that it got. */
+  /** Ends the stream. The client continues on a new stream, from the last revision that it got. */
   end(why: Failure): void;
 }

@@ -7,7 +7,7 @@ import type { Revision } from '@kvstore/std';
 
 export interface History {
   readonly kind: 'history';
-  /** As of a linearizable read. */
+  /** The current revision, from a linearizable read. */
   readonly present: Revision;
   /** The oldest revision from which a watch can start. */
   readonly oldest: Revision;
@@ -20,6 +20,6 @@ export interface WatchSource {
   watch(range: WatchRange, after: Revision, output: WatchOutput): Watch | Failure;
   /** The key as it was before a change. */
   previous(change: Change): Promise<GetResult>;
-  /** Of an entry that consists of chunks. */
+  /** Reads the value of an entry that is stored in chunks. */
   value(entry: KvEntry): Promise<Uint8Array | Failure>;
 }

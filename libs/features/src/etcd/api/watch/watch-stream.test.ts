@@ -212,7 +212,7 @@ function check(store: Store, requests: CreateRequest[], responses: StreamRespons
   return count;
 }
 
-test('every event comes once, in order and complete, and progress is true', async () => {
+test('every event comes once, in order and complete, and progress never overtakes an event', async () => {
   let events = 0;
   await forSeeds(40, async (dice) => {
     const { store, client, stream, drain, until } = opened(dice);
@@ -303,7 +303,7 @@ test('a revision that is too large for one response cancels its watch, and names
   expect(client.responses.slice(1)).toMatchObject([{ isCanceled: true, cancelReason }]);
 });
 
-test('a refusal cancels one watch, and a failure that may pass ends the stream', async () => {
+test('a refusal cancels one watch, and a transient failure ends the stream', async () => {
   const { store, client, stream, until } = opened();
   store.failure = failure('PERMISSION_DENIED', 'no');
   stream.receive(CREATE);

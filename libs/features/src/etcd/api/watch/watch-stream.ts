@@ -6,11 +6,11 @@
  *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
  *   2. Progress to revision R means that every event up to R was sent before it, and none above R. With the id
  *      `NO_WATCH` this holds for all watches of the stream. R is never 0.
- *   3. A failure that may pass ends the stream, which clients resume. Any other cancels only its watch.
+ *   3. A transient failure ends the stream, which clients resume. Any other cancels only its watch.
  */
-import { setTimeout as passed } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
-import { errorRow, type Failure, failure, Limits } from '@kvstore/contract';
+import { errorRow, type Failure, failure, isFailure, Limits } from '@kvstore/contract';
 import type { WatchOutput } from '@kvstore/service';
 import { Backoff, compareBytes, prefixEnd, type Revision } from '@kvstore/std';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
@@ -26,7 +26,7 @@ import type { History, WatchSource } from './watch-source.ts';
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
   readonly isAssigned: boolean;
   /** The client would resume it after this revision. */
-  told: number;
+  resumeAfter: number;
   hasFailed: boolean;
   /** Undefined once it has ended. */
   open: Watch | undefined;
@@ -40,7 +40,7 @@ const LIMITS: OutboxLimits = {
   fragmentBytes: 1.5 * MIB,
   responseBytes: 128 * MIB,
 };
-/** Of requests that wait for their turn, counted with `REQUEST_BYTES` besides their keys. */
+/** The size limit of queued requests. Each counts as its keys plus `REQUEST_BYTES`. */
 const WAITING_BYTES_MAX = 4 * MIB;
 const REQUEST_BYTES = 256;
 /** Watches that the server has canceled keep their ids until the client cancels them too, as in etcd. */
@@ -133,7 +133,7 @@ export class WatchStream {
   async #create({ key, rangeEnd, ...request }: CreateRequest): Promise<void> {
     const history = await this.#history();
     if (this.#isClosed) return;
-    if (history.kind === 'failure') return this.#refuse(history);
+    if (isFailure(history)) return this.#refuse(history);
     const { present, oldest } = history;
     const range = rangeOf(this.#source.namespace, key, rangeEnd);
     if (request.startRevision < 0) {
@@ -151,23 +151,27 @@ export class WatchStream {
       startRevision,
       isAssigned: request.id === 0n,
       createdAt: present,
-      told: startRevision - 1,
+      resumeAfter: startRevision - 1,
       hasFailed: false,
       open: undefined,
     };
-    const isCompacted = startRevision < oldest;
+    if (startRevision < oldest) return this.#cancelAsCompacted(watch, present, oldest);
     // A watch of the future starts now, and skips what comes before its start.
     const after = Math.min(startRevision - 1, present) as Revision;
-    const why = isCompacted ? undefined : await this.#open(watch, range, after, present);
-    if (why !== undefined && why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
-    if (!isCompacted && why === undefined) return;
-    this.#announce(watch, present);
-    const compactRevision = why === undefined ? oldest : oldestOf(why, startRevision);
-    this.#retire(watch);
-    this.#outbox.add({ id, revision: present, isCanceled: true, compactRevision });
+    const why = await this.#open(watch, range, after, present);
+    if (why === undefined) return;
+    if (why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
+    this.#cancelAsCompacted(watch, present, oldestOf(why, startRevision));
   }
 
-  /** Resolves when it is open and announced, or with the reason why not. */
+  /** As in etcd, a watch of compacted revisions is first created and then canceled. */
+  #cancelAsCompacted(watch: StreamWatch, present: Revision, compactRevision: number): void {
+    this.#announce(watch, present);
+    this.#retire(watch);
+    this.#outbox.add({ id: watch.id, revision: present, isCanceled: true, compactRevision });
+  }
+
+  /** Resolves when the watch is open and announced, or with the failure that prevented it. */
   #open(
     watch: StreamWatch,
     range: WatchRange,
@@ -192,7 +196,7 @@ export class WatchStream {
       },
     };
     const open = this.#source.watch(range, after, output);
-    if ('code' in open) resolve(open);
+    if (isFailure(open)) resolve(open);
     else watch.open = open;
     return promise;
   }
@@ -226,7 +230,7 @@ export class WatchStream {
       record.kind === 'value' ? watch.withPuts : watch.withDeletes,
     );
     if (wanted.length === 0) return true;
-    watch.told = revision;
+    watch.resumeAfter = revision;
     this.#revision = Math.max(this.#revision, revision);
     if (this.#outbox.addEvents(watch, revision, wanted)) return true;
     this.#paused.add(watch);
@@ -242,8 +246,8 @@ export class WatchStream {
 
   #notify(watch: StreamWatch, revision: Revision): void {
     if (!watch.withProgress || this.#outbox.isFull) return;
-    if (revision < Math.max(1, watch.told)) return;
-    watch.told = revision;
+    if (revision < Math.max(1, watch.resumeAfter)) return;
+    watch.resumeAfter = revision;
     this.#outbox.add({ id: watch.id, revision }, watch);
   }
 
@@ -267,16 +271,16 @@ export class WatchStream {
       if (this.#watches.size === 0) return;
       let revision = Infinity;
       let needed = Math.max(1, present);
-      for (const { open, told } of this.#watches.values()) {
+      for (const { open, resumeAfter } of this.#watches.values()) {
         revision = Math.min(revision, open?.delivered ?? 0);
         // Clients resume every watch from the progress: it must not take one back.
-        needed = Math.max(needed, told);
+        needed = Math.max(needed, resumeAfter);
       }
       if (revision >= needed && !this.#outbox.isFull) {
         this.#revision = Math.max(this.#revision, revision);
         return this.#outbox.add({ id: NO_WATCH, revision });
       }
-      await passed(backoff.nextMs());
+      await sleep(backoff.nextMs());
     }
   }
 
@@ -292,7 +296,7 @@ export class WatchStream {
     return this.#canceledBy(watch, why, revision);
   }
 
-  /** `next`: the first revision that the watch has not got. Undefined: the stream has ended instead. */
+  /** `next` is the first undelivered revision. Returns undefined if the failure ends the whole stream. */
   #canceledBy(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
     // Clients authenticate again for a new stream, but give up a watch that is canceled.
     const isExpired = why.code === 'UNAUTHENTICATED';
@@ -331,7 +335,7 @@ export class WatchStream {
   }
 }
 
-/** Undefined: it is empty. Bounds are cut to one byte more than a key may have, which keeps their order among keys. */
+/** Returns undefined for an empty range. Bounds are cut to one byte more than a key may have, which keeps their order among keys. */
 export function rangeOf(
   namespace: string,
   given: Uint8Array,
