@@ -11,7 +11,7 @@ import {
 } from '@kvstore/features/etcd/api';
 import { credentialsFrom } from '../tls/client-certificate.ts';
 import type { Exchange } from './exchange.ts';
-import { layoutOf } from './layout.ts';
+import { layoutOf } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 
 /** A token is in the field `token`, or is an `Authorization` without a scheme. */
 export function credentialsOf(

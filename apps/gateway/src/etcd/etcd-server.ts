@@ -24,7 +24,7 @@ import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
 import { JsonEdge } from './json/json-edge.ts';
-import { EtcdMetrics } from './monitoring/etcd-metrics.ts';
+import { EtcdMetrics } from '../../../../libs/features/src/etcd/api/metrics.ts';
 import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
 

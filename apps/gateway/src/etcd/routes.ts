@@ -29,7 +29,7 @@ import {
 } from '@kvstore/features/etcd/api';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
-import { type Layout, layoutOf, type Message } from './layout.ts';
+import { type Layout, layoutOf, type Message } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 import { OpenStream } from './open-stream.ts';
 import type { OpenStreams } from './open-streams.ts';
 

@@ -8,10 +8,10 @@ import { etcdStatusOf, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api
 import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
 import { originOfCall } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import type { Layout, Message } from '../layout.ts';
-import { partsOf } from '../paged-message.ts';
+import type { Layout, Message } from '../../../../../libs/features/src/etcd/api/codec/layout.ts';
+import { partsOf } from '../../../../../libs/features/src/etcd/api/codec/paged-message.ts';
 import type { EtcdRoutes } from '../routes.ts';
-import { decodeProtobuf, encodeProtobuf, protobufLength, protobufPieces } from './protobuf.ts';
+import { decodeProtobuf, encodeProtobuf, protobufLength, protobufPieces } from '../../../../../libs/features/src/etcd/api/codec/protobuf.ts';
 
 const NO_MESSAGE = Buffer.alloc(0);
 

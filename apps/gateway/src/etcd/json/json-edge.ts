@@ -3,9 +3,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Failure, failure, GrpcStatus } from '@kvstore/contract';
 import { EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import type { Inbox } from '../exchange.ts';
-import { type PageSources, servePage } from '../monitoring/pages.ts';
+import { type PageSources, servePage } from './pages.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';
-import { decodeJson } from './json-codec.ts';
+import { decodeJson } from '../../../../../libs/features/src/etcd/api/codec/json.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
 

@@ -8,9 +8,9 @@ import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
 import { cancelReasonOf, type EtcdStatus, methods, etcdStatusOf } from '@kvstore/features/etcd/api';
 import { originOfRequest } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import { type Layout, layoutOf, type Message } from '../layout.ts';
-import { partsOf } from '../paged-message.ts';
-import { decodeJson, encodeJson, jsonPieces } from './json-codec.ts';
+import { type Layout, layoutOf, type Message } from '../../../../../libs/features/src/etcd/api/codec/layout.ts';
+import { partsOf } from '../../../../../libs/features/src/etcd/api/codec/paged-message.ts';
+import { decodeJson, encodeJson, jsonPieces } from '../../../../../libs/features/src/etcd/api/codec/json.ts';
 
 /** By gRPC status (google/rpc/code.proto). */
 const HTTP_STATUSES = [

@@ -4,8 +4,8 @@
  */
 import { refuse } from '@kvstore/contract';
 import { isPaged } from '@kvstore/features/etcd/api';
-import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
-import { pagedRowsOf, type Piece } from '../paged-message.ts';
+import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
+import { pagedRowsOf, type Piece } from './paged-message.ts';
 
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const INTEGER = /^-?\d{1,19}$/;

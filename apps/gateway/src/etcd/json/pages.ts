@@ -6,7 +6,7 @@ import type { ServerResponse } from 'node:http';
 import { GrpcStatus } from '@kvstore/contract';
 import { answerMetrics, type MetricSource } from '@kvstore/metrics';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '@kvstore/features/etcd/api';
-import { answerError, answerJson } from '../json/json-exchange.ts';
+import { answerError, answerJson } from './json-exchange.ts';
 
 export interface PageSources {
   readonly metrics: MetricSource;

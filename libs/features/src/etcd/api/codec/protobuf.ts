@@ -1,8 +1,8 @@
 /** etcd's messages as protobuf. Decoded byte fields are views of the input. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { isPaged, KeyValue, ResponseHeader } from '@kvstore/features/etcd/api';
-import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
-import { pagedRowsOf, type Piece } from '../paged-message.ts';
+import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
+import { pagedRowsOf, type Piece } from './paged-message.ts';
 
 /** Throws `DecodeError` or `FailureException`. */
 export function decodeProtobuf(layout: Layout, bytes: Buffer): Message {
