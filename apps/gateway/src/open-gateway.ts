@@ -4,8 +4,9 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, etcdFault, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
+import { type Config, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
 import { type Bus, FrameCodec, type FrameSecret, SenderRole, Subjects } from '@kvstore/contract';
+import { etcdFault } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';

@@ -3,6 +3,8 @@ import { etcdOptions } from './etcd/options.ts';
 import { regionOptions } from './regions/options.ts';
 import { sinkOptions } from './sinks/options.ts';
 
+export { etcdFault } from './etcd/options.ts';
+
 /** In the order in which `--help` and the reference show them. */
 export const FEATURE_TOPICS = [
   { name: 'sinks', title: 'Destinations of change events', rows: sinkOptions },

@@ -1,17 +1,17 @@
 /** Where etcd's clients send their credentials, and the refusals that they expect. */
 import { type Failure, FailureException } from '@kvstore/contract';
-import type { Credentials } from '@kvstore/service';
 import {
   basicOf,
   EtcdErrors,
   type EtcdTokens,
+  layoutOf,
   type MethodName,
   methods,
   type RequestOf,
 } from '@kvstore/features/etcd/api';
+import type { Credentials } from '@kvstore/service';
 import { credentialsFrom } from '../tls/client-certificate.ts';
 import type { Exchange } from './exchange.ts';
-import { layoutOf } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 
 /** A token is in the field `token`, or is an `Authorization` without a scheme. */
 export function credentialsOf(

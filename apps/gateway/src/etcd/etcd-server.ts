@@ -6,12 +6,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { isFailure } from '@kvstore/contract';
-import { RpcServer } from '@kvstore/grpc';
-import { listenError } from '@kvstore/lifecycle';
-import { rarely } from '@kvstore/lifecycle/logs';
-import type { Service } from '@kvstore/service';
 import {
   EtcdKeyspace,
+  EtcdMetrics,
   EtcdTokens,
   FirstRevision,
   regionProblem,
@@ -19,12 +16,15 @@ import {
   serveEtcd,
   SpaceAlarm,
 } from '@kvstore/features/etcd/api';
+import { RpcServer } from '@kvstore/grpc';
+import { listenError } from '@kvstore/lifecycle';
+import { rarely } from '@kvstore/lifecycle/logs';
+import type { Service } from '@kvstore/service';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
 import { JsonEdge } from './json/json-edge.ts';
-import { EtcdMetrics } from '../../../../libs/features/src/etcd/api/metrics.ts';
 import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
 

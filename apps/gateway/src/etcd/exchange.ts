@@ -1,7 +1,7 @@
 /** One call on the etcd port, as gRPC and JSON each present it to `EtcdRoutes`. */
 import type { Failure } from '@kvstore/contract';
+import type { Layout, Message } from '@kvstore/features/etcd/api';
 import type { Credentials, TraceableCall } from '@kvstore/service';
-import type { Layout, Message } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 
 export interface Exchange extends TraceableCall {
   /** `Authenticate` has them in its request. */

@@ -6,11 +6,16 @@
  *   2. Requests that wait for their turn are bounded. A client that sends more is cut off.
  */
 import { type Failure, FailureException } from '@kvstore/contract';
+import {
+  EtcdErrors,
+  type EtcdStream,
+  type Layout,
+  type Message,
+  type StreamReceiver,
+} from '@kvstore/features/etcd/api';
 import type { OperationContext } from '@kvstore/service';
-import { EtcdErrors, type EtcdStream, type StreamReceiver } from '@kvstore/features/etcd/api';
 import { assert } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
-import type { Layout, Message } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 /** What a waiting request takes besides its bytes. */

@@ -1,14 +1,5 @@
 /** Puts each handler of etcd's API behind the pipeline of calls, for gRPC and JSON alike. */
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
-import type { MetricRegistry } from '@kvstore/metrics';
-import {
-  type Call,
-  type Calls,
-  type Codec,
-  type Endpoint,
-  type OperationContext,
-  type Service,
-} from '@kvstore/service';
 import {
   EtcdErrors,
   type EtcdHandler,
@@ -19,6 +10,9 @@ import {
   type EtcdTokens,
   type FirstRevision,
   isPaged,
+  type Layout,
+  layoutOf,
+  type Message,
   type MethodName,
   methods,
   raise,
@@ -27,9 +21,10 @@ import {
   type SpaceAlarm,
   type StreamReceiver,
 } from '@kvstore/features/etcd/api';
+import type { MetricRegistry } from '@kvstore/metrics';
+import type { Call, Calls, Codec, Endpoint, OperationContext, Service } from '@kvstore/service';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
-import { type Layout, layoutOf, type Message } from '../../../../libs/features/src/etcd/api/codec/layout.ts';
 import { OpenStream } from './open-stream.ts';
 import type { OpenStreams } from './open-streams.ts';
 

@@ -18,3 +18,15 @@ export const etcdOptions = {
     'The etcd ports of all gateways, as clients reach them: MemberList answers with these. Unset: the address that the client has used.',
   ),
 } as const;
+
+/** Returns why the options do not go together, or undefined if they do. */
+export function etcdFault(
+  config: Readonly<Record<keyof typeof etcdOptions, unknown>>,
+): { message: string; remedy: string } | undefined {
+  const needsPort = config.etcdNamespace !== undefined || config.etcdClientUrls !== undefined;
+  if (!needsPort || config.etcdPort !== undefined) return undefined;
+  return {
+    message: 'etcd_namespace and etcd_client_urls have no effect without etcd_port',
+    remedy: 'Add --etcd-port 2379.',
+  };
+}

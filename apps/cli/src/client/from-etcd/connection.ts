@@ -7,6 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import {
+  decodeProtobuf,
+  encodeProtobuf,
+  layoutOf,
   type MethodName,
   methods,
   type RequestOf,
@@ -16,7 +19,11 @@ import { backoffMs } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Security } from '../security.ts';
-import { decode, encode, type Sparse } from './codec.ts';
+
+/** A request in which fields with their default may be left out, at any depth. */
+export type Sparse<Value> = Value extends Uint8Array
+  ? Value
+  : { readonly [Name in keyof Value]?: Sparse<Value[Name]> };
 
 export interface ConnectionOptions {
   /** Names this side in messages. */
@@ -205,8 +212,9 @@ function methodOf(name: MethodName) {
   const { service, request, response } = methods[name];
   return [
     `/${service}/${name}`,
-    (message: unknown) => encode(request, message),
-    (bytes: Buffer) => decode(response, bytes),
+    (message: unknown) => encodeProtobuf(layoutOf(request), message as object),
+    // A response may list any number of leases or events.
+    (bytes: Buffer): unknown => decodeProtobuf(layoutOf(response), bytes, Infinity),
   ] as const;
 }
 

@@ -1,17 +1,25 @@
 /** etcd's API over gRPC. */
 import type { Duplex } from 'node:stream';
 import { type Failure, Limits } from '@kvstore/contract';
+import {
+  decodeProtobuf,
+  encodeProtobuf,
+  etcdStatusOf,
+  type Layout,
+  type Message,
+  methods,
+  partsOf,
+  protobufLength,
+  protobufPieces,
+  UNIMPLEMENTED,
+} from '@kvstore/features/etcd/api';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { etcdStatusOf, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
 import { originOfCall } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import type { Layout, Message } from '../../../../../libs/features/src/etcd/api/codec/layout.ts';
-import { partsOf } from '../../../../../libs/features/src/etcd/api/codec/paged-message.ts';
 import type { EtcdRoutes } from '../routes.ts';
-import { decodeProtobuf, encodeProtobuf, protobufLength, protobufPieces } from '../../../../../libs/features/src/etcd/api/codec/protobuf.ts';
 
 const NO_MESSAGE = Buffer.alloc(0);
 

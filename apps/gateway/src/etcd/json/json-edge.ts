@@ -1,13 +1,12 @@
 /** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Failure, failure, GrpcStatus } from '@kvstore/contract';
-import { EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
+import { failure, type Failure, GrpcStatus } from '@kvstore/contract';
+import { decodeJson, EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import type { Inbox } from '../exchange.ts';
-import { type PageSources, servePage } from './pages.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';
-import { decodeJson } from '../../../../../libs/features/src/etcd/api/codec/json.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
+import { type PageSources, servePage } from './pages.ts';
 
 /** A request of 1.5 MiB in base64, and some room. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024;

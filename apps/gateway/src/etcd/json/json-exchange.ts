@@ -3,14 +3,23 @@ import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:ht
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Failure, Limits } from '@kvstore/contract';
+import {
+  cancelReasonOf,
+  decodeJson,
+  encodeJson,
+  type EtcdStatus,
+  etcdStatusOf,
+  jsonPieces,
+  type Layout,
+  layoutOf,
+  type Message,
+  methods,
+  partsOf,
+} from '@kvstore/features/etcd/api';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { cancelReasonOf, type EtcdStatus, methods, etcdStatusOf } from '@kvstore/features/etcd/api';
 import { originOfRequest } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import { type Layout, layoutOf, type Message } from '../../../../../libs/features/src/etcd/api/codec/layout.ts';
-import { partsOf } from '../../../../../libs/features/src/etcd/api/codec/paged-message.ts';
-import { decodeJson, encodeJson, jsonPieces } from '../../../../../libs/features/src/etcd/api/codec/json.ts';
 
 /** By gRPC status (google/rpc/code.proto). */
 const HTTP_STATUSES = [

@@ -2,10 +2,19 @@
  * etcd's API v3 on one namespace: its messages, errors and handlers. It is an entry of its own, so
  * that nothing of it is loaded without `etcd_port`.
  */
+export { decodeJson, encodeJson, jsonPieces } from './codec/json.ts';
+export { type Layout, layoutOf, type Message } from './codec/layout.ts';
+export { partsOf } from './codec/paged-message.ts';
+export {
+  decodeProtobuf,
+  encodeProtobuf,
+  protobufLength,
+  protobufPieces,
+} from './codec/protobuf.ts';
 export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
 export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
-export { CompareTarget, EventType, KeyValue, type RequestOp, ResponseHeader } from './messages.ts';
+export { CompareTarget, EventType, KeyValue, type RequestOp } from './messages.ts';
 export {
   type Method,
   type MethodName,
@@ -13,10 +22,10 @@ export {
   type RequestOf,
   type ResponseOf,
 } from './methods.ts';
-export { isPaged, type MaybePaged, type PagedRows } from './paged-rows.ts';
+export { EtcdMetrics } from './metrics.ts';
+export { isPaged } from './paged-rows.ts';
 export { regionProblem, regionRefusal } from './region-fence.ts';
 export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
-export { blank, type Field, type Schema } from './schema.ts';
 export { serveEtcd } from './services.ts';
 export { SpaceAlarm } from './space-alarm.ts';
 export { etcdSubjectOf } from './subject.ts';

@@ -1,7 +1,9 @@
 /** The series of etcd that common alerts read, as far as a gateway knows their values. */
 import { isFailure } from '@kvstore/contract';
 import { type MetricFamily, MetricRegistry, type MetricSource } from '@kvstore/metrics';
-import { ETCD_VERSION, type Leadership, type SpaceAlarm } from '@kvstore/features/etcd/api';
+import type { Leadership } from './keyspace.ts';
+import type { SpaceAlarm } from './space-alarm.ts';
+import { ETCD_VERSION } from './version.ts';
 
 export class EtcdMetrics implements MetricSource {
   readonly #leadership: Leadership;

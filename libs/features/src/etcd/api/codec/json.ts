@@ -3,7 +3,7 @@
  * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
  */
 import { refuse } from '@kvstore/contract';
-import { isPaged } from '@kvstore/features/etcd/api';
+import { isPaged } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 

@@ -1,5 +1,6 @@
 /** The declaration of a message, prepared for the codecs. */
-import { blank, EtcdErrors, type Field, raise, type Schema } from '@kvstore/features/etcd/api';
+import { EtcdErrors, raise } from '../errors.ts';
+import { blank, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
 
@@ -73,11 +74,16 @@ export function assign(message: Message, layout: Layout, slot: Slot, value: unkn
 
 /** Bounds the stack and the memory that one request takes. */
 export class NestingLimit {
+  readonly #messagesMax: number;
   #count = 0;
+
+  constructor(messagesMax = MESSAGES_MAX) {
+    this.#messagesMax = messagesMax;
+  }
 
   /** Counts one nested message. Throws `FailureException`. */
   count(depth: number): void {
-    if (depth > DEPTH_MAX || ++this.#count > MESSAGES_MAX) raise(EtcdErrors.tooManyOperations);
+    if (depth > DEPTH_MAX || ++this.#count > this.#messagesMax) raise(EtcdErrors.tooManyOperations);
   }
 }
 

@@ -1,5 +1,6 @@
 /** A response with `PagedRows`, as the codecs send it: bytes that are encoded, and rows that are read in their turn. */
-import { KeyValue, type MaybePaged, type PagedRows } from '@kvstore/features/etcd/api';
+import { KeyValue } from '../messages.ts';
+import type { MaybePaged, PagedRows } from '../paged-rows.ts';
 import type { Slot } from './layout.ts';
 
 export type Piece = Buffer | RowsPiece;

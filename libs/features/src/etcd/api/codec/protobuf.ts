@@ -1,12 +1,13 @@
 /** etcd's messages as protobuf. Decoded byte fields are views of the input. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
-import { isPaged, KeyValue, ResponseHeader } from '@kvstore/features/etcd/api';
+import { KeyValue, ResponseHeader } from '../messages.ts';
+import { isPaged } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
-/** Throws `DecodeError` or `FailureException`. */
-export function decodeProtobuf(layout: Layout, bytes: Buffer): Message {
-  return read(layout, new ProtoReader(bytes), new NestingLimit(), 0);
+/** `messagesMax` defaults to the limit of a request. Throws `DecodeError` or `FailureException`. */
+export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: number): Message {
+  return read(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
 }
 
 /** Shared, because a message is written without interruption. */
@@ -56,8 +57,8 @@ function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: n
       if (!reader.is(WireType.bytes)) continue;
       assign(message, layout, slot, read(slot.of, reader.message(), limit, depth + 1));
     } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
-      for (const packed = reader.message(); !packed.done;)
-        assign(message, layout, slot, packed.int64());
+      const packed = reader.message();
+      while (!packed.done) assign(message, layout, slot, packed.int64());
     } else {
       const value = readScalar(slot, reader);
       if (value !== undefined) assign(message, layout, slot, value);
