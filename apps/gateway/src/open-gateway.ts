@@ -103,7 +103,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   );
   logPlainTraffic(log, plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
-  const authenticator = await openAuthenticator(config, { log, shutdown, access });
+  const authenticator = await openAuthenticator(config, { log, shutdown, access, client });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
   const mirror =
     (config.follow ?? config.mirrorPeer) &&

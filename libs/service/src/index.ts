@@ -25,7 +25,14 @@ export {
   type Credentials,
   NO_AUTHENTICATION,
 } from './auth/authenticator.ts';
-export { certificateOf, earlierLoginOf, readCredentials, sentFrom } from './auth/credentials.ts';
+export {
+  certificateOf,
+  earlierLoginOf,
+  ldapLoginOf,
+  type LdapSession,
+  readCredentials,
+  sentFrom,
+} from './auth/credentials.ts';
 export { GatewayAuthenticator } from './auth/gateway-authenticator.ts';
 export { openAuthenticator } from './auth/open-authenticator.ts';
 export { type ExchangeProtection, OpenGateways } from './auth/open-gateways.ts';

@@ -63,6 +63,7 @@ export class EtcdServer {
     const alarm = new SpaceAlarm(options.client, keyspace);
     const routes = new EtcdRoutes(service, {
       keyspace,
+      authenticator,
       tokens,
       alarm,
       metrics,

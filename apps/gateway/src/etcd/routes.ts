@@ -22,7 +22,15 @@ import {
   type StreamReceiver,
 } from '@kvstore/features/etcd/api';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { Call, Calls, Codec, Endpoint, OperationContext, Service } from '@kvstore/service';
+import type {
+  Authenticator,
+  Call,
+  Calls,
+  Codec,
+  Endpoint,
+  OperationContext,
+  Service,
+} from '@kvstore/service';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
 import { OpenStream } from './open-stream.ts';
@@ -38,7 +46,10 @@ interface StepCall<Request> extends Call {
   readonly request: Request;
 }
 
-interface RouteParts extends Pick<EtcdRegistry, 'keyspace' | 'tokens' | 'alarm' | 'metrics'> {
+interface RouteParts extends Pick<
+  EtcdRegistry,
+  'keyspace' | 'authenticator' | 'tokens' | 'alarm' | 'metrics'
+> {
   readonly first: FirstRevision;
   readonly streams: OpenStreams;
 }
@@ -47,6 +58,7 @@ const NOTHING = {};
 
 export class EtcdRoutes implements EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
+  readonly authenticator: Authenticator;
   readonly tokens: EtcdTokens;
   readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;
@@ -61,11 +73,12 @@ export class EtcdRoutes implements EtcdRegistry {
 
   constructor(
     { calls, watches, audit }: Service,
-    { keyspace, tokens, alarm, metrics, first, streams }: RouteParts,
+    { keyspace, authenticator, tokens, alarm, metrics, first, streams }: RouteParts,
   ) {
     this.#calls = calls;
     this.#audit = audit;
     this.keyspace = keyspace;
+    this.authenticator = authenticator;
     this.tokens = tokens;
     this.alarm = alarm;
     this.#first = first;

@@ -5,8 +5,15 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ModernFakeTimers } from '@jest/fake-timers';
+import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { Shutdown } from '@kvstore/lifecycle';
-import { encodeDocument, openAuthenticator } from '@kvstore/service';
+import {
+  type Authenticator,
+  encodeDocument,
+  openAuthenticator,
+  readCredentials,
+} from '@kvstore/service';
+import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { SignJWT } from 'jose';
 import { Client } from 'ldapts';
 import {
@@ -37,9 +44,13 @@ const timers = new ModernFakeTimers({ config: { fakeTimers: {} } as never, globa
 const stops: (() => unknown)[] = [];
 let port: EtcdHarness;
 let etcd: EtcdClient;
+/** The authenticators of the port's gateway, and of another gateway of the same store. */
+let issuer: Authenticator;
+let other: Authenticator;
 
 afterEach(async () => {
   timers.useRealTimers();
+  jest.restoreAllMocks();
   for (const stop of stops.splice(0)) await stop();
 });
 
@@ -49,10 +60,9 @@ async function start(auth_method: 'jwt' | 'ldap', settings: Settings): Promise<v
   const { log, access, client } = gateway;
   const shutdown = new Shutdown({ log, exit: () => undefined });
   const config = { authTokenFile: undefined, jwtUserClaim: 'sub', ...settings };
-  port = await EtcdHarness.start(
-    gateway,
-    await openAuthenticator(config, { log, access, shutdown }),
-  );
+  issuer = await openAuthenticator(config, { log, access, shutdown, client });
+  other = await openAuthenticator(config, { log, access, shutdown, client });
+  port = await EtcdHarness.start(gateway, issuer);
   etcd = new EtcdClient(port.url);
   stops.push(
     () => etcd.close(),
@@ -156,6 +166,49 @@ describe('a JWT', () => {
       expect(error).toBe('etcdserver: authentication failed, invalid user ID or password');
     await slapd.stop();
     expect(await login('ann')).toMatchObject({ code: 14 });
+  });
+
+  const credentialsOf = (token: string) => new EtcdTokens(Buffer.alloc(32)).authorizationOf(token);
+
+  /** Lets time pass, and returns the principal or the refusal that the other gateway finds for each login. */
+  async function elsewhereAfter(minutes: number, logins: readonly string[]): Promise<string[]> {
+    const laterMs = Date.now() + minutes * 60_000;
+    jest.spyOn(Date, 'now').mockReturnValue(laterMs);
+    await issuer.ldapSessions?.confirmAll();
+    for (const credentials of logins) await other.verify(credentials);
+    const answers = logins.map((credentials) => other.admit(credentials));
+    return answers.map((answer) => (answer.kind === 'caller' ? answer.principal : answer.code));
+  }
+
+  test('leaves its password out of the token once all gateways are new, and takes no revision', async () => {
+    const contentOf = async (name: string) => readCredentials(credentialsOf(await tokenOf(name)));
+    const { header } = await login('ann');
+    const session = { kind: 'ldap-session', id: expect.stringMatching(/^[\da-f-]{36}$/) };
+    expect(await contentOf('root')).toEqual({ ...session, username: 'root' });
+    expect(await contentOf('bob')).toEqual({ ...session, username: 'bob', groups: [dev] });
+    expect(await login('ann')).toMatchObject({ header });
+    port.harness.client.featureLevel = ETCD_LEVEL;
+    expect(await contentOf('bob')).toMatchObject({ password: 'pw' });
+  });
+
+  test('is valid at another gateway until its groups change, its user is deleted or its issuer stops', async () => {
+    const logins = (await Promise.all(['ann', 'root', 'bob'].map(tokenOf))).map(credentialsOf);
+    for (const minutes of [0, 50, 50])
+      expect(await elsewhereAfter(minutes, logins)).toEqual(['ldap:ann', 'root', 'ldap:bob']);
+    const client = new Client({ url: ldapUrl });
+    await client.bind(`uid=ann,${PEOPLE}`, 'pw');
+    await client.del(ops);
+    await client.del(`uid=root,${PEOPLE}`);
+    await client.unbind();
+    const refused = 'UNAUTHENTICATED';
+    expect(await elsewhereAfter(2, logins)).toEqual([refused, refused, 'ldap:bob']);
+    issuer.ldapSessions?.stop();
+    expect(await elsewhereAfter(2, logins)).toEqual([refused, refused, refused]);
+  });
+
+  test('is forgotten when no gateway has seen it for over an hour', async () => {
+    const bob = credentialsOf(await tokenOf('bob'));
+    expect(await elsewhereAfter(63, [bob])).toEqual(['UNAUTHENTICATED']);
   });
 
   test('loses its streams and the roles of a group a minute after it has left the group', async () => {

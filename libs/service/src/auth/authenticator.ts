@@ -7,6 +7,7 @@
 import type { Failure } from '@kvstore/contract';
 import type { MappedUser } from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
+import type { LdapSessions } from './ldap-sessions.ts';
 
 /**
  * What a request shows: its `Authorization`, in whatever way its protocol carries one, or what stands
@@ -42,6 +43,8 @@ export interface Authenticator {
   readonly hasToken?: boolean;
   /** Undefined: no way to log in is known to be missing. */
   readonly logins?: Logins | undefined;
+  /** Undefined if the configuration names no directory. */
+  readonly ldapSessions?: LdapSessions | undefined;
   /**
    * Finds out whose credentials these are, if that takes time. `admit` knows it afterwards. Undefined:
    * it knows it now.

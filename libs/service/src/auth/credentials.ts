@@ -6,15 +6,25 @@ import { randomUUID } from 'node:crypto';
 const CERTIFICATE = `certificate ${randomUUID()} `;
 /** The same for a login that this process has read from a token of its cluster. */
 const LOGIN = `login ${randomUUID()} `;
+const LDAP_SESSION = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
 const BASIC = /^basic /i;
 /** Before the address from which a password comes. */
 const FROM = '\0';
 
+/** What a token holds in place of an LDAP password: see `ldap-sessions.ts`. */
+export interface LdapSession {
+  readonly id: string;
+  readonly username: string;
+  /** The mapped groups at the login. A user of the store has none. */
+  readonly groups: readonly string[] | undefined;
+}
+
 export type Shown =
   | { readonly kind: 'certificate'; readonly username: string }
   | { readonly kind: 'password'; readonly username: string; readonly password: string }
   | { readonly kind: 'login'; readonly username: string; readonly passwordId: string }
+  | ({ readonly kind: 'ldap-session' } & LdapSession)
   | { readonly kind: 'jwt'; readonly token: string };
 
 /** The credentials of a connection whose certificate names `username`. */
@@ -25,6 +35,11 @@ export function certificateOf(username: string): string {
 /** The credentials of a user who has logged in earlier, with the password of `Caller.passwordId`. */
 export function earlierLoginOf(username: string, passwordId: string): string {
   return `${LOGIN}${passwordId} ${username}`;
+}
+
+/** The credentials of a user who has logged in earlier through the directory. */
+export function ldapLoginOf(session: LdapSession): string {
+  return LDAP_SESSION + JSON.stringify(session);
 }
 
 /**
@@ -43,6 +58,10 @@ export function readCredentials(credentials: string): Shown | undefined {
   if (credentials.startsWith(LOGIN)) {
     const [passwordId = '', ...name] = credentials.slice(LOGIN.length).split(' ');
     return { kind: 'login', username: name.join(' '), passwordId };
+  }
+  if (credentials.startsWith(LDAP_SESSION)) {
+    const session = JSON.parse(credentials.slice(LDAP_SESSION.length)) as LdapSession;
+    return { kind: 'ldap-session', ...session };
   }
   const [whole, scheme] = SCHEME.exec(credentials) ?? [];
   if (whole === undefined || scheme === undefined) return undefined;

@@ -8,6 +8,7 @@ import { ALL_LOGINS, type Logins, mapsGroups } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Authenticator } from './authenticator.ts';
 import { readCredentials } from './credentials.ts';
 import { Identities } from './identities.ts';
+import type { LdapSessions } from './ldap-sessions.ts';
 import type { Verifiers } from './verifiers.ts';
 import type { TokenAuthenticator } from './token-authenticator.ts';
 
@@ -21,6 +22,7 @@ export interface GatewayAuthenticatorParts {
 
 export class GatewayAuthenticator implements Authenticator {
   readonly logins: Logins;
+  readonly ldapSessions: LdapSessions | undefined;
   readonly #mapsGroups: boolean;
   readonly #takesJwt: boolean;
   readonly #access: Access;
@@ -33,6 +35,7 @@ export class GatewayAuthenticator implements Authenticator {
       for (const listener of this.#listeners) listener();
     };
     this.logins = logins;
+    this.ldapSessions = verifiers.ldapSessions;
     this.#mapsGroups = mapsGroups(logins);
     this.#takesJwt = verifiers.jwt !== undefined;
     this.#access = access;

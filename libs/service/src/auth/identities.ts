@@ -16,7 +16,7 @@ import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
 import { type GroupSource, type MappedUser, mapUser } from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
-import { readCredentials, type Shown } from './credentials.ts';
+import { type LdapSession, readCredentials, type Shown } from './credentials.ts';
 import type { Caller } from './authenticator.ts';
 import type { Verifiers } from './verifiers.ts';
 
@@ -224,6 +224,7 @@ export class Identities {
 
   async #check(shown: Shown, wasRight: boolean): Promise<Found | Failure> {
     if (shown.kind === 'jwt') return this.#checkToken(shown.token);
+    if (shown.kind === 'ldap-session') return this.#checkLdapSession(shown);
     if (shown.kind === 'certificate') {
       const user = this.#access.rules.userOf(shown.username);
       if (shown.username === '') return NAMELESS;
@@ -254,6 +255,20 @@ export class Identities {
         : await this.#verifiers.password(username, password, user?.password_hash);
     if (typeof isRight === 'object') return isRight;
     return isRight && user !== undefined ? { user } : WRONG;
+  }
+
+  async #checkLdapSession(session: LdapSession): Promise<Found | Failure> {
+    const { username, groups } = session;
+    const { ldapSessions } = this.#verifiers;
+    if (ldapSessions === undefined) return EXPIRED;
+    const password = ldapSessions.passwordOf(session);
+    if (password !== undefined) return this.#check({ kind: 'password', username, password }, true);
+    const isConfirmed = await ldapSessions.isConfirmed(session);
+    if (isConfirmed === false) return EXPIRED;
+    if (isConfirmed !== true) return isConfirmed;
+    if (groups !== undefined) return this.#mapGroups('ldap', username, groups);
+    const user = this.#access.rules.userOf(username);
+    return user?.auth_method === 'ldap' ? { user } : EXPIRED;
   }
 
   async #checkToken(token: string): Promise<Found | Failure> {

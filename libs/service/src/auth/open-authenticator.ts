@@ -1,4 +1,5 @@
 /** The authenticator that a configuration asks for. */
+import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -15,6 +16,8 @@ interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   readonly access: Access;
+  /** Without it there are no LDAP sessions. */
+  readonly client?: KvClient;
   readonly lookMs?: number;
 }
 

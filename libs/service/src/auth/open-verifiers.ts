@@ -1,4 +1,5 @@
 /** The checks of credentials that a configuration asks for. */
+import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type * as Identity from '@kvstore/identity';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -15,6 +16,8 @@ export type VerifierConfig = Pick<Config, 'jwtUserClaim'> &
 interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
+  /** Without it there are no LDAP sessions. */
+  readonly client?: KvClient;
   readonly lookMs?: number;
 }
 
@@ -31,7 +34,7 @@ export async function openVerifiers(
       if (passwords === undefined) passwords = new (await load()).PasswordChecks();
       return passwords.check(username, password, hash);
     },
-    ...(await ldapOf(config, [...groupRoles.ldap.keys()], parts.log)),
+    ...(await ldapOf(config, [...groupRoles.ldap.keys()], parts)),
     jwt: await jwtOf(config, parts, () => otherKeys()),
     onOtherKeys(listener) {
       otherKeys = listener;
@@ -45,8 +48,8 @@ const load = (): Promise<typeof Identity> => import('@kvstore/identity');
 async function ldapOf(
   config: VerifierConfig,
   groups: readonly string[],
-  log: EventLog,
-): Promise<Pick<Verifiers, 'ldap' | 'ldapGroups'>> {
+  { log, client, shutdown }: Parts,
+): Promise<Pick<Verifiers, 'ldap' | 'ldapGroups' | 'ldapSessions'>> {
   const { ldapUrl: url, ldapUserDn: userDn, ldapCaFile: caFile } = config;
   const { ldapUserBase: userBase, ldapStartTls: startTls } = config;
   const isOff = [url, userDn, userBase, startTls, ...groups].every((each) => each === undefined);
@@ -64,9 +67,25 @@ async function ldapOf(
     tls: await authoritiesIn('ldap.ca_file', caFile, log),
   });
   return {
+    ldapSessions: client && (await openLdapSessions(directory, client, shutdown)),
     ldap: directory.check.bind(directory),
     ...(groups.length > 0 && { ldapGroups: directory.groupsOf.bind(directory) }),
   };
+}
+
+async function openLdapSessions(
+  directory: Identity.LdapLogin,
+  client: KvClient,
+  shutdown: Shutdown,
+): Promise<Verifiers['ldapSessions']> {
+  const { LdapSessions } = await import('./ldap-sessions.ts');
+  const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
+    if (isMapped) return directory.groupsOf(username, password, true);
+    const answer = await directory.check(username, password, true);
+    return answer === true ? [] : answer;
+  });
+  shutdown.add('LDAP sessions', async () => sessions.stop());
+  return sessions;
 }
 
 async function jwtOf(

@@ -1,6 +1,7 @@
 /** How the different kinds of credentials are checked. `@kvstore/identity` has the implementations. */
 import type { Failure } from '@kvstore/contract';
 import type { Proven } from '@kvstore/identity';
+import type { LdapSessions } from './ldap-sessions.ts';
 
 export interface Verifiers {
   /** `hash` undefined: there is no such user, which must take as long. */
@@ -19,6 +20,8 @@ export interface Verifiers {
     password: string,
     wasRight: boolean,
   ) => Promise<readonly string[] | false | Failure>;
+  /** Undefined if the configuration names no directory. */
+  readonly ldapSessions?: LdapSessions | undefined;
   /** Undefined: the configuration names no issuer. */
   readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;
   /** Calls `listener` whenever the issuer has other keys, by which tokens have to be checked again. */

@@ -1,8 +1,12 @@
 /** Of etcd's service Auth, only logging in. Users and roles are those of the store. */
-import { ANONYMOUS, type OperationContext } from '@kvstore/service';
+import { orThrow } from '@kvstore/contract';
+import { ANONYMOUS, type Authenticator, type OperationContext } from '@kvstore/service';
+import { LEASE_IMPORT_LEVEL } from '@kvstore/state-machine';
 import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
+import type { AuthenticateRequest } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
+import type { Proof } from './tokens.ts';
 
 /** From this feature level on, every gateway accepts tokens without a password. */
 const PASSWORD_ID_LEVEL = 22;
@@ -19,9 +23,25 @@ export function serveAuth(registry: EtcdRegistry): void {
   registry.unary('Authenticate', async (login, context) => {
     const { header, enabled } = await statusFor(context);
     if (!enabled) return EtcdErrors.authNotEnabled;
-    const { caller, featureLevel } = context.client;
-    const passwordId = featureLevel >= PASSWORD_ID_LEVEL ? caller.passwordId : undefined;
-    const proof = passwordId === undefined ? login : { name: caller.principal, passwordId };
-    return { header, token: tokens.issue(proof) };
+    return { header, token: tokens.issue(await proofOf(login, context, registry.authenticator)) };
   });
+}
+
+/** Chooses what the token holds. That is the password only while older gateways understand nothing else. */
+async function proofOf(
+  login: AuthenticateRequest,
+  { client }: OperationContext,
+  { ldapSessions }: Authenticator,
+): Promise<Proof> {
+  const { principal, passwordId, mapped } = client.caller;
+  if (passwordId !== undefined) {
+    return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };
+  }
+  if (ldapSessions === undefined || client.featureLevel < LEASE_IMPORT_LEVEL) return login;
+  const session = await ldapSessions.open({
+    username: mapped?.sourceName ?? principal,
+    password: login.password,
+    isMapped: mapped !== undefined,
+  });
+  return orThrow(session);
 }

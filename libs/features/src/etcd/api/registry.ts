@@ -4,7 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { OperationContext, Watches } from '@kvstore/service';
+import type { Authenticator, OperationContext, Watches } from '@kvstore/service';
 import type { EtcdKeyspace } from './keyspace.ts';
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts';
 import type { SpaceAlarm } from './space-alarm.ts';
@@ -43,6 +43,7 @@ export interface StreamReceiver<Request> {
 
 export interface EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
+  readonly authenticator: Authenticator;
   readonly tokens: EtcdTokens;
   readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;

@@ -2,16 +2,16 @@
  * The tokens of etcd's Authenticate. A token is its login and an expiry, encrypted with a key from the
  * cluster secret. So every gateway accepts it without shared state. Each use extends it at that gateway.
  *
- * It holds the password only while older gateways need that, and for LDAP, which is asked again every minute.
+ * It holds the password only while older gateways need that.
  *
- * Invariant: a token never allows more than its password does at that moment.
+ * Invariant: a token never allows more than its password did when it was last checked.
  *
  *   base64url of: 16 salt · 16 tag · AES-256-GCM of `expiry in ms` `,` login
- *   login: `User` `,` password id `,` name, or `Basic …`
+ *   login: `User` `,` password id `,` name, or `Ldap` `,` session as JSON, or `Basic …`
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import type { FrameSecret } from '@kvstore/contract';
-import { earlierLoginOf } from '@kvstore/service';
+import { earlierLoginOf, ldapLoginOf, type LdapSession } from '@kvstore/service';
 import type { AuthenticateRequest } from './messages.ts';
 
 const LIFE_MS = 3_600_000;
@@ -29,7 +29,8 @@ interface Login {
   readonly expiresAtMs: number;
 }
 
-type Proof = AuthenticateRequest | { readonly name: string; readonly passwordId: string };
+export type Proof =
+  AuthenticateRequest | LdapSession | { readonly name: string; readonly passwordId: string };
 
 export class EtcdTokens {
   /** The second one is accepted while the secret is rotated. */
@@ -42,7 +43,7 @@ export class EtcdTokens {
   }
 
   issue(proof: Proof, nowMs = Date.now()): string {
-    const login = 'password' in proof ? basicOf(proof) : `User,${proof.passwordId},${proof.name}`;
+    const login = encodeProof(proof);
     const salt = randomBytes(SALT_BYTES);
     const cipher = createCipheriv('aes-256-gcm', keyOf(this.#secrets[0], salt), NONCE);
     const sealed = [cipher.update(`${nowMs + LIFE_MS},${login}`), cipher.final()];
@@ -83,10 +84,22 @@ export class EtcdTokens {
     } catch {
       return undefined;
     }
-    const [expiry, login = '', passwordId = '', ...name] = plain.toString().split(',');
-    const authorization = login === 'User' ? earlierLoginOf(name.join(), passwordId) : login;
-    return { authorization, expiresAtMs: Number(expiry) };
+    const [expiry, ...login] = plain.toString().split(',');
+    return { authorization: credentialsOf(login), expiresAtMs: Number(expiry) };
   }
+}
+
+function encodeProof(proof: Proof): string {
+  if ('password' in proof) return basicOf(proof);
+  if ('passwordId' in proof) return `User,${proof.passwordId},${proof.name}`;
+  return `Ldap,${JSON.stringify(proof)}`;
+}
+
+/** Takes the result of `encodeProof`, split at its commas. */
+function credentialsOf([head = '', ...fields]: readonly string[]): string {
+  if (head === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);
+  const [passwordId = '', ...name] = fields;
+  return head === 'User' ? earlierLoginOf(name.join(), passwordId) : head;
 }
 
 function keyOf(secret: Uint8Array, salt: Uint8Array): Buffer {

@@ -1,0 +1,184 @@
+/**
+ * LDAP logins that a token can name without holding the password.
+ *
+ * The directory can only be asked with the password. So the gateway that took the login, the issuer, keeps
+ * it in memory and asks every minute. Gateways cannot call each other, so they signal through leases without
+ * keys, which take no revision: the issuer confirms each minute, and other gateways report that they see the token.
+ *
+ * Invariants
+ *   1. The password is sent to the directory and nowhere else.
+ *   2. Another gateway accepts a session only with a recent confirmation of the same groups.
+ *   3. A client cannot forge or prolong a confirmation: its id is a hash of the secret session id and the minute.
+ */
+import { hash, randomUUID } from 'node:crypto';
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
+import type { LdapSession } from './credentials.ts';
+
+export interface LdapCredentials {
+  readonly username: string;
+  readonly password: string;
+  /** Whether the user has its roles from its groups. */
+  readonly isMapped: boolean;
+}
+
+/** Returns the mapped groups of the user, or false if the password is wrong. */
+export type AskDirectory = (login: LdapCredentials) => Promise<readonly string[] | false | Failure>;
+
+interface Issued {
+  readonly id: string;
+  readonly login: LdapCredentials;
+  usedAtMs: number;
+  /** The last confirmation that has reached the store. */
+  confirmed?: { readonly minute: number; readonly session: LdapSession };
+}
+
+const NAMESPACE = 'ldap-sessions';
+const MINUTE_MS = 60_000;
+const CONFIRMATION_MS = 3 * MINUTE_MS;
+/** A token lives for an hour after its last use, and a use is noticed once a minute. */
+const IDLE_MS = 62 * MINUTE_MS;
+/** A confirmation that has failed is tried again within its minute. */
+const TICK_MS = 15_000;
+const TIMEOUT_MS = 2_000;
+/** Beyond this, the session that was unused for longest ends. */
+const SESSIONS_MAX = 1_000;
+const REFUSED = failure('UNAUTHENTICATED', 'The directory no longer accepts this password.');
+
+export class LdapSessions {
+  readonly #client: KvClient;
+  readonly #askDirectory: AskDirectory;
+  /** The sessions of this issuer by id, the least recently used one first. */
+  readonly #issued = new Map<string, Issued>();
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `client` has no access checks. */
+  constructor(client: KvClient, askDirectory: AskDirectory) {
+    this.#client = client;
+    this.#askDirectory = askDirectory;
+  }
+
+  /** Takes a verified login. Equal logins share a session. While the store takes no writes, it is valid only here. */
+  async open(login: LdapCredentials): Promise<LdapSession | Failure> {
+    const earlier = [...this.#issued.values()].find((each) => isSameLogin(each.login, login));
+    const issued = earlier ?? { id: randomUUID(), login, usedAtMs: 0 };
+    this.#touch(issued);
+    this.#schedule();
+    return this.#confirm(issued);
+  }
+
+  /** Returns undefined unless this gateway is the issuer. The call counts as a use. */
+  passwordOf({ id }: LdapSession): string | undefined {
+    const issued = this.#issued.get(id);
+    if (issued !== undefined) this.#touch(issued);
+    return issued?.login.password;
+  }
+
+  /** Checks a session of another issuer. The call counts as a use. */
+  async isConfirmed(session: LdapSession): Promise<boolean | Failure> {
+    const now = currentMinute();
+    // The issuer may not have confirmed this minute yet, or its clock may be ahead.
+    for (const minute of [now, now - 1, now + 1]) {
+      const found = await this.#hasLease(confirmationId(session, minute));
+      if (found === true) await this.#setLease(usageId(session.id), IDLE_MS);
+      if (found !== false) return found;
+    }
+    return false;
+  }
+
+  /** Ends the idle sessions and confirms the others, one at a time to leave the directory to new logins. */
+  async confirmAll(): Promise<void> {
+    // Why a copy: each use moves a session to the end of the map.
+    const all = [...this.#issued.values()];
+    for (const issued of all) {
+      if (!this.#issued.has(issued.id)) continue;
+      if (await this.#isIdle(issued)) this.#issued.delete(issued.id);
+      else await this.#confirm(issued);
+    }
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#issued.clear();
+  }
+
+  #schedule(): void {
+    this.#timer ??= setTimeout(() => void this.#tick(), TICK_MS).unref();
+  }
+
+  async #tick(): Promise<void> {
+    await this.confirmAll();
+    this.#timer = undefined;
+    if (this.#issued.size > 0) this.#schedule();
+  }
+
+  #touch(issued: Issued): void {
+    issued.usedAtMs = Date.now();
+    this.#issued.delete(issued.id);
+    this.#issued.set(issued.id, issued);
+    const [oldest = issued.id] = this.#issued.keys();
+    if (this.#issued.size > SESSIONS_MAX) this.#issued.delete(oldest);
+  }
+
+  async #isIdle(issued: Issued): Promise<boolean> {
+    if (Date.now() - issued.usedAtMs < IDLE_MS) return false;
+    return (await this.#hasLease(usageId(issued.id))) === false;
+  }
+
+  async #confirm(issued: Issued): Promise<LdapSession | Failure> {
+    const { id, login, confirmed } = issued;
+    const minute = currentMinute();
+    if (confirmed?.minute === minute) return confirmed.session;
+    const groups = await this.#askDirectory(login);
+    if (groups === false) {
+      // Further binds with an old password could lock the account.
+      this.#issued.delete(id);
+      return REFUSED;
+    }
+    if (isFailure(groups)) return groups;
+    const session = { id, username: login.username, groups: login.isMapped ? groups : undefined };
+    const isStored = await this.#setLease(confirmationId(session, minute), CONFIRMATION_MS);
+    if (isStored) issued.confirmed = { minute, session };
+    return session;
+  }
+
+  async #setLease(lease: bigint, ttlMs: number): Promise<boolean> {
+    const command = {
+      kind: 'lease-import',
+      namespace: NAMESPACE,
+      principal: NAMESPACE,
+      idempotencyKey: undefined,
+      lease,
+      ttlMs,
+      remainingMs: ttlMs,
+    } as const;
+    const written = await this.#client.write(command, TIMEOUT_MS);
+    return !isFailure(written) && written.outcome.kind !== 'rejected';
+  }
+
+  async #hasLease(lease: bigint): Promise<boolean | Failure> {
+    const query = { kind: 'lease', namespace: NAMESPACE, lease, from: new Uint8Array(0) } as const;
+    const answer = await this.#client.query(query, LINEARIZABLE, TIMEOUT_MS);
+    return isFailure(answer) ? answer : answer.result.lease !== undefined;
+  }
+}
+
+function isSameLogin(a: LdapCredentials, b: LdapCredentials): boolean {
+  return a.username === b.username && a.password === b.password && a.isMapped === b.isMapped;
+}
+
+function currentMinute(): number {
+  return Math.floor(Date.now() / MINUTE_MS);
+}
+
+function confirmationId({ id, groups }: LdapSession, minute: number): bigint {
+  return leaseIdOf([id, groups, minute]);
+}
+
+function usageId(sessionId: string): bigint {
+  return leaseIdOf([sessionId, 'used']);
+}
+
+function leaseIdOf(parts: readonly unknown[]): bigint {
+  return hash('sha256', JSON.stringify(parts), 'buffer').readBigInt64BE();
+}
