@@ -27,6 +27,7 @@ import {
   type EncryptionRequest,
   type Failure,
   failure,
+  isFailure,
   type MemberList,
   type MemberRequest,
 } from '@kvstore/contract';
@@ -211,7 +212,7 @@ export class GuardedClient implements KvClient {
     if (excess !== undefined) return excess;
     const answer = await this.#client.query(query, options, timeoutMs);
     const late = await this.#judge(needsOfQuery, query);
-    if (late !== undefined || answer.kind === 'failure') return late ?? answer;
+    if (late !== undefined || isFailure(answer)) return late ?? answer;
     if (query.kind === 'index') {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
       return this.#refusal(needs, undefined) ?? answer;
@@ -313,7 +314,7 @@ export class GuardedClient implements KvClient {
       request.kind === 'list'
         ? await this.#report(needsOfBackups, request, ask)
         : ((await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? (await ask()));
-    return report.kind === 'failure' ? report : this.#visibleReport(report);
+    return isFailure(report) ? report : this.#visibleReport(report);
   }
 
   /** Of the keys that this gateway has sampled, those that the caller may list. */
@@ -322,7 +323,7 @@ export class GuardedClient implements KvClient {
       this.#keyMonitor.report(),
     );
     const user = this.#known;
-    if ('code' in report || user === undefined) return report;
+    if (isFailure(report) || user === undefined) return report;
     const keys = report.keys.filter(({ namespace, key }) =>
       allows(user, {
         service: 'kvstore',
@@ -350,7 +351,7 @@ export class GuardedClient implements KvClient {
 
   #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {
     const user = this.#user;
-    if (user === undefined || 'code' in user) return user;
+    if (user === undefined || isFailure(user)) return user;
     const missing = needsOf(asked).find((need) => !allows(user, need));
     return missing && permissionDenied(user, missing);
   }
@@ -366,7 +367,7 @@ export class GuardedClient implements KvClient {
     const { verify } = this.#caller;
     if (refusal?.code !== 'UNAUTHENTICATED' || verify === undefined) return refusal;
     const proven = await verify();
-    if (proven.kind === 'failure') return proven;
+    if (isFailure(proven)) return proven;
     this.#caller = proven;
     return this.#refusal(needsOf, asked);
   }
@@ -414,7 +415,7 @@ export class GuardedClient implements KvClient {
   /** Of a request that was not refused. Undefined: it may do everything. */
   get #known(): KnownUser | undefined {
     const user = this.#user;
-    return user === undefined || 'code' in user ? undefined : user;
+    return user === undefined || isFailure(user) ? undefined : user;
   }
 
   /** Leaves out the name of a key that the caller may not list. */
@@ -454,7 +455,7 @@ export class GuardedClient implements KvClient {
 const needsNothing = (): readonly Need[] => [];
 
 function isUnderFormerRules(result: WriteResult): boolean {
-  if (result.kind === 'failure' || result.outcome.kind !== 'rejected') return false;
+  if (isFailure(result) || result.outcome.kind !== 'rejected') return false;
   return result.outcome.code === RejectCode.accessChanged;
 }
 

@@ -36,13 +36,15 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const query = entriesQuery(request);
   const listing = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
+  const isPageDue = (): boolean => request.paged && scan.isLate;
   let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, listing, readPosition);
   do {
     const slice: RangeResult = await scan.ask({ ...query, at, resumeAt });
     ({ at, resumeAt } = slice);
-    for (const items = new RangeItems(slice.items); items.nextEntry();) totals.add(items);
+    const items = new RangeItems(slice.items);
+    while (items.nextEntry()) totals.add(items);
     slice.release();
-  } while (resumeAt !== undefined && !(request.paged && scan.isLate));
+  } while (resumeAt !== undefined && !isPageDue());
   const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt).finish();
   const next_cursor = position && encodeCursor(listing, position);
   return { ...totals.reply(), revision: at.revision, next_cursor };
@@ -67,7 +69,8 @@ class Totals {
 
   constructor({ field, group_by: groupBy }: AggregateRequest) {
     this.#groupBy = groupBy === '' ? undefined : pointerOf(groupBy, 'group_by');
-    this.#field = field === '' && groupBy !== '' ? undefined : pointerOf(field, 'field');
+    const onlyCounts = field === '' && groupBy !== '';
+    this.#field = onlyCounts ? undefined : pointerOf(field, 'field');
   }
 
   add(item: RangeItems): void {
@@ -88,7 +91,7 @@ class Totals {
     };
   }
 
-  /** Returns why it is not counted. */
+  /** Counts the value, or returns the reason for skipping it. */
   #count(json: unknown): Reason | undefined {
     const value = this.#field === undefined ? 0 : valueAt(json, this.#field);
     if (value === undefined || value === null) return 'no_field';
@@ -108,7 +111,8 @@ class Totals {
     if (this.#groups.size === GROUPS_MAX) {
       refuse(`There are more than ${GROUPS_MAX} groups: use a longer prefix, or another group_by.`);
     }
-    this.#groups.set(name, (group = new Statistics()));
+    group = new Statistics();
+    this.#groups.set(name, group);
     return group;
   }
 
@@ -119,7 +123,7 @@ class Totals {
   }
 }
 
-/** Why only these numbers: others may have been rounded, which would join different groups. */
+/** Numbers other than safe integers may have been rounded, which would merge different groups. */
 function isGroup(value: unknown): boolean {
   if (typeof value === 'string') return value.length <= GROUP_LENGTH_MAX;
   return typeof value === 'boolean' || Number.isSafeInteger(value);

@@ -1,4 +1,5 @@
 /** `HotKeys`: the hottest keys of this gateway that the caller may list. */
+import { isFailure } from '@kvstore/contract';
 import { type Handler, knownNamespace, limitOf } from '@kvstore/service';
 
 const KEYS_DEFAULT = 20;
@@ -8,7 +9,7 @@ export const hotKeys: Handler<'HotKeys'> = async (request, { client, identity })
   const limit = limitOf(request.limit, KEYS_DEFAULT, KEYS_MAX);
   const only = request.only_namespace && knownNamespace({ namespace: request.only_namespace });
   const report = await client.sampledKeys();
-  if ('code' in report) return report;
+  if (isFailure(report)) return report;
   const keys = report.keys.filter(({ namespace }) => only === '' || namespace === only);
   return { gateway: identity.gateway, seconds: report.seconds, keys: keys.slice(0, limit) };
 };

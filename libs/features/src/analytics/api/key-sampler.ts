@@ -30,7 +30,7 @@ export class KeySampler implements KeyMonitor {
   /** The oldest first. */
   #windows: Window[] = [];
   #stride = 1;
-  /** Accesses up to the next sample. */
+  /** The number of accesses until the next sample. */
   #gap = 1;
 
   constructor(nowMs = () => performance.now(), random = Math.random) {
@@ -46,13 +46,15 @@ export class KeySampler implements KeyMonitor {
   write(request: WriteRequest): void {
     const { namespace } = request;
     if (request.kind === 'transaction') {
-      // Why only these: which list runs is not known yet, and it is mostly this one.
+      // Only apply knows which branch runs. Most transactions succeed.
       for (const { kind, key } of request.success) {
         if (--this.#gap === 0) this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
       }
     } else if (request.kind === 'nested-transaction') {
       for (const each of request.success) {
-        if (each.kind !== 'put' && (each.kind !== 'delete' || each.end !== undefined)) continue;
+        if (each.kind !== 'put' && each.kind !== 'delete') continue;
+        const isRange = each.kind === 'delete' && each.end !== undefined;
+        if (isRange) continue;
         if (--this.#gap === 0) this.#sample(namespace, each.key, 'writes');
       }
     } else if ('key' in request && request.kind !== 'upload-begin' && --this.#gap === 0) {

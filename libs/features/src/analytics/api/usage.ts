@@ -18,47 +18,71 @@ import {
   textOf,
   writePoint,
 } from '@kvstore/service';
-import type { UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
+import type { ReadPoint, UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;
 const NO_GROUP: UsageGroup = { name: new Uint8Array(0), keys: 0, bytes: 0 };
 
+/** Where a scan continues. */
+interface Position {
+  readonly at: ReadPoint;
+  readonly resumeAt: Uint8Array;
+  /** The last group so far. It may continue in the next slice. */
+  readonly openGroup: UsageGroup;
+}
+
+interface NamedGroup {
+  readonly name: string;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
 export const usage: Handler<'Usage'> = async (request, context) => {
   const { prefix, delimiter, cursor } = request;
-  const largest = new Largest(limitOf(request.limit, GROUPS_DEFAULT, GROUPS_MAX));
+  const largest = new LargestGroups(limitOf(request.limit, GROUPS_DEFAULT, GROUPS_MAX));
   const query = queryOf(request);
   const listing = ['usage', query.namespace, prefix, delimiter, request.revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
-  let { at, resumeAt, open } =
-    cursor === '' ? { ...query, open: NO_GROUP } : decodeCursor(cursor, listing, readPosition);
+  const start = cursor === '' ? undefined : decodeCursor(cursor, listing, decodePosition);
+  const isPageDue = (): boolean => request.paged && scan.isLate;
+
+  let { at, resumeAt } = start ?? query;
+  let openGroup = start?.openGroup ?? NO_GROUP;
   do {
     const slice: UsageResult = await scan.ask({ ...query, at, resumeAt });
-    ({ at, resumeAt } = slice);
+    at = slice.at;
+    resumeAt = slice.resumeAt;
     for (const group of slice.groups) {
-      if (equalBytes(group.name, open.name)) {
-        open = { name: open.name, keys: open.keys + group.keys, bytes: open.bytes + group.bytes };
+      if (equalBytes(group.name, openGroup.name)) {
+        openGroup = sumOf(openGroup, group);
       } else {
-        largest.add(open);
-        open = group;
+        largest.add(openGroup);
+        openGroup = group;
       }
     }
-  } while (resumeAt !== undefined && !(request.paged && scan.isLate));
-  if (resumeAt === undefined) largest.add(open);
-  const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt);
-  position?.bytes16(open.name).u64(open.keys).u64(open.bytes);
+  } while (resumeAt !== undefined && !isPageDue());
+
+  let nextCursor: string | undefined;
+  if (resumeAt === undefined) largest.add(openGroup);
+  else nextCursor = encodeCursor(listing, encodePosition({ at, resumeAt, openGroup }));
   return {
-    keys: largest.keys,
-    bytes: largest.bytes,
-    groups: largest.sorted().map((group) => ({
-      ...group,
-      folder: delimiter !== '' && group.name.slice(prefix.length).endsWith(delimiter),
-    })),
+    keys: largest.totalKeys,
+    bytes: largest.totalBytes,
+    groups: largest.sorted().map((group) => ({ ...group, folder: isFolder(group, request) })),
     revision: at.revision,
-    next_cursor: position && encodeCursor(listing, position.finish()),
+    next_cursor: nextCursor,
   };
 };
+
+function sumOf(a: UsageGroup, b: UsageGroup): UsageGroup {
+  return { name: a.name, keys: a.keys + b.keys, bytes: a.bytes + b.bytes };
+}
+
+function isFolder({ name }: NamedGroup, { prefix, delimiter }: UsageRequest): boolean {
+  return delimiter !== '' && name.slice(prefix.length).endsWith(delimiter);
+}
 
 function queryOf(request: UsageRequest): UsageQuery {
   return {
@@ -72,37 +96,44 @@ function queryOf(request: UsageRequest): UsageQuery {
 }
 
 /** point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
-function readPosition(bytes: Uint8Array) {
-  const reader = new ByteReader(bytes);
-  const [at, resumeAt] = [readPoint(reader), reader.bytes16()];
-  const open: UsageGroup = { name: reader.bytes16(), keys: reader.u64(), bytes: reader.u64() };
-  reader.end();
-  return { at, resumeAt, open };
+function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
+  const writer = writePoint(new ByteWriter(), at).bytes16(resumeAt);
+  return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();
 }
 
-/** The totals of all groups, and the largest ones. Of equal ones, the first stays. */
-class Largest {
-  keys = 0;
-  bytes = 0;
+function decodePosition(bytes: Uint8Array): Position {
+  const reader = new ByteReader(bytes);
+  const at = readPoint(reader);
+  const resumeAt = reader.bytes16();
+  const openGroup = { name: reader.bytes16(), keys: reader.u64(), bytes: reader.u64() };
+  reader.end();
+  return { at, resumeAt, openGroup };
+}
+
+/** Adds up all groups and keeps the largest ones. In a tie, the earlier group wins. */
+class LargestGroups {
+  totalKeys = 0;
+  totalBytes = 0;
   readonly #limit: number;
-  #groups: { readonly name: string; readonly keys: number; readonly bytes: number }[] = [];
-  /** A group of this size cannot be among them any more. */
-  #floor = 0;
+  #groups: NamedGroup[] = [];
+  /** Only a group above this size can still be among the largest. */
+  #thresholdBytes = 0;
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
   add({ name, keys, bytes }: UsageGroup): void {
-    this.keys += keys;
-    this.bytes += bytes;
-    if (bytes <= this.#floor) return;
-    if (this.#groups.push({ name: textOf(name), keys, bytes }) < 2 * this.#limit) return;
+    this.totalKeys += keys;
+    this.totalBytes += bytes;
+    if (bytes <= this.#thresholdBytes) return;
+    this.#groups.push({ name: textOf(name), keys, bytes });
+    if (this.#groups.length < 2 * this.#limit) return;
     this.#groups = this.sorted();
-    this.#floor = this.#groups.at(-1)?.bytes ?? 0;
+    this.#thresholdBytes = this.#groups.at(-1)?.bytes ?? 0;
   }
 
-  sorted() {
+  sorted(): NamedGroup[] {
     return this.#groups.toSorted((a, b) => b.bytes - a.bytes).slice(0, this.#limit);
   }
 }

@@ -45,14 +45,15 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   const countAt = writer.length;
   writer.u32(0);
   let key = new Uint8Array(64);
-  /** Of the open group, if that is a folder. Its name is written, its numbers are not yet. */
+  /** The name of the open group, if it is a folder. The name is written first, and the counts when the group ends. */
   let folder: Uint8Array | undefined;
   let [groups, keys, bytes] = [0, 0, 0];
   while (writer.length - countAt < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
     if (walk.keyLength > key.length) key = new Uint8Array(walk.key.length);
     const length = copyUserKey(walk.key, walk.keyLength, keyAt, key);
-    if (!folder || length < folder.length || !sharesPrefix(key, folder, folder.length)) {
-      if (groups++ > 0) writer.u32(keys).u64(bytes);
+    if (folder === undefined || !isInFolder(key, length, folder)) {
+      if (groups > 0) writer.u32(keys).u64(bytes);
+      groups += 1;
       const common = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
       folder = common === 0 ? undefined : key.slice(0, common);
       writer.bytes16(folder ?? key.subarray(0, length));
@@ -65,4 +66,8 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   writer.patchU32(countAt, groups);
   const { ahead } = walk;
   writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, keyAt));
+}
+
+function isInFolder(key: Uint8Array, keyLength: number, folder: Uint8Array): boolean {
+  return keyLength >= folder.length && sharesPrefix(key, folder, folder.length);
 }

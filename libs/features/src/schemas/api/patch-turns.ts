@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WriteResult } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { failure, isFailure } from '@kvstore/contract';
 import { RejectCode } from '@kvstore/state-machine';
 import { until } from './validator.ts';
 
@@ -53,7 +53,7 @@ export class PatchTurns {
     queue.last = earlier.then(() => ended.promise);
     queue.waiting++;
     try {
-      if ('code' in (await until(endMs, earlier))) return CONTENDED;
+      if (isFailure(await until(endMs, earlier))) return CONTENDED;
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
@@ -83,6 +83,6 @@ async function takeTurn(
 }
 
 function isConflict(result: WriteResult): boolean {
-  if (result.kind === 'failure') return false;
+  if (isFailure(result)) return false;
   return result.outcome.kind === 'rejected' && result.outcome.code === RejectCode.valueChanged;
 }

@@ -1,7 +1,14 @@
 /** Sets, shows and deletes schemas. A gateway learns of a change by its next write in that namespace. */
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
-import { failure, type Failure, FailureException, refuse } from '@kvstore/contract';
+import {
+  failure,
+  type Failure,
+  FailureException,
+  isFailure,
+  orThrow,
+  refuse,
+} from '@kvstore/contract';
 import { heldCursor } from '@kvstore/mirrors';
 import {
   type Handler,
@@ -22,10 +29,10 @@ import {
   type SchemaVersion,
 } from './stored-schema.ts';
 
-/** Each write of the namespace is compared with all their prefixes. */
+/** The number is limited because each write is compared with the prefix of every schema. */
 const SCHEMAS_PER_NAMESPACE_MAX = 100;
 const PREFIX_BYTES_MAX = 255;
-/** Of a schema with its white space. */
+/** The longest text of a schema, including white space. */
 const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
 const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
@@ -47,7 +54,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   for (let attempt = 1; ; attempt++) {
     const writes = await context.featureState.get(SchemaGate).open();
     const all = await writes.stored(id.namespace, Math.max(time.ms, 1));
-    if ('code' in all) return all;
+    if (isFailure(all)) return all;
     const found = all.find((each) => each.id.name === id.name);
     if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {
       const detail = `The namespace has ${SCHEMAS_PER_NAMESPACE_MAX} schemas already. Delete one first.`;
@@ -82,7 +89,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       found?.version ?? 0,
       Math.max(time.ms, 1),
     );
-    if (done.kind !== 'failure') {
+    if (!isFailure(done)) {
       return { schema: { ...documentOf(id, next, decodeVersions({ body })), warnings } };
     }
     if (done.code !== 'CONDITION_FAILED') return done;
@@ -109,12 +116,12 @@ export const get: Handler<'SchemaGet'> = async (request, context) => {
 export const list: Handler<'SchemaList'> = async (request, context) => {
   const namespace = knownNamespace(request);
   const all = await definitionsOf(context).listIn(SCHEMA_KIND, namespace, context.timeoutMs);
-  return 'code' in all ? all : { schemas: all.map(summaryOf) };
+  return isFailure(all) ? all : { schemas: all.map(summaryOf) };
 };
 
 export const remove: Handler<'SchemaDelete'> = async (request, context) => {
   const done = await definitionsOf(context).delete(idOf(request), undefined, context.timeoutMs);
-  return done.kind === 'failure' ? done : { existed: done.existed };
+  return isFailure(done) ? done : { existed: done.existed };
 };
 
 /** Throws `FailureException`. */
@@ -128,7 +135,7 @@ export function idOf(request: {
   return schemaId(knownNamespace(request), request.prefix);
 }
 
-/** At least one. Throws `FailureException`. */
+/** Returns at least one version. Throws `FailureException`. */
 export async function storedVersions(
   id: DefinitionId,
   context: OperationContext,
@@ -138,7 +145,7 @@ export async function storedVersions(
     const detail = `The prefix ${JSON.stringify(id.name)} has no schema in the namespace ${id.namespace}.`;
     fail(failure('KEY_NOT_FOUND', detail));
   }
-  return 'code' in found ? fail(found) : decodeVersions(found);
+  return decodeVersions(orThrow(found));
 }
 
 /** Returns the schema as it is stored. Throws `FailureException`. */
@@ -150,7 +157,7 @@ export async function vetted(
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
   const { validator } = await featureState.get(SchemaGate).open();
   const result = await validator.vet(task, performance.now() + time.ms);
-  if (result.kind === 'failure') fail(result);
+  if (isFailure(result)) fail(result);
   if (result.kind === 'accepted') {
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
@@ -198,7 +205,7 @@ function documentOf(
   };
 }
 
-/** Without its text: a hundred of those would not fit an answer. */
+/** Omits the text of the schema, because a hundred texts would not fit in a reply. */
 function summaryOf(found: FoundDefinition): Draft<Schema> {
   const versions = decodeVersions(found);
   return { ...documentOf(found.id, versions[0] as SchemaVersion, versions), schema: undefined };

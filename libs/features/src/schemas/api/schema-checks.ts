@@ -1,6 +1,6 @@
 /** Validates without writing: the stored values of a prefix, or one value that a user is about to write. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { Limits } from '@kvstore/contract';
+import { isFailure, Limits } from '@kvstore/contract';
 import {
   bytesOf,
   checkKey,
@@ -25,10 +25,10 @@ import type { Verdict } from './validator.ts';
 import { COMPRESSED, TOO_LARGE, type Violation, violationOf } from './violation.ts';
 
 const VIOLATIONS_MAX = 1_000;
-/** Of the time of a request. After it no value begins, so that the last one can still take its second. */
+/** No validation starts after this share of the timeout, so the last one still has its full second. */
 const CHECKING_SHARE = 0.5;
 
-/** A page ends with `VIOLATIONS_MAX`, or when its time is up. Each page reads the present. */
+/** A page ends with `VIOLATIONS_MAX`, or when its time is up. Each page reads the latest revision. */
 export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const { client, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);
@@ -79,7 +79,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     );
     for (const [at, { key }] of page.entries.entries()) {
       const verdict = verdicts[at];
-      const isUnchecked = verdict !== undefined && 'code' in verdict;
+      const isUnchecked = isFailure(verdict);
       if (isUnchecked && checked === 0) return verdict;
       if (isUnchecked || violations.length === VIOLATIONS_MAX) {
         return { checked, violations, revision, warnings, next_cursor: encodeCursor(listing, key) };
@@ -114,6 +114,6 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   if (refusal !== undefined) return refusal;
   const writes = await context.featureState.get(SchemaGate).open();
   const tried = await writes.tryPut(put, Math.max(time.ms, 1));
-  if (tried !== undefined && 'code' in tried) return tried;
+  if (isFailure(tried)) return tried;
   return { has_schema: tried !== undefined, violation: tried?.violation };
 };

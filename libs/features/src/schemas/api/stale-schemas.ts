@@ -1,5 +1,6 @@
 /** The refusal of a write that was validated with other schemas than the present ones. */
 import type { WriteResult } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import { type Rejected, RejectCode } from '@kvstore/state-machine';
 
 export interface StaleSchemas {
@@ -8,6 +9,6 @@ export interface StaleSchemas {
 }
 
 export function hasStaleSchemas(result: WriteResult): result is StaleSchemas {
-  if (result.kind === 'failure' || result.outcome.kind !== 'rejected') return false;
+  if (isFailure(result) || result.outcome.kind !== 'rejected') return false;
   return result.outcome.code === RejectCode.schemasChanged;
 }

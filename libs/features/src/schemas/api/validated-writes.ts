@@ -1,6 +1,6 @@
 /**
- * Writes in namespaces that have schemas. A gateway does not follow the schemas: it reads them when the cluster
- * refuses a write that names others, and then retries it.
+ * Writes in namespaces that have schemas. A gateway does not watch the schemas: it reads them when the cluster
+ * refuses a write with an outdated digest, and then retries it.
  *
  * A write that does not match is sent too, but names no schemas. Apply then answers the outcome of its idempotency
  * key, or refuses it with the present digest. So a violation is only reported if the schemas are still in force.
@@ -13,7 +13,7 @@ import {
   LINEARIZABLE,
   type WriteResult,
 } from '@kvstore/cluster-client';
-import { type Failure, Limits } from '@kvstore/contract';
+import { type Failure, isFailure, Limits } from '@kvstore/contract';
 import {
   type Content,
   firstFailed,
@@ -47,7 +47,7 @@ interface Known {
   readonly schemas: readonly CurrentSchema[];
 }
 
-/** What stores a value. */
+/** A write, or an operation of a transaction, that stores a value. */
 type Storing = { readonly key: Uint8Array } & (
   | ({ readonly kind: 'put' } & Pick<Content, 'value' | 'contentEncoding'>)
   | { readonly kind: 'add' | 'upload-begin' | 'put-upload' }
@@ -63,14 +63,14 @@ interface Judged {
   readonly deferred?: Known;
 }
 
-/** Schemas are changed by hand. */
+/** Limits the retries after a change of schemas. Such changes are rare. */
 const CHANGES_MAX = 10;
 const READ_MS = 5_000;
 
 export class ValidatedWrites {
   readonly validator = new Validator();
   readonly #client: KvClient;
-  /** Only namespaces with schemas. A promise: they are being read. */
+  /** Has an entry for each namespace with schemas. The entry is a promise while they are being loaded. */
   readonly #known = new Map<string, Known | Promise<Known | Failure>>();
   /** By `flowOf`, while a write waits. */
   readonly #orders = new Map<string, WriteOrder>();
@@ -84,7 +84,8 @@ export class ValidatedWrites {
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const known = this.#known.get(request.namespace);
     const isWaiting = this.#orders.size > 0 && this.#orders.has(flowOf(request));
-    if (!namesSchemas(request.kind) || (known === undefined && !isWaiting)) {
+    const needsOrdering = known !== undefined || isWaiting;
+    if (!namesSchemas(request.kind) || !needsOrdering) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
     if (known !== undefined && 'digest' in known && !isWaiting && request.kind !== 'patch') {
@@ -117,18 +118,18 @@ export class ValidatedWrites {
     return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
   }
 
-  /** What a put of this value would meet now. Undefined: no schema covers the key. */
+  /** Validates a value without writing it. Returns undefined if no schema covers the key. */
   async tryPut(
     put: Extract<WriteRequest, { readonly kind: 'put' }>,
     timeoutMs: number,
   ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
     const endMs = performance.now() + timeoutMs;
     const known = await this.#read(put.namespace, timeoutMs);
-    if ('code' in known) return known;
+    if (isFailure(known)) return known;
     if (coveredBy(known, [put]).length === 0) return undefined;
     const stage = await this.#judge(put, [put], known, endMs);
     const { finding } = 'now' in stage ? stage.now : await stage.later;
-    return finding !== undefined && 'code' in finding ? finding : { violation: finding };
+    return isFailure(finding) ? finding : { violation: finding };
   }
 
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
@@ -169,12 +170,12 @@ export class ValidatedWrites {
       async () => {
         const result = await attempt();
         // Why again: the first read may have overtaken a write that was sent before this patch.
-        return result.kind === 'failure' && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
+        return isFailure(result) && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
       },
     );
   }
 
-  /** Validates what the patch makes of the present value, and sends it for that value alone. */
+  /** Validates the patched value, and sends the patch on the condition that the key has not changed. */
   async #tryPatch(
     request: PatchRequest,
     known: Known,
@@ -184,7 +185,7 @@ export class ValidatedWrites {
     const { namespace, key, conditions, patch } = request;
     const read = { ...LINEARIZABLE, namespace, key, atRevision: undefined };
     const found = await this.#client.get(read, Math.max(1, Math.floor(endMs - performance.now())));
-    if (found.kind === 'failure') return found;
+    if (isFailure(found)) return found;
     const entry = found.kind === 'found' ? found.entry : undefined;
     const applies = entry !== undefined && firstFailed(conditions, entry) === undefined;
     const merged = applies ? mergePatch(entry, patch) : undefined;
@@ -204,13 +205,13 @@ export class ValidatedWrites {
     endMs: number,
   ): Promise<Stage<Judged>> {
     const known = 'digest' in reading ? reading : await until(endMs, reading);
-    if ('code' in known) return { now: { digest: NO_SCHEMAS, finding: known } };
+    if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
     const covered = coveredBy(known, values);
     const judged = (verdicts: readonly Verdict[]): Judged => {
       const at = verdicts.findIndex((verdict) => verdict !== undefined);
       const [verdict, first] = [verdicts[at], covered[at]];
       if (verdict === undefined || first === undefined) return { ...known, finding: undefined };
-      const finding = 'code' in verdict ? verdict : violationOf(first[0].key, first[1], verdict);
+      const finding = isFailure(verdict) ? verdict : violationOf(first[0].key, first[1], verdict);
       return { ...known, finding };
     };
     const stages = await Promise.all(
@@ -225,7 +226,9 @@ export class ValidatedWrites {
       return { now: judged(stages.map(({ now }) => now)) };
     const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
     return {
-      later: until(endMs, Promise.all(verdicts)).then((all) => judged('code' in all ? [all] : all)),
+      later: until(endMs, Promise.all(verdicts)).then((all) =>
+        judged(isFailure(all) ? [all] : all),
+      ),
     };
   }
 
@@ -236,7 +239,7 @@ export class ValidatedWrites {
     allowedBy: number,
   ): Promise<WriteResult> {
     const leftMs = Math.floor(endMs - performance.now());
-    if (finding !== undefined && 'code' in finding) return finding;
+    if (isFailure(finding)) return finding;
     if (leftMs < 1) return LATE;
     if (finding === undefined) {
       const named = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
@@ -254,7 +257,7 @@ export class ValidatedWrites {
 
   #reload(namespace: string): void {
     const reading = this.#read(namespace, READ_MS).then((known) => {
-      if ('code' in known || known.digest === NO_SCHEMAS) this.#known.delete(namespace);
+      if (isFailure(known) || known.digest === NO_SCHEMAS) this.#known.delete(namespace);
       else this.#known.set(namespace, known);
       return known;
     });
@@ -265,7 +268,7 @@ export class ValidatedWrites {
 
   async #read(namespace: string, timeoutMs: number): Promise<Known | Failure> {
     const found = await this.stored(namespace, timeoutMs);
-    return 'code' in found
+    return isFailure(found)
       ? found
       : { digest: schemaDigest(found), schemas: found.map(currentSchema) };
   }
@@ -280,7 +283,7 @@ async function deferPatch(
   endMs: number,
 ): Promise<Stage<Judged>> {
   const known = 'digest' in reading ? reading : await until(endMs, reading);
-  if ('code' in known) return { now: { digest: NO_SCHEMAS, finding: known } };
+  if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
   const judged = { digest: known.digest, finding: undefined };
   if (!known.schemas.some((schema) => covers(schema, key))) return { now: judged };
   return { later: Promise.resolve({ ...judged, deferred: known }) };
@@ -290,13 +293,14 @@ function flowOf({ namespace, principal }: WriteRequest): string {
   return `${namespace} ${principal}`;
 }
 
-/** Of a transaction both branches, because only apply knows which one runs. */
+/** Includes both branches of a transaction, because only apply knows which one runs. */
 function storingOf(request: WriteRequest): readonly Storing[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
-    return operations.flatMap((each) =>
-      each.kind === 'put' ? putOf(each) : each.kind === 'add' ? each : [],
-    );
+    return operations.flatMap((each) => {
+      if (each.kind === 'put') return putOf(each);
+      return each.kind === 'add' ? each : [];
+    });
   }
   if (request.kind === 'nested-transaction') {
     return partsOf(request).leaves.flatMap((each) =>

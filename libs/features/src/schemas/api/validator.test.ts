@@ -10,7 +10,7 @@ function validate(flow: string, text: string, endMs = Infinity) {
   return validator.validate({ schema, value: Buffer.from(JSON.stringify(text)), endMs, flow });
 }
 
-test('a flood of slow values moves its own flow aside, and no other', async () => {
+test('a flood of slow values moves only its sender to the slow thread', async () => {
   const flood = Array.from({ length: 3 }, () => validate('one', ENDLESS));
   const [own, good, bad] = [validate('one', 'a'), validate('two', 'a'), validate('two', 'b')];
   expect([await good, await bad]).toEqual([

@@ -19,7 +19,7 @@ export interface Job {
   readonly value: Uint8Array;
   /** The deadline of its request, by `performance.now()`. */
   readonly endMs: number;
-  /** Who sends it. */
+  /** Identifies the sender. */
   readonly flow: string;
 }
 
@@ -164,7 +164,7 @@ class Lane {
   }
 
   async #drain(): Promise<void> {
-    /** After the thread ran out of memory, so many values go one by one, to find the cause. */
+    /** After the thread ran out of memory, this many values are validated one at a time, to find the cause. */
     let singles = 0;
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch(singles-- > 0 ? 1 : BATCH.values);

@@ -9,7 +9,7 @@
 import { textOf } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
 
-/** What a validation has found, or `later` if that takes long. */
+/** The result of a validation, or `later` if it is slow. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
 /** Stands for a range, which may have any key. No key is empty. */

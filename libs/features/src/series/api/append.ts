@@ -3,7 +3,7 @@
  * quotas, idempotency keys and expiry apply as to any write. Their stamps say which append was later.
  */
 import { randomUUID } from 'node:crypto';
-import { Limits, refuse } from '@kvstore/contract';
+import { isFailure, Limits, refuse } from '@kvstore/contract';
 import { bytesOf, type Handler, namespaceOf, refuseField } from '@kvstore/service';
 import type { Operation } from '@kvstore/state-machine';
 import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
@@ -43,7 +43,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     },
     timeoutMs,
   );
-  return outcome.kind === 'failure'
+  return isFailure(outcome)
     ? appendRefusal(request.name, outcome)
     : { revision: outcome.revision, kept_others: keeping.length > 0 || undefined };
 };

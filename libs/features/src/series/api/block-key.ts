@@ -21,7 +21,7 @@ export const TIME_END_MS = Limits.seriesTimeEndMs;
 const MARK = '/@samples/';
 const NAME_BYTES_MAX = 256;
 const DIGEST_LENGTH = 16;
-/** With the length of its part of a time in ISO 8601. */
+/** `length` is the number of characters of an ISO 8601 time that identify the period. */
 const [SECOND, MINUTE, HOUR] = [
   { ms: 1_000, length: 19 },
   { ms: 60_000, length: 16 },
@@ -35,7 +35,7 @@ interface Span {
   readonly last: number;
 }
 
-/** What all keys of the series begin with. Throws `FailureException`. */
+/** Returns the common prefix of the keys of a series. Throws `FailureException`. */
 export function prefixOf(name: string): string {
   const bytes = Buffer.byteLength(name);
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
@@ -78,7 +78,7 @@ export function keyRanges(
 
 function periodOf({ first, last }: Span): Period {
   const holds = ({ ms }: Period): boolean => Math.floor(first / ms) === Math.floor(last / ms);
-  return holds(SECOND) ? SECOND : holds(MINUTE) ? MINUTE : HOUR;
+  return [SECOND, MINUTE].find(holds) ?? HOUR;
 }
 
 function textOf(time: number, { length }: Period): string {

@@ -20,7 +20,7 @@ export interface StoredBlock extends Block {
 
 interface BlockSlice {
   readonly blocks: Iterable<StoredBlock>;
-  /** Whether time runs short while keys are left. */
+  /** Whether the deadline is near and the scan is incomplete. */
   readonly isLate: boolean;
 }
 

@@ -61,7 +61,7 @@ test('stored blocks and their keys keep their format', () => {
   ]);
 });
 
-test('of blocks with one stamp the same one wins, in whatever order they come', () => {
+test('a merge breaks a tie of stamps independently of the order of the blocks', () => {
   const winners = ['12', '21'].map((keys) => {
     const merge = new Merge();
     for (const key of keys) {

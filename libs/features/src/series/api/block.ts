@@ -75,11 +75,11 @@ export class BlockReader {
   readonly first: number;
   readonly last: number;
   readonly keepsOthers: boolean;
-  /** Of the present sample, after `next`. */
+  /** The time and value of the current sample. `next` sets them. */
   time = -1;
   value = 0;
   readonly #reader: ByteReader;
-  /** Undefined: floats. */
+  /** Undefined if the values are stored as floats. */
   readonly #scale: number | undefined;
   #left: number;
   #gap = 0;
@@ -97,7 +97,7 @@ export class BlockReader {
     if (this.#scale === undefined && digits !== FLOATS) throw new DecodeError('unknown digits');
   }
 
-  /** False at the end. */
+  /** Moves to the next sample. Returns false at the end of the block. */
   next(): boolean {
     const reader = this.#reader;
     if (this.#left === 0) {

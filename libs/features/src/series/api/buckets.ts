@@ -32,7 +32,7 @@ export class Buckets {
     this.#limit = limit;
   }
 
-  /** Then the open bucket is the first one of the next page. */
+  /** Once the limit is reached, the open bucket becomes the first one of the next page. */
   get isFull(): boolean {
     return this.closed.length === this.#limit;
   }

@@ -11,7 +11,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';
-import { failure, FailureException, Limits } from '@kvstore/contract';
+import { failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import {
   bytesOf,
   entriesQuery,
@@ -125,11 +125,15 @@ class Deletion {
     for await (const { blocks } of scan.slices(this.#range)) {
       for (const block of blocks) {
         turnBytes += block.bytes;
-        if (turnBytes > BYTES_PER_TURN) turnBytes = await nextTurn(0);
+        if (turnBytes > BYTES_PER_TURN) {
+          await nextTurn();
+          turnBytes = 0;
+        }
         const change = this.#changeOf(block, scan.point.logTime ?? 0);
         if (change === undefined) continue;
         const hour = Math.floor(block.samples.first / HOUR_MS);
-        if ((hour > lastHour && held.length >= STEP_CHANGES_MAX) || heldBytes > HELD_BYTES_MAX) {
+        const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;
+        if (isStepComplete || heldBytes > HELD_BYTES_MAX) {
           await this.#commit(held.splice(0));
           heldBytes = 0;
         }
@@ -212,19 +216,20 @@ class Deletion {
     otherwise: readonly Operation[] = [],
   ) {
     const { kv, principal } = this.#context;
-    const outcome = await kv.write(
-      {
-        kind: 'transaction',
-        namespace: this.#namespace,
-        principal,
-        idempotencyKey: undefined,
-        compares,
-        success,
-        failure: otherwise,
-      },
-      Math.max(this.#time.ms, 1),
+    const outcome = orThrow(
+      await kv.write(
+        {
+          kind: 'transaction',
+          namespace: this.#namespace,
+          principal,
+          idempotencyKey: undefined,
+          compares,
+          success,
+          failure: otherwise,
+        },
+        Math.max(this.#time.ms, 1),
+      ),
     );
-    if (outcome.kind === 'failure') throw new FailureException(outcome);
     this.revision = outcome.revision;
     return outcome;
   }

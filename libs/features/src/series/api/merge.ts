@@ -15,13 +15,13 @@ export interface Block {
   readonly samples: BlockReader;
 }
 
-/** Of the blocks whose periods overlap. */
+/** The memory limit for blocks whose periods overlap. */
 export const HELD_BYTES_MAX = 32 * 1024 * 1024;
-/** What the objects of a block take. */
+/** The estimated memory overhead of a block. */
 export const BLOCK_BYTES = 640;
 
 export class Merge {
-  /** Of the present sample, after `next`. */
+  /** The time and value of the current sample. `next` sets them. */
   time = -1;
   value = 0;
   /** Samples that were decoded, also those that are left out. The caller may reset it. */

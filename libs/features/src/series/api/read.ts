@@ -34,7 +34,7 @@ const POINTS_MAX = 10_000;
 interface Position {
   readonly at: ReadPoint;
   readonly time: number;
-  /** Samples of that time which earlier pages had. Each is of another block, and a merge holds fewer than 2^16. */
+  /** How many samples with that time earlier pages have returned. Each comes from a different block, and a merge holds fewer than 2^16. */
   readonly skip: number;
 }
 
