@@ -44,7 +44,7 @@ export type { Verifiers } from './auth/verifiers.ts';
 export { Calls, type Codec, type TraceableCall } from './call.ts';
 export { activeHandlers } from './operations/active.ts';
 export { failoverStatus } from './operations/failover.ts';
-export { indexHandlers } from './operations/indexes.ts';
+export { indexHandlers } from '../../features/src/indexes/api/handlers.ts';
 export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
 export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';

@@ -13,11 +13,11 @@ import {
   type RangeResult,
   type ValueRecord,
 } from '@kvstore/state-machine';
-import { askIndex, type FoundResult, indexName, prefixOf } from '../indexes/index-lookup.ts';
-import { textOf } from '../operations/entry.ts';
-import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../operations/fields.ts';
-import type { Handler } from '../operations/operation.ts';
-import { QueryRun } from '../operations/query-run.ts';
+import { askIndex, type FoundResult, indexName, prefixOf } from '../index-lookup.ts';
+import { textOf } from '../../../../../service/src/operations/entry.ts';
+import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../../../../../service/src/operations/fields.ts';
+import type { Handler } from '../../../../../service/src/operations/operation.ts';
+import { QueryRun } from '../../../../../service/src/operations/query-run.ts';
 import { EdgeReader } from './edge-reader.ts';
 import { type EdgePage, type NodeName, search } from './search.ts';
 

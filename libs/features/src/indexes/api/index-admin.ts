@@ -16,10 +16,10 @@ import {
   parseField,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
-import { textOf } from '../operations/entry.ts';
-import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
-import type { Handler, OperationContext } from '../operations/operation.ts';
-import { TimeLeft } from '../operations/time-left.ts';
+import { textOf } from '../../../../service/src/operations/entry.ts';
+import { bytesOf, knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
 import { indexName, noIndex, refusalOfKeys } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;

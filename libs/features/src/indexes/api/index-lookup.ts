@@ -14,15 +14,15 @@ import {
   type RangeResult,
 } from '@kvstore/state-machine';
 import { assertNever, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
-import { keysWithPrefix } from '../access/key-range.ts';
-import { checkNamespace } from '../kv/kv-input.ts';
-import { decodeCursor, encodeCursor, type Listing } from '../operations/cursor.ts';
-import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../operations/fields.ts';
-import { ListPage } from '../operations/list-page.ts';
-import { boundOf } from '../operations/list.ts';
-import type { Handler, OperationContext } from '../operations/operation.ts';
-import { PageRoom } from '../operations/page-room.ts';
-import { QueryRun } from '../operations/query-run.ts';
+import { keysWithPrefix } from '../../../../service/src/access/key-range.ts';
+import { checkNamespace } from '../../../../service/src/kv/kv-input.ts';
+import { decodeCursor, encodeCursor, type Listing } from '../../../../service/src/operations/cursor.ts';
+import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../../../../service/src/operations/fields.ts';
+import { ListPage } from '../../../../service/src/operations/list-page.ts';
+import { boundOf } from '../../../../service/src/operations/list.ts';
+import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { PageRoom } from '../../../../service/src/operations/page-room.ts';
+import { QueryRun } from '../../../../service/src/operations/query-run.ts';
 
 const FIELDS_MAX = 3;
 /** Limit for one answer to a count, which needs no room for entries. */

@@ -6,7 +6,7 @@ import {
   TermReader,
   type ValueRecord,
 } from '@kvstore/state-machine';
-import { textOf } from '../operations/entry.ts';
+import { textOf } from '../../../../../service/src/operations/entry.ts';
 import type { NodeName } from './search.ts';
 
 const EMPTY_ARRAY = /^\[\s*\]$/;

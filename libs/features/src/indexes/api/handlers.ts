@@ -1,18 +1,18 @@
 /** The operations of indexes. Their code is loaded with the first request. */
-import type { Handlers } from './operation.ts';
+import type { Handlers } from '../../../../service/src/operations/operation.ts';
 
-const admin = () => import('../indexes/index-admin.ts');
+const admin = () => import('./index-admin.ts');
 /** Kept, because a lookup takes less time than an `import()`. */
 let query: Handlers['IndexQuery'] | undefined;
 
 export const indexHandlers = {
   IndexQuery: async (...call) => {
-    query ??= (await import('../indexes/index-lookup.ts')).queryIndex;
+    query ??= (await import('./index-lookup.ts')).queryIndex;
     return query(...call);
   },
   IndexAdd: async (...call) => (await admin()).add(...call),
   IndexGet: async (...call) => (await admin()).get(...call),
   IndexList: async (...call) => (await admin()).list(...call),
   IndexRemove: async (...call) => (await admin()).remove(...call),
-  Traverse: async (...call) => (await import('../graphs/traverse.ts')).traverse(...call),
+  Traverse: async (...call) => (await import('./graphs/traverse.ts')).traverse(...call),
 } satisfies Pick<Handlers, 'Traverse' | Extract<keyof Handlers, `Index${string}`>>;
