@@ -6,6 +6,7 @@ export { encodeDocument, type Role, type User } from './access/access-document.t
 export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
 export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/key-monitor.ts';
+export { keysWithPrefix } from './access/key-range.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/need.ts';
 export { Stores } from './access/stores.ts';
@@ -44,8 +45,9 @@ export type { Verifiers } from './auth/verifiers.ts';
 export { Calls, type Codec, type TraceableCall } from './call.ts';
 export { activeHandlers } from './operations/active.ts';
 export { failoverStatus } from './operations/failover.ts';
-export { indexHandlers } from '../../features/src/indexes/api/handlers.ts';
+export { ListPage } from './operations/list-page.ts';
 export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
+export { PageRoom } from './operations/page-room.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
 export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';
 export { sinkHandlers } from './operations/sinks.ts';
@@ -59,6 +61,7 @@ export {
   checkContentType,
   checkIdempotencyKey,
   checkKey,
+  checkNamespace,
   checkTimeout,
   checkValue,
   DEFAULT_CONTENT_TYPE,
@@ -82,9 +85,17 @@ export {
   RequestMonitor,
   TRACE_RESPONSE,
 } from './monitoring/request-monitor.ts';
-export { decodeCursor, encodeCursor } from './operations/cursor.ts';
+export { decodeCursor, encodeCursor, type Listing } from './operations/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, textOf } from './operations/entry.ts';
-export { bytesOf, count, knownNamespace, namespaceOf, refuseField } from './operations/fields.ts';
+export {
+  bytesOf,
+  count,
+  knownNamespace,
+  namespaceOf,
+  readOptionsOf,
+  refuseField,
+  revisionOf,
+} from './operations/fields.ts';
 export { historyCursor } from './operations/history.ts';
 export { boundOf, cursorBehind } from './operations/list.ts';
 export type {

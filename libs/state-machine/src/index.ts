@@ -150,7 +150,7 @@ export {
   levelOfIndex,
   parseField,
 } from './indexes/index-spec.ts';
-export { decodeIndexState } from './indexes/index-state.ts';
+export { decodeIndexState, type IndexState } from './indexes/index-state.ts';
 export { setIndex, stepIndexes } from './indexes/index-steps.ts';
 export { type IndexSummary, IndexTable } from './indexes/index-table.ts';
 export { TermReader } from './indexes/terms.ts';

@@ -1,6 +1,7 @@
 /** Indexes and graphs in the public API. */
 import type { RequestOf } from '@kvstore/api';
-import { type ApiFeature, DEFAULT_NAMESPACE, indexHandlers, type Subject } from '@kvstore/service';
+import { type ApiFeature, DEFAULT_NAMESPACE, type Subject } from '@kvstore/service';
+import { indexHandlers } from './handlers.ts';
 
 export const indexesApi = {
   handlers: indexHandlers,
@@ -11,7 +12,7 @@ export const indexesApi = {
 } satisfies ApiFeature;
 
 function subjectOfLookup(input: object): Subject {
-  // What it searches for is a part of a value, and values are never recorded.
+  // The search terms are parts of values, and values are never recorded.
   const { namespace, name } = input as { namespace: string; name: string };
   return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
 }

@@ -1,8 +1,8 @@
 /** The operations of indexes. Their code is loaded with the first request. */
-import type { Handlers } from '../../../../service/src/operations/operation.ts';
+import type { Handlers } from '@kvstore/service';
 
 const admin = () => import('./index-admin.ts');
-/** Kept, because a lookup takes less time than an `import()`. */
+/** The handler is cached, because a lookup takes less time than an `import()`. */
 let query: Handlers['IndexQuery'] | undefined;
 
 export const indexHandlers = {

@@ -2,91 +2,122 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Draft, Index, RequestOf } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
+import {
+  bytesOf,
+  type Handler,
+  knownNamespace,
+  type OperationContext,
+  refuseField,
+  textOf,
+  TimeLeft,
+} from '@kvstore/service';
 import {
   decodeIndexSpec,
   decodeIndexState,
+  type DefinitionId,
   encodeIndexSpec,
   fieldText,
   type FoundDefinition,
   INDEX_KIND,
+  type IndexField,
   indexId,
   type IndexSpec,
+  type IndexState,
   invalidIndexSpec,
   parseField,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
-import { textOf } from '../../../../service/src/operations/entry.ts';
-import { bytesOf, knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
-import { indexName, noIndex, refusalOfKeys } from './index-lookup.ts';
+import { indexName, indexNotFound, refusalOfKeys } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;
 
+/** Adding the same index again changes nothing. An index whose build has failed is replaced. */
 export const add: Handler<'IndexAdd'> = async (request, context) => {
-  const [id, spec] = [idOf(request), specOf(request)];
+  const id = idOf(request);
+  const spec = specOf(request);
   const body = encodeIndexSpec(spec);
-  const { timeoutMs } = context;
-  const time = new TimeLeft(timeoutMs);
+  const timeLeft = new TimeLeft(context.timeoutMs);
   const definitions = definitionsOf(context);
-  // Why: whether a unique index can be built tells something about the values.
+
+  // Why: whether a unique index can be built reveals something about the values.
   const refusal = await refusalOfKeys(context, id.namespace, spec);
   if (refusal !== undefined) return refusal;
-  const before = await definitions.get(id, timeoutMs);
-  if (before !== undefined && 'code' in before) return before;
-  if (before !== undefined && phaseOf(before) !== 'failed' && !equalBytes(before.body, body)) {
-    return otherSettings(id.name);
-  }
-  const done = await definitions.set(id, body, before?.version ?? 0, Math.max(time.ms, 1));
-  if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') return done;
-  for (;;) {
-    const found = await definitions.get(id, timeoutMs);
-    if (found === undefined || 'code' in found) return found ?? noIndex(id);
-    if (!equalBytes(found.body, body)) return otherSettings(id.name);
-    const isLate = time.ms < timeoutMs / 2;
-    if (phaseOf(found) !== 'building' || isLate) return { index: await shown(found, context) };
-    await sleep(BUILD_POLL_MS);
-  }
+
+  const existing = await definitions.get(id, context.timeoutMs);
+  if (isFailure(existing)) return existing;
+  const isNameTaken = existing !== undefined && phaseOf(existing) !== 'failed';
+  if (isNameTaken && !equalBytes(existing.body, body)) return nameConflict(id.name);
+
+  const stored = await definitions.set(id, body, existing?.version ?? 0, Math.max(timeLeft.ms, 1));
+  // A concurrent request may have added the same index. `waitForBuild` compares the settings.
+  if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
+
+  const found = await waitForBuild(id, body, timeLeft, context);
+  return isFailure(found) ? found : { index: await describeIndex(found, context) };
 };
 
 export const get: Handler<'IndexGet'> = async (request, context) => {
-  const id = idOf(request);
-  const found = await definitionsOf(context).get(id, context.timeoutMs);
-  if (found === undefined || 'code' in found) return found ?? noIndex(id);
-  return { index: await shown(found, context) };
+  const found = await readIndex(idOf(request), context);
+  return isFailure(found) ? found : { index: await describeIndex(found, context) };
 };
 
 export const list: Handler<'IndexList'> = async (_request, context) => {
   const all = await definitionsOf(context).list(INDEX_KIND, context.timeoutMs);
-  if ('code' in all) return all;
-  return { indexes: await Promise.all(all.map((found) => shown(found, context))) };
+  if (isFailure(all)) return all;
+  return { indexes: await Promise.all(all.map((found) => describeIndex(found, context))) };
 };
 
 export const remove: Handler<'IndexRemove'> = async (request, context) => {
-  const done = await definitionsOf(context).delete(idOf(request), undefined, context.timeoutMs);
-  return done.kind === 'failure' ? done : { existed: done.existed };
+  const deleted = await definitionsOf(context).delete(idOf(request), undefined, context.timeoutMs);
+  return isFailure(deleted) ? deleted : { existed: deleted.existed };
 };
 
-function idOf(request: RequestOf<'IndexGet'>) {
+/** Waits for at most half of the timeout, so that a long build is reported as `building` and not as an error. */
+async function waitForBuild(
+  id: DefinitionId,
+  body: Uint8Array,
+  timeLeft: TimeLeft,
+  context: OperationContext,
+): Promise<FoundDefinition | Failure> {
+  for (;;) {
+    const found = await readIndex(id, context);
+    if (isFailure(found)) return found;
+    if (!equalBytes(found.body, body)) return nameConflict(id.name);
+    if (phaseOf(found) !== 'building') return found;
+    if (timeLeft.ms < context.timeoutMs / 2) return found;
+    await sleep(BUILD_POLL_MS);
+  }
+}
+
+async function readIndex(
+  id: DefinitionId,
+  context: OperationContext,
+): Promise<FoundDefinition | Failure> {
+  const found = await definitionsOf(context).get(id, context.timeoutMs);
+  return found ?? indexNotFound(id);
+}
+
+function idOf(request: RequestOf<'IndexGet'>): DefinitionId {
   return indexId(knownNamespace(request), indexName(request.name));
 }
 
-function specOf({ prefix, fields: texts, unique }: RequestOf<'IndexAdd'>): IndexSpec {
-  const fields = texts.map(
-    (text) =>
-      parseField(text) ??
-      refuseField(
-        `fields has ${JSON.stringify(text.slice(0, 64))}: write /name, number:/name, boolean:/name or tag:name. Before that, each: indexes the elements of an array, and nocase: ignores case`,
-      ),
-  );
-  const spec = { prefix: bytesOf(prefix), fields, isUnique: unique };
+function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
+  const spec = { prefix: bytesOf(prefix), fields: fields.map(fieldOf), isUnique: unique };
   const invalid = invalidIndexSpec(spec);
   return invalid === undefined ? spec : refuseField(`fields or prefix is invalid: ${invalid}`);
 }
 
-function otherSettings(name: string): Failure {
-  const detail = `There is an index ${name} with other settings. Remove it first, or choose another name.`;
+function fieldOf(text: string): IndexField {
+  const field = parseField(text);
+  if (field !== undefined) return field;
+  return refuseField(
+    `fields has ${JSON.stringify(text.slice(0, 64))}: write /name, number:/name, boolean:/name or tag:name. Prefix it with each: to index the elements of an array, or with nocase: to ignore case`,
+  );
+}
+
+function nameConflict(name: string): Failure {
+  const detail = `The index ${name} already exists with other settings. Remove it first, or choose another name.`;
   return failure('CONDITION_FAILED', detail);
 }
 
@@ -94,10 +125,14 @@ function phaseOf({ state }: FoundDefinition) {
   return decodeIndexState(state).phase;
 }
 
-async function shown(found: FoundDefinition, context: OperationContext): Promise<Draft<Index>> {
+async function describeIndex(
+  found: FoundDefinition,
+  context: OperationContext,
+): Promise<Draft<Index>> {
   const { namespace, name } = found.id;
   const spec = decodeIndexSpec(found.body);
-  const { phase, rows, leftOut, readyAt, key, otherKey, problem } = decodeIndexState(found.state);
+  const state = decodeIndexState(found.state);
+  const { phase, rows, leftOut, readyAt } = state;
   const index = {
     namespace,
     name,
@@ -109,22 +144,26 @@ async function shown(found: FoundDefinition, context: OperationContext): Promise
   };
   if (phase === 'building') return index;
   if (phase === 'ready') {
-    const warning = rows === 0 && leftOut ? allLeftOut(index.fields) : undefined;
+    const leavesOutAllKeys = rows === 0 && (leftOut ?? 0) > 0;
+    const warning = leavesOutAllKeys ? emptyIndexWarning(index.fields) : undefined;
     return { ...index, ready_revision: readyAt, left_out_keys: leftOut, warning };
   }
-  const isHidden = (await refusalOfKeys(context, namespace, spec)) !== undefined;
-  const keys = [otherKey, key].filter(({ length }) => length > 0);
-  const where = isHidden
-    ? 'keys that you may not read'
-    : keys.map((each) => JSON.stringify(textOf(each))).join(' and ');
+  const mayReadKeys = (await refusalOfKeys(context, namespace, spec)) === undefined;
+  return { ...index, detail: describeFailedBuild(state, mayReadKeys) };
+}
+
+function describeFailedBuild({ key, otherKey, problem }: IndexState, mayReadKeys: boolean): string {
+  const quotedKeys = [otherKey, key]
+    .filter(({ length }) => length > 0)
+    .map((each) => JSON.stringify(textOf(each)));
+  const where = mayReadKeys ? quotedKeys.join(' and ') : 'keys that you may not read';
   const hint = problem.includes('has the type array')
     ? ' A field such as each:/labels indexes the elements of an array.'
     : '';
-  const detail = `The build failed at ${where}: ${problem}. Correct the value or the fields, then add the index again.${hint}`;
-  return { ...index, detail };
+  return `The build failed at ${where}: ${problem}. Correct the value or the fields, then add the index again.${hint}`;
 }
 
-function allLeftOut(fields: readonly string[]): string {
+function emptyIndexWarning(fields: readonly string[]): string {
   return `The index is empty, because no key with its prefix has ${fields.join(' and ')}. Check the spelling: a nested member is /address/city, and the elements of an array are each:/labels or each:/items/*/sku.`;
 }
 

@@ -1,11 +1,28 @@
 /**
- * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages are one answer of a storage.
+ * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages take one query to a storage.
  *
- * Invariant: a cursor holds a term and a key in the clear. So for a caller who may read only a part of the
- * index, a page ends at its next match or at the end, and never at a row that a storage has merely passed.
+ * Invariant: a cursor holds an unencrypted term and key. So if the caller may read only a part of the
+ * index, its cursor always points at the next match, and never at a row outside the requested prefix.
  */
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  boundOf,
+  checkNamespace,
+  decodeCursor,
+  encodeCursor,
+  type Handler,
+  keysWithPrefix,
+  knownNamespace,
+  type Listing,
+  ListPage,
+  type OperationContext,
+  PageRoom,
+  QueryRun,
+  readOptionsOf,
+  refuseField,
+  revisionOf,
+} from '@kvstore/service';
 import {
   INDEX_OPTIONS_LEVEL,
   type IndexQuery,
@@ -14,18 +31,9 @@ import {
   type RangeResult,
 } from '@kvstore/state-machine';
 import { assertNever, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
-import { keysWithPrefix } from '../../../../service/src/access/key-range.ts';
-import { checkNamespace } from '../../../../service/src/kv/kv-input.ts';
-import { decodeCursor, encodeCursor, type Listing } from '../../../../service/src/operations/cursor.ts';
-import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../../../../service/src/operations/fields.ts';
-import { ListPage } from '../../../../service/src/operations/list-page.ts';
-import { boundOf } from '../../../../service/src/operations/list.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { PageRoom } from '../../../../service/src/operations/page-room.ts';
-import { QueryRun } from '../../../../service/src/operations/query-run.ts';
 
 const FIELDS_MAX = 3;
-/** Limit for one answer to a count, which needs no room for entries. */
+/** The most keys that a storage counts in one answer. */
 const COUNTED_MAX = 1_000_000;
 
 export type FoundResult = IndexResult & { readonly spec: IndexSpec; readonly page: RangeResult };
@@ -37,7 +45,7 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   if (request.count_only) return countOf(run, query);
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
   if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
-  // Older storages know no prefix. Collections of the client send one, and must work during an upgrade.
+  // Older storages cannot filter by prefix. The client's collections send one, and must work during an upgrade.
   const page = await pageOf(run, { ...query, prefix: undefined }, request, context);
   return { ...page, entries: page.entries?.filter(({ key }) => key?.startsWith(request.prefix)) };
 };
@@ -61,20 +69,25 @@ async function pageOf(
 ): Promise<ReplyOf<'IndexQuery'>> {
   const { namespace, name, equal, reverse } = first;
   const { from, to, revision, cursor } = request;
-  // Why without the prefix: a position is right for any, and a page may come from a gateway that knows none.
+  // The cursor is not bound to the prefix: its position is valid for any prefix, and older gateways ignore prefixes.
   const listing: Listing = ['index', namespace, name, from, to, reverse, revision, ...equal];
   const room = new PageRoom(request.limit);
   let { at, resumeAt } = cursor === '' ? first : decodeCursor(cursor, listing, readPosition);
   const parts: RangeResult[] = [];
   let last: FoundResult;
+  let needsMore: boolean;
   do {
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
     last = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax });
     parts.push(last.page);
     ({ at, resumeAt } = last.page);
     for (const { key, record } of last.page.entries) room.take(key, record);
-  } while (resumeAt !== undefined && (!room.isFull || last.resumesOutside) && !run.isLate);
-  if (last.resumesOutside && (await refusalOfKeys(context, namespace, last.spec)) !== undefined) {
+    // Even a full page searches on until its cursor is within the prefix.
+    needsMore = !room.isFull || last.resumesOutside;
+  } while (needsMore && resumeAt !== undefined && !run.isLate);
+  const wouldRevealKey =
+    last.resumesOutside && (await refusalOfKeys(context, namespace, last.spec)) !== undefined;
+  if (wouldRevealKey) {
     const detail = `There was no time to search the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
   }
@@ -82,14 +95,14 @@ async function pageOf(
   return new ListPage(namespace, parts, { next_cursor, revision: at.revision }).message();
 }
 
-/** One answer of a storage. Throws `FailureException`, also if the index cannot be read at the point. */
+/** Sends one query to a storage. Throws `FailureException`, also if the index was not ready at the revision. */
 export async function askIndex(run: QueryRun, query: IndexQuery): Promise<FoundResult> {
   const result = await run.ask(query);
   if (result.status === 'found') return result as FoundResult;
   throw new FailureException(failureOf(query, result));
 }
 
-/** Why the caller may not list and read all keys of the index. */
+/** Returns a refusal unless the caller may list and read all keys of the index. */
 export function refusalOfKeys(
   { client }: OperationContext,
   namespace: string,
@@ -99,7 +112,7 @@ export function refusalOfKeys(
   return client.refusalOfQuery({ kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 });
 }
 
-/** Undefined: all keys of the index. Throws `FailureException`. */
+/** Returns undefined if the request selects all keys of the index. Throws `FailureException`. */
 export function prefixOf(request: { readonly prefix: string }): Uint8Array | undefined {
   return request.prefix === '' ? undefined : boundOf(request, 'prefix');
 }
@@ -109,7 +122,10 @@ export function indexName(name: string): string {
   return isValid ? name : refuseField('name must match [a-z0-9][a-z0-9._-]{0,62}');
 }
 
-export function noIndex({ namespace, name }: Pick<IndexQuery, 'namespace' | 'name'>): Failure {
+export function indexNotFound({
+  namespace,
+  name,
+}: Pick<IndexQuery, 'namespace' | 'name'>): Failure {
   const detail = `The namespace ${namespace} has no index ${name}. \`kvstore index list\` shows those that exist.`;
   return failure('KEY_NOT_FOUND', detail);
 }
@@ -120,7 +136,7 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
     failure('CONDITION_FAILED', `The index ${name} ${why}`, { extra: { state: status } });
   switch (status) {
     case 'missing':
-      return noIndex(query);
+      return indexNotFound(query);
     case 'building':
       return notReady('is being built. Query it again when it is ready.');
     case 'failed':
@@ -145,7 +161,8 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   if ([...equal, from, to].some((text) => text.length > Limits.keyBytesMax)) {
     refuseField('eq, from or to is longer than 256 bytes');
   }
-  if (request.count_only && (request.keys_only || request.cursor !== '' || request.limit > 0)) {
+  const hasPageOptions = request.keys_only || request.cursor !== '' || request.limit > 0;
+  if (request.count_only && hasPageOptions) {
     refuseField('count_only counts all matches: leave out keys_only, cursor and limit');
   }
   const revision = revisionOf(request.revision, 'revision');

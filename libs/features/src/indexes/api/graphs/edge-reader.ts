@@ -1,4 +1,5 @@
 /** Reads the nodes that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
+import { textOf } from '@kvstore/service';
 import {
   ArrayElements,
   type IndexField,
@@ -6,7 +7,6 @@ import {
   TermReader,
   type ValueRecord,
 } from '@kvstore/state-machine';
-import { textOf } from '../../../../../service/src/operations/entry.ts';
 import type { NodeName } from './search.ts';
 
 const EMPTY_ARRAY = /^\[\s*\]$/;
@@ -24,13 +24,13 @@ export class EdgeReader {
     this.#scanner = new JsonScanner([this.#elements?.pointer ?? field.path]);
   }
 
-  /** A string: why no edge can lead to such a node. */
+  /** Returns the reason as a string if the id does not fit the type of the field. */
   nodeNamed(id: string): NodeName | string {
     const term = this.#terms.termOfTexts([id]);
     return typeof term === 'string' ? term : { identity: identityOf(term), id: () => id };
   }
 
-  /** A string: why it leads nowhere. An empty array is no fault. */
+  /** Returns the reason as a string if the edge is malformed. An empty array is valid and has no targets. */
   targetsOf(edge: ValueRecord): readonly NodeName[] | string {
     const terms = this.#terms.termsOf(edge);
     if (typeof terms === 'string') return terms;

@@ -1,5 +1,5 @@
 /**
- * Breadth-first search over edges that are read a page at a time. It knows no store.
+ * Breadth-first search over edges that are read a page at a time. It does not depend on the store.
  *
  * Invariants
  *   1. Each node is listed once, with a shortest path. The order is by depth, then by parent, then by edge, however the
@@ -17,13 +17,13 @@ export interface NodeName {
 export interface EdgePage {
   readonly edges: Iterable<NodeName & { readonly key: () => string }>;
   /** Reads the next page. Undefined: this is the last one. */
-  readonly next: (() => Promise<EdgePage | 'late'>) | undefined;
+  readonly next: (() => Promise<EdgePage | 'timed-out'>) | undefined;
 }
 
 export interface SearchLimits {
   readonly depth: number;
   readonly nodes: number;
-  /** Of the texts of all nodes. */
+  /** The total size of the nodes in the answer. */
   readonly bytes: number;
 }
 
@@ -40,15 +40,15 @@ export interface SearchResult {
   readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
 }
 
-/** Nodes whose first page is read at the same time. */
+/** The number of nodes whose first pages are read concurrently. */
 const WINDOW = 32;
-/** What a node adds to an answer besides its texts. */
+/** The size of a node in the answer, without its strings. */
 const NODE_BYTES = 48;
 
-/** `start` must fit the limits. `edgesOf` gives 'late' when the time is up. */
+/** `start` must fit the limits. `edgesOf` returns 'timed-out' when the time is up. */
 export async function search(
   start: readonly NodeName[],
-  edgesOf: (id: string) => Promise<EdgePage | 'late'>,
+  edgesOf: (id: string) => Promise<EdgePage | 'timed-out'>,
   limits: SearchLimits,
 ): Promise<SearchResult> {
   const nodes: FoundNode[] = [];
@@ -59,13 +59,14 @@ export async function search(
   }
   let bytes = nodes.reduce((sum, node) => sum + sizeOf(node), 0);
   // The nodes at the last depth are expanded too, until one shows that there are more.
-  for (let done = 0; done < nodes.length;) {
-    const parents = nodes.slice(done, done + WINDOW);
+  let expanded = 0;
+  while (expanded < nodes.length) {
+    const parents = nodes.slice(expanded, expanded + WINDOW);
     const firstPages = await Promise.all(parents.map(({ id }) => edgesOf(id)));
-    done += parents.length;
+    expanded += parents.length;
     for (const [at, parent] of parents.entries()) {
       for (let page = firstPages[at]; page !== undefined; page = await page.next?.()) {
-        if (page === 'late') return { nodes, truncatedBy: 'time' };
+        if (page === 'timed-out') return { nodes, truncatedBy: 'time' };
         for (const { identity, id, key } of page.edges) {
           if (seen.has(identity)) continue;
           if (parent.depth === limits.depth) return { nodes, truncatedBy: 'depth' };

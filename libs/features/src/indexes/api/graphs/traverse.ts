@@ -1,9 +1,18 @@
 /**
- * `Traverse`: the nodes that can be reached over the edges of an index. It is a series of index queries by its caller,
- * so it needs their permissions. All read the point that the first one has read.
+ * `Traverse`: the nodes that can be reached over the edges of an index. It runs index queries on behalf of the caller,
+ * so it needs the same permissions. All queries read at the revision of the first one.
  */
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
+import {
+  type Handler,
+  knownNamespace,
+  QueryRun,
+  readOptionsOf,
+  refuseField,
+  revisionOf,
+  textOf,
+} from '@kvstore/service';
 import {
   fieldText,
   type IndexField,
@@ -14,17 +23,13 @@ import {
   type ValueRecord,
 } from '@kvstore/state-machine';
 import { askIndex, type FoundResult, indexName, prefixOf } from '../index-lookup.ts';
-import { textOf } from '../../../../../service/src/operations/entry.ts';
-import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../../../../../service/src/operations/fields.ts';
-import type { Handler } from '../../../../../service/src/operations/operation.ts';
-import { QueryRun } from '../../../../../service/src/operations/query-run.ts';
 import { EdgeReader } from './edge-reader.ts';
 import { type EdgePage, type NodeName, search } from './search.ts';
 
 const DEPTH_MAX = 5;
 const NODES_MAX = 10_000;
 const STARTS_MAX = 1_000;
-/** Fields of an index after the node. */
+/** The first field of the index is the node. `eq` can filter by the others. */
 const FILTERS_MAX = 2;
 /** The first pages of many nodes are in memory together, and most nodes have few edges. */
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
@@ -37,14 +42,15 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
   startNodes(request, new EdgeReader(follow));
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  // It sets the point, and fails if the index cannot be used.
+  // The first query fixes the revision, and fails if the index cannot be used.
   const index = await askIndex(run, {
     ...query,
     equal: [request.start[0] as string, ...request.eq],
   });
   const { at } = index.page;
   const reader = new EdgeReader(withCaseOf(index, follow));
-  let [edges, skipped] = [0, 0];
+  let edges = 0;
+  let skipped = 0;
   let warning: string | undefined;
 
   function* edgesIn({ entries }: RangeResult): EdgePage['edges'] {
@@ -60,8 +66,8 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
     }
   }
 
-  const read = async (page: IndexQuery): Promise<EdgePage | 'late'> => {
-    if (run.isLate || call.hasLeft()) return 'late';
+  const read = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
+    if (run.isLate || call.hasLeft()) return 'timed-out';
     const { page: result } = await askIndex(run, page);
     const { resumeAt } = result;
     const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
@@ -98,7 +104,7 @@ function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
   const ignoresCase = spec.fields[0]?.ignoresCase === true;
   if (follow.ignoresCase && !ignoresCase) {
     refuseField(
-      'follow has nocase:, and the first field of the index does not: leave it out, or use an index that has it',
+      'follow has nocase:, but the first field of the index does not: leave it out, or use an index that has it',
     );
   }
   return { ...follow, ignoresCase };
@@ -142,13 +148,15 @@ function followedField(follow: string): IndexField {
   return invalid === undefined ? field : refuseField(`follow is invalid: ${invalid}`);
 }
 
-/** For one key of a node that is yet to be named. */
+/** A query for one edge. The caller adds the node as the first value of `equal`. */
 function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
   const { eq } = request;
-  if (eq.length > FILTERS_MAX)
+  if (eq.length > FILTERS_MAX) {
     refuseField('eq has more values than an index has fields after the first');
-  if (eq.some((text) => text.length > Limits.keyBytesMax))
+  }
+  if (eq.some((text) => text.length > Limits.keyBytesMax)) {
     refuseField('eq is longer than 256 bytes');
+  }
   const revision = revisionOf(request.revision, 'revision');
   return {
     kind: 'index',
