@@ -34,7 +34,6 @@ export type { CompactCommand } from './commands/compact.ts';
 export type { Content } from './commands/content.ts';
 export { deleteRange, type DeleteRangeCommand } from './commands/delete-range.ts';
 export type { DeleteCommand } from './commands/delete.ts';
-export { earlierWrites } from './commands/earlier-writes.ts';
 export type { LeaseGrantCommand } from './commands/lease-grant.ts';
 export type { LeaseKeepAliveCommand } from './commands/lease-keep-alive.ts';
 export type { LeaseRevokeCommand } from './commands/lease-revoke.ts';
@@ -277,6 +276,7 @@ export {
   type ValueRecord,
 } from './stored-record.ts';
 export { SystemState } from './system-state.ts';
+export { earlierWrites } from './transactions/earlier-writes.ts';
 export {
   CHUNK_BYTES_MAX,
   type StagedTotals,

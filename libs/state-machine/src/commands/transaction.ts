@@ -42,7 +42,7 @@ import {
 } from '../uploaded-values.ts';
 import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
-import { earlierWrites } from './earlier-writes.ts';
+import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   contentBytesMax,
   contentLevel,

@@ -3,7 +3,7 @@
  * they choose, and only then writes. So an operation that is impossible leaves the others without effect.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
-import { earlierWrites } from '../commands/earlier-writes.ts';
+import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   growthOf,
   type KeyAtHand,
