@@ -8,7 +8,6 @@ import {
   type ByteWriter,
   compareBytes,
   DecodeError,
-  type Revision,
 } from '@kvstore/std';
 import { readKey } from './commands/wire-fields.ts';
 
@@ -31,25 +30,25 @@ export function compareLevel({ target }: Compare): number {
 }
 
 /** The attributes of a key that can be compared. Undefined stands for a missing key. */
-interface Subject {
-  readonly modRevision: Revision;
-  readonly createRevision: Revision;
+export interface ComparedKey {
+  readonly modRevision: number;
+  readonly createRevision: number;
   readonly version: number;
-  readonly lease: number | undefined;
+  readonly lease?: number | undefined;
 }
 
 /**
- * `valueOf` is called only if a value is compared. Of a long value it may return only the beginning,
- * but at least `length` bytes.
+ * `valueOf` is called only to compare the value of an existing key. It may return only the beginning
+ * of a long value, but at least `length` bytes.
  */
 export function holds(
   compare: Compare,
-  subject: Subject | undefined,
+  subject: ComparedKey | undefined,
   valueOf: (length: number) => Uint8Array | undefined,
 ): boolean {
   if (compare.target === 'value') {
     // Why one more: the value must not look equal if it only begins with the operand.
-    const value = valueOf(compare.operand.length + 1);
+    const value = subject && valueOf(compare.operand.length + 1);
     return value !== undefined && fits(compare.relation, compareBytes(value, compare.operand));
   }
   return fits(compare.relation, numberOf(compare.target, subject) - compare.operand);
@@ -57,7 +56,7 @@ export function holds(
 
 function numberOf(
   target: Exclude<Compare['target'], 'value'>,
-  subject: Subject | undefined,
+  subject: ComparedKey | undefined,
 ): number {
   if (subject === undefined) return 0;
   switch (target) {

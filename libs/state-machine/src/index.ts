@@ -45,7 +45,7 @@ export type { KeepAliveCommand, RegisterSessionCommand } from './commands/sessio
 export { setAccess, type SetAccessCommand } from './commands/set-access.ts';
 export { setRetention, type SetRetentionCommand } from './commands/set-retention.ts';
 export type { SetTtlCommand } from './commands/set-ttl.ts';
-export { type Operation, putOperation, type TransactionCommand } from './commands/transaction.ts';
+export type { TransactionCommand } from './commands/transaction.ts';
 export type { UploadBeginCommand } from './commands/upload-begin.ts';
 export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
@@ -277,6 +277,7 @@ export {
 } from './stored-record.ts';
 export { SystemState } from './system-state.ts';
 export { earlierWrites } from './transactions/earlier-writes.ts';
+export { type Operation, putOperation } from './transactions/operation.ts';
 export {
   CHUNK_BYTES_MAX,
   type StagedTotals,

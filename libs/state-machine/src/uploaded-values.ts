@@ -92,7 +92,7 @@ export class UploadedValues {
   }
 
   /** What they have added to the usage of a quota. */
-  get charged(): number {
+  get chargedBytes(): number {
     return [...this.#staged.values()].reduce((sum, upload) => sum + chargeOf(upload), 0);
   }
 

@@ -10,12 +10,12 @@ import type { Keyspace } from './keyspace.ts';
 import { refusedByLease } from './leased-keys.ts';
 import type { Rejected } from './outcome.ts';
 
-interface KeyWrite extends KeyChange {
+export interface KeyWrite extends KeyChange {
   readonly lease: number | undefined;
 }
 
 /** How a command differs from a plain put. The chain calls each method only if it needs the answer. */
-interface WritePlan {
+export interface WritePlan {
   /** Fills in the values that the command does not carry, such as sums. */
   resolveValues?(): Rejected | undefined;
   /** The keys whose values change. Default: all of the writes. */
@@ -26,7 +26,7 @@ interface WritePlan {
   /** Default: the net growth of the changes. */
   readonly growth?: Growth;
   /** The bytes that the command's uploads have added to the usage already. */
-  chargedBytes?(): number | undefined;
+  readonly uploads?: { readonly chargedBytes: number } | undefined;
 }
 
 /** Returns the first refusal of writes that share a revision. Undefined: they may be carried out. */
@@ -66,5 +66,5 @@ function refusedByGrowth(
 ): Rejected | undefined {
   if (!features.isMetered(namespace)) return undefined;
   const growth = plan?.growth ?? netGrowth(plan?.changes?.() ?? writes);
-  return features.refuseGrowth(namespace, growth, plan?.chargedBytes?.() ?? 0);
+  return features.refuseGrowth(namespace, growth, plan?.uploads?.chargedBytes ?? 0);
 }

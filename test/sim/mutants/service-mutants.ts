@@ -204,9 +204,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'each operation of a transaction has a revision of its own',
     edits: [
       {
-        file: 'libs/state-machine/src/commands/transaction.ts',
-        find: 'keyspace.atOnce(() => runSteps(keyspace, steps, earlierWrites(operations)))',
-        replace: 'runSteps(keyspace, steps, earlierWrites(operations))',
+        file: 'libs/state-machine/src/transactions/commit.ts',
+        find: 'keyspace.atOnce(plan.write)',
+        replace: 'plan.write()',
       },
     ],
   },

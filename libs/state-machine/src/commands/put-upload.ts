@@ -82,7 +82,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
       refusedBy(keyspace, conditions, at) ??
       refusedByChecks(keyspace, namespace, [{ at, lease, content: command }], {
         checkUpload: () => refusedByUpload(keyspace, upload, chunks),
-        chargedBytes: () => upload && chargeOf(upload),
+        uploads: upload && { chargedBytes: chargeOf(upload) },
       });
     if (refusal !== undefined) return refusal;
     assert(upload !== undefined, 'a missing upload has passed the checks');

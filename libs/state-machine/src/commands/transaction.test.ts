@@ -4,7 +4,8 @@ import { put, TestMachine } from '../machine.test-support.ts';
 import type { TransactionOutcome } from '../outcome.ts';
 import { decodeRecord } from '../stored-record.ts';
 import { checkStore } from '../store-check.test-support.ts';
-import type { Operation, TransactionCommand } from './transaction.ts';
+import type { Operation } from '../transactions/operation.ts';
+import type { TransactionCommand } from './transaction.ts';
 
 const bytes = encodeUtf8;
 const content = { contentType: 'text/plain', tags: [], ttlMs: undefined };

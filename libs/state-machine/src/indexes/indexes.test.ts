@@ -5,7 +5,7 @@ import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
-import type { Operation } from '../commands/transaction.ts';
+import type { Operation } from '../transactions/operation.ts';
 import { quota } from '../definitions.test-support.ts';
 import { del, put, putUpload, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';

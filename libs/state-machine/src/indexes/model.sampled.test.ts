@@ -6,7 +6,7 @@
 import { decodeUtf8, encodeUtf8, logIndex, logTimeMs, revision, term } from '@kvstore/std';
 import { amount, type Dice, forSeeds, range } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
-import type { Operation } from '../commands/transaction.ts';
+import type { Operation } from '../transactions/operation.ts';
 import { keptPairs } from '../kept-pairs.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { hex, type MemoryStore } from '../memory-store.test-support.ts';

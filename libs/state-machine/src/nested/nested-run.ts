@@ -1,9 +1,8 @@
 /**
  * Applies one nested transaction: it decides all comparisons, checks the operations on the path that
- * they choose, and only then writes. So an operation that is impossible leaves the others without effect.
+ * they choose, and commits them (`transactions/commit.ts`).
  */
 import { compareBytes, type Revision } from '@kvstore/std';
-import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   growthOf,
   type KeyAtHand,
@@ -13,10 +12,18 @@ import {
 } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { leaseNotFound } from '../leased-keys.ts';
-import { type NestedOutcome, RejectCode, type Rejected, rejected } from '../outcome.ts';
+import {
+  type NestedOutcome,
+  type Outcome,
+  RejectCode,
+  type Rejected,
+  rejected,
+} from '../outcome.ts';
 import { readValueLength } from '../stored-record.ts';
+import { commitTransaction } from '../transactions/commit.ts';
+import { earlierWrites } from '../transactions/earlier-writes.ts';
 import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
-import { changesDerivedData, refusedByChecks } from '../write-checks.ts';
+import { changesDerivedData } from '../write-checks.ts';
 import {
   type Branch,
   type Leaf,
@@ -49,8 +56,8 @@ export class NestedRun {
   readonly #path: Leaf[] = [];
   readonly #puts: PutStep[] = [];
   readonly #deletes: DeleteStep[] = [];
-  /** Where deletes may overlap: the keys that one of them has taken. */
-  #taken: Set<string> | undefined;
+  /** The keys that earlier deletes remove. It is needed only for several deletes, which may overlap. */
+  #deletedKeys: Set<string> | undefined;
   #deleted = 0;
   readonly #growth = { keys: 0, bytes: 0 };
 
@@ -62,35 +69,25 @@ export class NestedRun {
       uploads.length === 0 ? undefined : new UploadedValues(keyspace, namespace, uploads);
   }
 
-  apply(root: Branch): NestedOutcome | Rejected {
+  apply(root: Branch): Outcome {
     const keyspace = this.#keyspace;
     const { revision: present } = keyspace;
     this.#decide(root);
     const puts = this.#path.filter((leaf) => leaf.kind === 'put');
     const deletes = this.#path.filter((leaf) => leaf.kind === 'delete');
     const refusal =
-      this.#refusalOfLooks() ??
+      this.#refusalOfScanLimit() ??
       this.#refusalOfDuplicates(puts, deletes) ??
       this.#preparePuts(puts) ??
       this.#refusalOfReads(present) ??
-      this.#prepareDeletes(deletes) ??
-      refusedByChecks(keyspace, this.#namespace, this.#puts, {
-        changes: () => this.#derivedChanges(),
-        growth: this.#growth,
-        chargedBytes: () => this.#uploads?.charged,
-      });
+      this.#prepareDeletes(deletes);
     if (refusal !== undefined) return refusal;
-    // Why only now: the checks have removed expired keys, each with its own revision.
-    const before = { revision: keyspace.revision, logTime: keyspace.logTime };
-    this.#uploads?.end();
-    const deleted = keyspace.atOnce(() => this.#write());
-    return {
-      kind: 'nested',
-      before,
-      revision: keyspace.revision,
-      branches: this.#branches,
-      deleted,
-    };
+    return commitTransaction(keyspace, this.#namespace, this.#puts, {
+      uploads: this.#uploads,
+      changes: () => this.#derivedChanges(),
+      growth: this.#growth,
+      write: () => this.#write(),
+    });
   }
 
   #decide({ compares, success, failure }: Branch): void {
@@ -102,7 +99,7 @@ export class NestedRun {
     }
   }
 
-  #refusalOfLooks(): Rejected | undefined {
+  #refusalOfScanLimit(): Rejected | undefined {
     if (!this.#spans.isSpent) return undefined;
     const detail = `the ranges of the transaction pass more than ${NestedLimits.looksMax} keys, with those that were deleted lately and every 4 KiB of a value`;
     return this.#rejected(RejectCode.tooManyKeys, detail);
@@ -111,10 +108,10 @@ export class NestedRun {
   #refusalOfDuplicates(puts: readonly NestedPut[], deletes: readonly Span[]): Rejected | undefined {
     if (puts.length === 0 || puts.length + deletes.length === 1) return undefined;
     const keys = puts.map(({ key }) => key).sort(compareBytes);
-    const isTwice =
+    const hasDuplicate =
       earlierWrites(puts).some((place) => place !== -1) ||
-      deletes.some((span) => hasOneOf(span, keys));
-    if (!isTwice) return undefined;
+      deletes.some((span) => containsAny(span, keys));
+    if (!hasDuplicate) return undefined;
     return this.#rejected(
       RejectCode.duplicateKey,
       'the transaction puts a key that it also puts or deletes',
@@ -162,16 +159,16 @@ export class NestedRun {
   }
 
   #prepareDeletes(deletes: readonly NestedDelete[]): Rejected | undefined {
-    if (deletes.length > 1) this.#taken = new Set();
+    if (deletes.length > 1) this.#deletedKeys = new Set();
     for (const span of deletes) {
       const keys: Uint8Array[] = [];
       this.#deletes.push(keys);
       if (span.end === undefined) {
         const { live } = this.#keyspace.touch(this.#namespace, span.key);
-        if (live !== undefined) this.#take(keys, span.key, live.valueLength);
+        if (live !== undefined) this.#planDelete(keys, span.key, live.valueLength);
       } else {
         for (const { key, record } of this.#spans.liveKeys(span)) {
-          this.#take(keys, key, readValueLength(record));
+          this.#planDelete(keys, key, readValueLength(record));
           if (this.#deleted > NestedLimits.deletedKeysMax) break;
         }
       }
@@ -180,12 +177,15 @@ export class NestedRun {
         return this.#rejected(RejectCode.tooManyKeys, detail);
       }
     }
-    return this.#refusalOfLooks();
+    return this.#refusalOfScanLimit();
   }
 
-  #take(keys: Uint8Array[], key: Uint8Array, valueLength: number): void {
-    const taken = this.#taken;
-    if (taken !== undefined && taken.size === taken.add(String.fromCharCode(...key)).size) return;
+  #planDelete(keys: Uint8Array[], key: Uint8Array, valueLength: number): void {
+    if (this.#deletedKeys !== undefined) {
+      const text = String.fromCharCode(...key);
+      if (this.#deletedKeys.has(text)) return;
+      this.#deletedKeys.add(text);
+    }
     keys.push(key);
     this.#deleted += 1;
     this.#grow(-1, -(key.length + valueLength));
@@ -205,10 +205,13 @@ export class NestedRun {
     return writes;
   }
 
-  /** In the order of the operations. Returns how many keys each delete has removed. */
-  #write(): readonly number[] {
+  /** Writes in the order of the operations. */
+  #write(): NestedOutcome {
     const keyspace = this.#keyspace;
-    let [puts, deletes] = [0, 0];
+    // Why only now: the checks have removed expired keys, each with its own revision.
+    const before = { revision: keyspace.revision, logTime: keyspace.logTime };
+    let puts = 0;
+    let deletes = 0;
     for (const { kind } of this.#path) {
       if (kind === 'put') {
         const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
@@ -220,7 +223,13 @@ export class NestedRun {
         }
       }
     }
-    return this.#deletes.map(({ length }) => length);
+    return {
+      kind: 'nested',
+      before,
+      revision: keyspace.revision,
+      branches: this.#branches,
+      deleted: this.#deletes.map(({ length }) => length),
+    };
   }
 
   #rejected(code: RejectCode, detail: string): Rejected {
@@ -228,8 +237,8 @@ export class NestedRun {
   }
 }
 
-/** `keys` are in order. */
-function hasOneOf({ key, end }: Span, keys: readonly Uint8Array[]): boolean {
+/** `keys` must be sorted. */
+function containsAny({ key, end }: Span, keys: readonly Uint8Array[]): boolean {
   let [low, high] = [0, keys.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

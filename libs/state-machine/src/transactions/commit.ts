@@ -1,0 +1,30 @@
+/**
+ * Commits a transaction, flat or nested, once its operations are chosen and their keys are looked up.
+ *
+ * Invariants
+ *   1. All checks come before the first write. So if one operation is refused, none has an effect.
+ *   2. A refused transaction leaves its uploads staged. A committed one leaves none, in either branch.
+ *   3. All writes share one revision.
+ */
+import type { Keyspace } from '../keyspace.ts';
+import type { Outcome } from '../outcome.ts';
+import type { UploadedValues } from '../uploaded-values.ts';
+import { type KeyWrite, refusedByChecks, type WritePlan } from '../write-checks.ts';
+
+interface TransactionPlan extends WritePlan {
+  readonly uploads: UploadedValues | undefined;
+  /** Carries out the operations. It must not refuse any of them. */
+  readonly write: () => Outcome;
+}
+
+export function commitTransaction(
+  keyspace: Keyspace,
+  namespace: string,
+  writes: readonly KeyWrite[],
+  plan: TransactionPlan,
+): Outcome {
+  const refusal = refusedByChecks(keyspace, namespace, writes, plan);
+  if (refusal !== undefined) return refusal;
+  plan.uploads?.end();
+  return keyspace.atOnce(plan.write);
+}

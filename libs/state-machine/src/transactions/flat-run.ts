@@ -1,0 +1,161 @@
+/**
+ * Applies a flat transaction: it evaluates all comparisons, looks up the keys of the chosen operations,
+ * and commits them (`commit.ts`). The outcome has a result for each operation.
+ */
+import { encodeUtf8, type Revision } from '@kvstore/std';
+import type { Content } from '../commands/content.ts';
+import { type Compare, holds } from '../compare.ts';
+import type { KeyAtHand, NewValue } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
+import {
+  type FailedCompare,
+  type OperationResult,
+  type Outcome,
+  RejectCode,
+  type Rejected,
+  rejected,
+} from '../outcome.ts';
+import { stampTags } from '../stamps.ts';
+import type { ValueRecord } from '../stored-record.ts';
+import { isRejected, UploadedValues } from '../uploaded-values.ts';
+import { commitTransaction } from './commit.ts';
+import { earlierWrites } from './earlier-writes.ts';
+import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';
+
+/** A larger record is not stored with the outcome on every replica. The gateway reads it instead. */
+export const RECORD_BYTES_MAX = 1024;
+/** The limit for all records in one outcome. */
+export const RECORDS_BYTES_MAX = 16 * 1024;
+
+export function runFlatTransaction(
+  keyspace: Keyspace,
+  namespace: string,
+  { compares, success, failure }: FlatTransaction,
+): Outcome {
+  const failed = failedCompares(keyspace, namespace, compares);
+  const succeeded = failed.length === 0;
+  const operations = succeeded ? success : failure;
+  const named = uploadsOf(success, failure);
+  const uploads = named && new UploadedValues(keyspace, namespace, named);
+  // Why first: an expired key is removed here, with its own revision before that of the transaction.
+  const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
+  return commitTransaction(keyspace, namespace, steps, {
+    uploads,
+    resolveValues: () =>
+      resolveSums(keyspace, steps) ?? (uploads && resolveUploads(uploads, steps)),
+    changes: () => steps.map(writeOf),
+    namesOperations: steps.length > 1,
+    write: () => {
+      const results = runSteps(keyspace, steps, earlierWrites(operations));
+      return { kind: 'transaction', revision: keyspace.revision, succeeded, failed, results };
+    },
+  });
+}
+
+function failedCompares(
+  keyspace: Keyspace,
+  namespace: string,
+  compares: readonly Compare[],
+): readonly FailedCompare[] {
+  const failed: FailedCompare[] = [];
+  for (const [place, compare] of compares.entries()) {
+    const at = keyspace.touch(namespace, compare.key);
+    if (holds(compare, at.live, (length) => keyspace.valueUpTo(at, length))) continue;
+    const { modRevision = 0 as Revision, version = 0 } = at.live ?? {};
+    failed.push({ place, modRevision, version });
+  }
+  return failed;
+}
+
+/** An operation whose key was looked up. */
+interface Step {
+  readonly operation: Operation;
+  readonly at: KeyAtHand;
+  readonly lease: number | undefined;
+  /** The record that a get has found before the transaction, if it is small. */
+  readonly record: Uint8Array | undefined;
+  /** What a put or an addition stores. */
+  content: NewValue | undefined;
+  /** The result of an addition. */
+  sum: number;
+}
+
+function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): Step {
+  const at = keyspace.touch(namespace, operation.key);
+  let content: Content | undefined;
+  if (operation.kind === 'put') {
+    content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
+  }
+  const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
+  return { operation, at, lease: content?.lease, record, content, sum: 0 };
+}
+
+function writeOf(step: Step): Step | undefined {
+  return step.operation.kind === 'get' ? undefined : step;
+}
+
+/** Computes what the additions store. Returns the rejection if one of them is impossible. */
+function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined {
+  for (let place = 0; place < steps.length; place++) {
+    const step = steps[place] as Step;
+    const { operation, at } = step;
+    if (operation.kind !== 'add') continue;
+    const before = keyspace.recordOf(at);
+    step.sum = (before === undefined ? 0 : integerOf(before)) + operation.by;
+    if (!Number.isSafeInteger(step.sum)) {
+      const detail = `operation ${place}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
+      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
+    }
+    const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
+    const ttlMs = before === undefined ? operation.ttlMs : 'keep';
+    step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs };
+  }
+  return undefined;
+}
+
+/** Gives the puts their uploaded values. Returns the rejection if one of them is missing. */
+function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Rejected | undefined {
+  for (const step of steps) {
+    if (!isUploaded(step.operation)) continue;
+    const content = uploads.valueOf(step.content as NewValue, step.operation.uploaded);
+    if (isRejected(content)) return content;
+    step.content = content;
+  }
+  return undefined;
+}
+
+/** A result leaves out its record if the earlier ones have left no room for it. */
+function runSteps(
+  keyspace: Keyspace,
+  steps: readonly Step[],
+  earlier: readonly number[],
+): readonly OperationResult[] {
+  let room = RECORDS_BYTES_MAX;
+  return steps.map((step, place): OperationResult => {
+    const { operation, content } = step;
+    if (content !== undefined) {
+      const written = keyspace.put(step.at, content);
+      return operation.kind === 'put' ? written : { ...written, kind: 'added', value: step.sum };
+    }
+    if (operation.kind === 'delete') return keyspace.delete(step.at);
+    // A get looks its key up again only if the transaction has written it.
+    const { at, record } =
+      earlier[place] === -1 ? step : stepOf(keyspace, step.at.namespace, operation);
+    const fits = record !== undefined && record.length <= room;
+    if (fits) room -= record.length;
+    const modRevision = at.live?.modRevision ?? (0 as Revision);
+    return { kind: 'got', modRevision, record: fits ? record : undefined };
+  });
+}
+
+const INTEGER = /^-?\d{1,16}$/;
+
+/** NaN if the value is not an integer. */
+function integerOf({ value, contentEncoding }: ValueRecord): number {
+  if (value.length > 17 || contentEncoding !== undefined) return NaN;
+  // Why not decoded as UTF-8: bytes that are not valid must not throw.
+  const text = String.fromCharCode(...value);
+  const number = INTEGER.test(text) ? Number(text) : NaN;
+  // Why: above 2^53-1 the number was rounded, and a small sum would hide that.
+  return Number.isSafeInteger(number) ? number : NaN;
+}

@@ -1,0 +1,98 @@
+/**
+ * The format of the operations of a flat transaction, and the feature level that they need.
+ *
+ *   operation: u8 kind · u16+key · put, stamped put: content · more · add: integer
+ *              · uploaded put: content · more · uploaded (`uploaded-values.ts`)
+ *              · expiring add: integer · u64 ttl ms
+ */
+import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
+import {
+  contentLevel,
+  readContent,
+  readInteger,
+  readKey,
+  readMore,
+  writeContent,
+  writeInteger,
+  writeMore,
+} from '../commands/wire-fields.ts';
+import { ETCD_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
+import { STAMPS_LEVEL } from '../stamps.ts';
+import { UploadReader, writeUploaded } from '../uploaded-values.ts';
+import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
+
+const OperationKind = {
+  put: 1,
+  delete: 2,
+  get: 3,
+  add: 4,
+  stampedPut: 5,
+  uploadedPut: 6,
+  expiringAdd: 7,
+} as const;
+
+export function levelOfOperations(operations: readonly Operation[]): number {
+  let level = 2;
+  for (const each of operations) {
+    if (isExpiringAdd(each)) return PATCH_LEVEL;
+    if (each.kind !== 'put') continue;
+    if (each.uploaded !== undefined) level = ETCD_LEVEL;
+    level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
+  }
+  return level;
+}
+
+export function writeOperations(writer: ByteWriter, operations: readonly Operation[]): void {
+  writer.u16(operations.length);
+  for (const each of operations) writeOperation(writer, each);
+}
+
+function writeOperation(writer: ByteWriter, operation: Operation): void {
+  writer.u8(numberOf(operation)).bytes16(operation.key);
+  if (operation.kind === 'put') {
+    writeContent(writer, operation);
+    writeMore(writer, operation);
+    if (operation.uploaded !== undefined) writeUploaded(writer, operation.uploaded);
+  } else if (operation.kind === 'add') {
+    writeInteger(writer, operation.by);
+    if (operation.ttlMs !== undefined) writer.u64(operation.ttlMs);
+  }
+}
+
+function numberOf(operation: Operation): number {
+  if (isExpiringAdd(operation)) return OperationKind.expiringAdd;
+  if (operation.kind !== 'put') return OperationKind[operation.kind];
+  if (operation.uploaded !== undefined) return OperationKind.uploadedPut;
+  return operation.isStamped ? OperationKind.stampedPut : OperationKind.put;
+}
+
+export function readOperation(
+  reader: ByteReader,
+  level: number,
+  uploads: UploadReader | undefined,
+): Operation {
+  const kind = reader.u8();
+  const key = readKey(reader);
+  if (kind === OperationKind.stampedPut && level >= STAMPS_LEVEL) {
+    return { kind: 'put', key, ...readMore(reader, readContent(reader), level), isStamped: true };
+  }
+  if (kind === OperationKind.uploadedPut && uploads !== undefined) {
+    const content = readMore(reader, readContent(reader), level);
+    return { kind: 'put', key, ...content, uploaded: uploads.next() };
+  }
+  if (kind === OperationKind.expiringAdd && level >= PATCH_LEVEL) {
+    return { kind: 'add', key, by: readInteger(reader), ttlMs: reader.u64() };
+  }
+  switch (kind) {
+    case OperationKind.put:
+      return putOperation(key, readMore(reader, readContent(reader), level));
+    case OperationKind.delete:
+      return { kind: 'delete', key };
+    case OperationKind.get:
+      return { kind: 'get', key };
+    case OperationKind.add:
+      return { kind: 'add', key, by: readInteger(reader) };
+    default:
+      throw new DecodeError(`unknown kind of operation ${kind}`);
+  }
+}

@@ -1,0 +1,59 @@
+/** The operations of a flat transaction, which is the transaction of our own API. */
+import type { Content } from '../commands/content.ts';
+import type { Compare } from '../compare.ts';
+import type { Uploaded } from '../uploaded-values.ts';
+
+export interface FlatTransaction {
+  /** If all of them hold, `success` is carried out, otherwise `failure`. */
+  readonly compares: readonly Compare[];
+  /** A list writes each key at most once. */
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
+}
+
+export type Operation =
+  /** `isStamped`: apply sets its tags (`stamps.ts`). Such a put is not `uploaded`. */
+  | ({
+      readonly kind: 'put';
+      readonly key: Uint8Array;
+      readonly isStamped?: true;
+      readonly uploaded?: Uploaded;
+    } & Content)
+  | { readonly kind: 'delete'; readonly key: Uint8Array }
+  /** Sees the effects of the operations before it. */
+  | { readonly kind: 'get'; readonly key: Uint8Array }
+  /**
+   * Adds to a decimal integer in the value. A missing key counts as 0. Other attributes of the key
+   * stay. `ttlMs` applies only if the addition creates the key.
+   */
+  | {
+      readonly kind: 'add';
+      readonly key: Uint8Array;
+      readonly by: number;
+      readonly ttlMs?: number | undefined;
+    };
+
+/** All puts have one shape, and are made without a spread: both matter to their speed. */
+export function putOperation(key: Uint8Array, content: Content): Operation {
+  const { value, contentType, tags, ttlMs, contentEncoding, lease } = content;
+  return { kind: 'put', key, value, contentType, tags, ttlMs, contentEncoding, lease };
+}
+
+export function isUploaded(
+  operation: Operation,
+): operation is Operation & Content & { readonly uploaded: Uploaded } {
+  return operation.kind === 'put' && operation.uploaded !== undefined;
+}
+
+export function isExpiringAdd(operation: Operation): boolean {
+  return operation.kind === 'add' && operation.ttlMs !== undefined;
+}
+
+/** Returns undefined if no operation names an upload. */
+export function uploadsOf(
+  success: readonly Operation[],
+  failure: readonly Operation[],
+): readonly Uploaded[] | undefined {
+  if (!success.some(isUploaded) && !failure.some(isUploaded)) return undefined;
+  return [...success, ...failure].filter(isUploaded).map(({ uploaded }) => uploaded);
+}
