@@ -130,9 +130,9 @@ export {
 } from './formats/usage-query.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
-export { ArrayElements } from './indexes/array-elements.ts';
-export { type IndexQuery, type IndexResult, runIndexQuery } from './indexes/index-query.ts';
-export { indexedOf, refusedByIndex, termText, violatedIndex } from './indexes/index-refusals.ts';
+export { ArrayElements } from '../../features/src/indexes/apply/array-elements.ts';
+export { type IndexQuery, type IndexResult, runIndexQuery } from './formats/index-query.ts';
+export { indexedOf, refusedByIndex, termText, violatedIndex } from '../../features/src/indexes/apply/index-refusals.ts';
 export {
   decodeIndexSpec,
   encodeIndexSpec,
@@ -148,11 +148,11 @@ export {
   invalidIndexSpec,
   levelOfIndex,
   parseField,
-} from './indexes/index-spec.ts';
-export { decodeIndexState, type IndexState } from './indexes/index-state.ts';
-export { setIndex, stepIndexes } from './indexes/index-steps.ts';
-export { type IndexSummary, IndexTable } from './indexes/index-table.ts';
-export { TermReader } from './indexes/terms.ts';
+} from './formats/index-spec.ts';
+export { decodeIndexState, type IndexState } from '../../features/src/indexes/apply/index-state.ts';
+export { setIndex, stepIndexes } from '../../features/src/indexes/apply/index-steps.ts';
+export { type IndexSummary, IndexTable } from '../../features/src/indexes/apply/index-table.ts';
+export { TermReader } from '../../features/src/indexes/apply/terms.ts';
 export { JsonScanner } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { Growth, KeyAtHand, NewValue } from './key-change.ts';

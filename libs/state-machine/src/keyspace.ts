@@ -21,7 +21,7 @@ import { CompactionMarks } from './compaction-marks.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
-import { encodeBareRecord } from './indexes/index-rows.ts';
+import { encodeBareRecord } from '../../features/src/indexes/apply/index-rows.ts';
 import type { KeyAtHand, NewValue } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import type { LeaseTable } from './lease-table.ts';

@@ -6,7 +6,7 @@ import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, decodeUtf8, encodeUtf8, revision, SeededRandom } from '@kvstore/std';
 import { amount, range } from '@kvstore/testing';
 import { quota } from '../definitions.test-support.ts';
-import { addIndex, found, indexQuery, settle } from '../indexes/indexes.test-support.ts';
+import { addIndex, found, indexQuery, settle } from '../indexes.test-support.ts';
 import { put, write } from '../machine.test-support.ts';
 import { type Outcome, RejectCode } from '../outcome.ts';
 import type { ReadPoint } from '../queries/read-point.ts';

@@ -4,7 +4,7 @@ import { decodeQuota } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
 import { quota } from '../definitions.test-support.ts';
-import { indexQuery } from '../indexes/indexes.test-support.ts';
+import { indexQuery } from '../indexes.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 

@@ -1,7 +1,7 @@
 /** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
 import { ACTIVE_LEVEL } from '../formats/active-state.ts';
 import { ETCD_LEVEL } from '../feature-level.ts';
-import { levelOfIndexQuery } from '../indexes/index-query.ts';
+import { levelOfIndexQuery } from '../formats/index-query.ts';
 import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
 import type { Query } from './query.ts';

@@ -31,7 +31,7 @@ import {
   readIndexQuery,
   readIndexResult,
   writeIndexQuery,
-} from '../indexes/index-query.ts';
+} from '../formats/index-query.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';

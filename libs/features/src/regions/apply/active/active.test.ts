@@ -7,7 +7,7 @@ import {
   addIndex,
   found,
   indexQuery,
-} from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
+} from '../../../../../state-machine/src/indexes.test-support.ts';
 import { del, put, write } from '../../../../../state-machine/src/machine.test-support.ts';
 import { SCHEMA_KIND } from '../../../schemas/apply/schema-digests.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';

@@ -20,7 +20,7 @@ import {
   addIndex,
   found,
   indexQuery,
-} from '../../../../../state-machine/src/indexes/indexes.test-support.ts';
+} from '../../../../../state-machine/src/indexes.test-support.ts';
 import {
   del,
   put,

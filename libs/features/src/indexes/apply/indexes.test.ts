@@ -4,14 +4,14 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
-import type { Command } from '../commands/command.ts';
-import type { Operation } from '../transactions/operation.ts';
-import { quota } from '../definitions.test-support.ts';
-import { del, put, putUpload, TestMachine, write } from '../machine.test-support.ts';
-import { RejectCode } from '../outcome.ts';
-import { decodeResult } from '../queries/query.ts';
-import { startOver } from '../restore/start-over.ts';
-import { INDEXES_LEVEL } from './index-spec.ts';
+import type { Command } from '../../../../state-machine/src/commands/command.ts';
+import type { Operation } from '../../../../state-machine/src/transactions/operation.ts';
+import { quota } from '../../../../state-machine/src/definitions.test-support.ts';
+import { del, put, putUpload, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
+import { RejectCode } from '../../../../state-machine/src/outcome.ts';
+import { decodeResult } from '../../../../state-machine/src/queries/query.ts';
+import { startOver } from '../../../../state-machine/src/restore/start-over.ts';
+import { INDEXES_LEVEL } from '../../../../state-machine/src/formats/index-spec.ts';
 import { IndexTable } from './index-table.ts';
 import {
   addIndex,
@@ -21,7 +21,7 @@ import {
   removeIndex,
   settle,
   stateOf,
-} from './indexes.test-support.ts';
+} from '../../../../state-machine/src/indexes.test-support.ts';
 
 const UNIQUE = addIndex('mail', ['/mail'], { isUnique: true });
 const TAKEN = { code: RejectCode.uniqueViolation };

@@ -1,8 +1,8 @@
 /** The scanner and the terms, compared with `JSON.parse` and with arithmetic. */
 import { compareBytes, encodeUtf8 } from '@kvstore/std';
 import { type Dice, forSeeds, jsonLike } from '@kvstore/testing';
-import { type IndexField, parseField } from './index-spec.ts';
-import { JsonScanner } from '../json-scanner.ts';
+import { type IndexField, parseField } from '../../../../state-machine/src/formats/index-spec.ts';
+import { JsonScanner } from '../../../../state-machine/src/json-scanner.ts';
 import { TermReader } from './terms.ts';
 
 const POINTERS = ['/a', '/0', '/a/a', '/a/0', '/1/a', '/', '/b', '/é', '/😀', '/~1', '/\n', '/1/1'];

@@ -7,9 +7,9 @@
  * what replicas have already compared (`state-sum.ts`).
  */
 import { prefixEnd } from '@kvstore/std';
-import type { DefinitionId } from '../definition-table.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { decodeRecord } from '../stored-record.ts';
+import type { DefinitionId } from '../../../../state-machine/src/definition-table.ts';
+import type { Keyspace } from '../../../../state-machine/src/keyspace.ts';
+import { decodeRecord } from '../../../../state-machine/src/stored-record.ts';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
 import type { IndexState } from './index-state.ts';

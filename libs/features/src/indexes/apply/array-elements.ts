@@ -2,7 +2,7 @@
  * The values that a field with `each:` takes from an array. Its path is a JSON pointer to the array. After
  * a segment `*`, it may continue with a pointer into each element.
  */
-import { JsonScanner } from '../json-scanner.ts';
+import { JsonScanner } from '../../../../state-machine/src/json-scanner.ts';
 
 /** Bounds the rows that one write adds to an index. It must never change. */
 const ELEMENTS_MAX = 256;

@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kv
 import { isKey, isNamespace } from '../command-validity.ts';
 import type { DefinitionId } from '../definition-table.ts';
 import { utf8Length } from '../fixed-fields.ts';
-import { splitAtWildcards } from './array-elements.ts';
+import { splitAtWildcards } from '../../../features/src/indexes/apply/array-elements.ts';
 import { DEPTH_MAX } from '../json-scanner.ts';
 
 export const INDEX_KIND = 'index';

@@ -7,11 +7,11 @@
  *      query. That depends only on its value, so it comes once however the result is paged.
  */
 import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import { newestVersionKey, setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import type { ReadPoint } from '../queries/read-point.ts';
-import type { Slice } from '../queries/slice.ts';
-import { decodeRecord, isValueRecord, readExpiresAt, type ValueRecord } from '../stored-record.ts';
+import { newestVersionKey, setRevision, versionPrefixLength } from '../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
+import type { ReadPoint } from '../../../../state-machine/src/queries/read-point.ts';
+import type { Slice } from '../../../../state-machine/src/queries/slice.ts';
+import { decodeRecord, isValueRecord, readExpiresAt, type ValueRecord } from '../../../../state-machine/src/stored-record.ts';
 import { termText } from './index-refusals.ts';
 import { type RowBounds, RowWalk } from './index-rows.ts';
 import type { Index } from './index-table.ts';

@@ -24,15 +24,15 @@ import { RangeResult } from '../queries/range-result.ts';
 import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
 import { RESULT_BYTES_MAX } from '../queries/result.ts';
 import type { Slice } from '../queries/slice.ts';
-import type { RowBounds } from './index-rows.ts';
+import type { RowBounds } from '../../../features/src/indexes/apply/index-rows.ts';
 import {
   decodeIndexSpec,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
   type IndexSpec,
 } from './index-spec.ts';
-import type { Index, IndexTable } from './index-table.ts';
-import { MatchWalk } from './match-walk.ts';
+import type { Index, IndexTable } from '../../../features/src/indexes/apply/index-table.ts';
+import { MatchWalk } from '../../../features/src/indexes/apply/match-walk.ts';
 
 /** Why not a part of `Source`: indexes are built on the walks that queries have. */
 interface IndexedSource {

@@ -10,11 +10,11 @@
  *   4. Between two entries, the store has what memory has.
  */
 import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import type { DefinitionId, DefinitionTable } from '../definition-table.ts';
-import { readU64 } from '../fixed-fields.ts';
-import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import { decodeRecord, readValueLength } from '../stored-record.ts';
+import type { DefinitionId, DefinitionTable } from '../../../../state-machine/src/definition-table.ts';
+import { readU64 } from '../../../../state-machine/src/fixed-fields.ts';
+import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from '../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
+import { decodeRecord, readValueLength } from '../../../../state-machine/src/stored-record.ts';
 import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
 import {
   decodeIndexSpec,
@@ -22,7 +22,7 @@ import {
   INDEX_OPTIONS_LEVEL,
   INDEXES_PER_NAMESPACE_MAX,
   type IndexSpec,
-} from './index-spec.ts';
+} from '../../../../state-machine/src/formats/index-spec.ts';
 import { decodeIndexState, encodeIndexState, type IndexState } from './index-state.ts';
 import { type Indexable, TermReader } from './terms.ts';
 

@@ -5,21 +5,21 @@
  */
 import { decodeUtf8, encodeUtf8, logIndex, logTimeMs, revision, term } from '@kvstore/std';
 import { amount, type Dice, forSeeds, range } from '@kvstore/testing';
-import type { Command } from '../commands/command.ts';
-import type { Operation } from '../transactions/operation.ts';
-import { keptPairs } from '../kept-pairs.ts';
-import { del, put, TestMachine, write } from '../machine.test-support.ts';
-import { hex, type MemoryStore } from '../memory-store.test-support.ts';
-import { decodeIdentity, identityOf, isSameKey, Space, VERSIONS_START } from '../ordered-keys.ts';
-import { RejectCode } from '../outcome.ts';
-import { decodeResult } from '../queries/query.ts';
-import type { RangeQuery } from '../queries/range.ts';
-import type { ReadPoint } from '../queries/read-point.ts';
-import type { AppliedEntry } from '../state-machine.ts';
-import { STATE_START, StateSum, type SumPoint } from '../state-sum.ts';
-import { checkStore } from '../store-check.test-support.ts';
-import { isValueRecord, type ValueRecord } from '../stored-record.ts';
-import type { IndexQuery } from './index-query.ts';
+import type { Command } from '../../../../state-machine/src/commands/command.ts';
+import type { Operation } from '../../../../state-machine/src/transactions/operation.ts';
+import { keptPairs } from '../../../../state-machine/src/kept-pairs.ts';
+import { del, put, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
+import { hex, type MemoryStore } from '../../../../state-machine/src/memory-store.test-support.ts';
+import { decodeIdentity, identityOf, isSameKey, Space, VERSIONS_START } from '../../../../state-machine/src/ordered-keys.ts';
+import { RejectCode } from '../../../../state-machine/src/outcome.ts';
+import { decodeResult } from '../../../../state-machine/src/queries/query.ts';
+import type { RangeQuery } from '../../../../state-machine/src/queries/range.ts';
+import type { ReadPoint } from '../../../../state-machine/src/queries/read-point.ts';
+import type { AppliedEntry } from '../../../../state-machine/src/state-machine.ts';
+import { STATE_START, StateSum, type SumPoint } from '../../../../state-machine/src/state-sum.ts';
+import { checkStore } from '../../../../state-machine/src/store-check.test-support.ts';
+import { isValueRecord, type ValueRecord } from '../../../../state-machine/src/stored-record.ts';
+import type { IndexQuery } from '../../../../state-machine/src/formats/index-query.ts';
 import {
   addIndex,
   counted,
@@ -27,7 +27,7 @@ import {
   indexQuery,
   removeIndex,
   stateOf,
-} from './indexes.test-support.ts';
+} from '../../../../state-machine/src/indexes.test-support.ts';
 
 const INDEXES = {
   mail: { fields: ['/mail'], prefix: 'u/', isUnique: true },

@@ -24,12 +24,12 @@ import {
   setRevision,
   userKeyOf,
   versionPrefixLength,
-} from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import { KeyWalk } from '../queries/key-walk.ts';
-import { Slice } from '../queries/slice.ts';
-import { Scratch } from '../scratch.ts';
-import { decodeRecord, encodeTombstone, encodeValueRecord } from '../stored-record.ts';
+} from '../../../../state-machine/src/ordered-keys.ts';
+import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
+import { KeyWalk } from '../../../../state-machine/src/queries/key-walk.ts';
+import { Slice } from '../../../../state-machine/src/queries/slice.ts';
+import { Scratch } from '../../../../state-machine/src/scratch.ts';
+import { decodeRecord, encodeTombstone, encodeValueRecord } from '../../../../state-machine/src/stored-record.ts';
 
 /** What an index has for one key. */
 export interface Row {

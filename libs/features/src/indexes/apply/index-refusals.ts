@@ -5,9 +5,9 @@
  * A refusal names no other key and no term: the writer may not be allowed to read them.
  */
 import { equalBytes } from '@kvstore/std';
-import type { KeyAtHand } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { RejectCode, type Rejected, rejected } from '../outcome.ts';
+import type { KeyAtHand } from '../../../../state-machine/src/key-change.ts';
+import type { Keyspace } from '../../../../state-machine/src/keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../../../../state-machine/src/outcome.ts';
 import { termsOnlyIn } from './index-rows.ts';
 import { type Index, type IndexedKey, IndexTable, nextRow } from './index-table.ts';
 import type { Indexable } from './terms.ts';

@@ -12,12 +12,12 @@
  * All of this is part of a feature level, and must never change.
  */
 import { ByteWriter, compareBytes, decodeUtf8, encodeUtf8, equalBytes } from '@kvstore/std';
-import type { Tag } from '../commands/write.ts';
-import type { Chunks } from '../stored-record.ts';
+import type { Tag } from '../../../../state-machine/src/commands/write.ts';
+import type { Chunks } from '../../../../state-machine/src/stored-record.ts';
 import { ArrayElements } from './array-elements.ts';
 import { foldCase } from './case-folding.ts';
-import { fieldText, type IndexField } from './index-spec.ts';
-import { JsonScanner, numberEnd, unescaped } from '../json-scanner.ts';
+import { fieldText, type IndexField } from '../../../../state-machine/src/formats/index-spec.ts';
+import { JsonScanner, numberEnd, unescaped } from '../../../../state-machine/src/json-scanner.ts';
 
 /** Of one field, as text. */
 const FIELD_BYTES_MAX = 256;
