@@ -2,7 +2,6 @@
  * What a log of an earlier feature level means never changes: two builds that apply one command differently lose
  * data. `testdata/feature-levels` has a log of each level, and what it leaves in the store.
  */
-import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,8 +14,10 @@ import {
   encodeEntryBody,
 } from '@kvstore/contract';
 import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
+import { indexId } from '@kvstore/features/indexes/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeActiveParts } from '@kvstore/features/regions/apply';
+import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
 import {
   ACTIVE_LEVEL,
   type ActiveAction,
@@ -35,7 +36,6 @@ import {
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
-  indexId,
   type IndexSpec,
   LEASE_IMPORT_LEVEL,
   levelOfChange,

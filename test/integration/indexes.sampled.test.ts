@@ -1,12 +1,7 @@
 /** Indexes in a cluster: the leader drives a build through writes and restarts, and replicas stay equal. */
 import { type ClusterClient, Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import {
-  decodeIndexState,
-  encodeIndexSpec,
-  INDEXES_LEVEL,
-  indexId,
-  type IndexQuery,
-} from '@kvstore/state-machine';
+import { decodeIndexState, indexId } from '@kvstore/features/indexes/apply';
+import { encodeIndexSpec, INDEXES_LEVEL, type IndexQuery } from '@kvstore/state-machine';
 import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
 import { amount, Dice, eventually, LocalCluster, range } from '@kvstore/testing';
 import { lastingStores } from '../support/lasting-stores.ts';

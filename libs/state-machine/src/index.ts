@@ -7,6 +7,7 @@
  */
 export { ACCESS_DOCUMENT_BYTES_MAX, type StoredRules } from './access-rules.ts';
 export type { ApplyFeature } from './apply-feature.ts';
+export { encodeBareRecord } from './bare-record.ts';
 export { invalidContent, isKey, isNamespace } from './command-validity.ts';
 export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
 export {
@@ -72,7 +73,7 @@ export {
   REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
 } from './feature-level.ts';
-export { readU64, u64Bytes } from './fixed-fields.ts';
+export { readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
 export type {
   ActiveAction,
   ActiveActiveCommand,
@@ -89,6 +90,7 @@ export {
   writeActiveState,
 } from './formats/active-state.ts';
 export { holdName, isHoldName } from './formats/hold-name.ts';
+export { violatedIndex } from './formats/index-violation.ts';
 export type { MirrorApplyCommand } from './formats/mirror-apply.ts';
 export type {
   FollowAction,
@@ -130,32 +132,19 @@ export {
 } from './formats/usage-query.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
-export { ArrayElements } from '../../features/src/indexes/apply/array-elements.ts';
-export { type IndexQuery, type IndexResult, runIndexQuery } from './formats/index-query.ts';
-export { indexedOf, refusedByIndex, termText, violatedIndex } from '../../features/src/indexes/apply/index-refusals.ts';
+export { type IndexQuery, type IndexResult, writeIndexResultHead } from './formats/index-query.ts';
 export {
   decodeIndexSpec,
   encodeIndexSpec,
-  fieldText,
-  INDEX_KIND,
+  INDEX_FIELD_TYPES,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
-  INDEXES_PER_NAMESPACE_MAX,
   type IndexField,
-  indexId,
   type IndexSpec,
-  invalidIndex,
-  invalidIndexSpec,
-  levelOfIndex,
-  parseField,
 } from './formats/index-spec.ts';
-export { decodeIndexState, type IndexState } from '../../features/src/indexes/apply/index-state.ts';
-export { setIndex, stepIndexes } from '../../features/src/indexes/apply/index-steps.ts';
-export { type IndexSummary, IndexTable } from '../../features/src/indexes/apply/index-table.ts';
-export { TermReader } from '../../features/src/indexes/apply/terms.ts';
-export { JsonScanner } from './json-scanner.ts';
+export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
-export type { Growth, KeyAtHand, NewValue } from './key-change.ts';
+export type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';
 export { Keyspace, type ReadResult } from './keyspace.ts';
 export { after } from './log-time.ts';
 export {
@@ -178,8 +167,11 @@ export {
   namespaceKey,
   namespacePrefix,
   newestVersionKey,
+  RESERVED,
+  setRevision,
   Space,
   System,
+  systemKey,
   userKeyOf,
   versionPrefixLength,
   writeAsciiText,
@@ -211,6 +203,7 @@ export type { Change, ChangePosition, ChangesQuery, ChangesResult } from './quer
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
 export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
+export { ItemWriter } from './queries/item-writer.ts';
 export { KeyWalk } from './queries/key-walk.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
@@ -248,6 +241,7 @@ export {
   type RetentionRule,
   REVISIONS_AHEAD,
 } from './retention.ts';
+export { Scratch } from './scratch.ts';
 export { compareStamps, type Stamp, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
 export {
   type AppliedEntry,
@@ -266,7 +260,10 @@ export {
 export {
   type Chunks,
   decodeRecord,
+  encodeTombstone,
   encodeValueRecord,
+  isValueRecord,
+  readExpiresAt,
   readModRevision,
   readValueLength,
   readVersion,

@@ -1,11 +1,11 @@
 /** For tests: commands that add and remove indexes, and queries of them. */
+import { decodeIndexState, INDEX_KIND, indexId, parseField } from '@kvstore/features/indexes/apply';
 import { assert, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { change, definitionsOf } from './definitions.test-support.ts';
+import type { IndexQuery, IndexResult } from './formats/index-query.ts';
+import { encodeIndexSpec, type IndexField } from './formats/index-spec.ts';
 import type { TestMachine } from './machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery } from './queries/query.ts';
-import type { IndexQuery, IndexResult } from './formats/index-query.ts';
-import { encodeIndexSpec, INDEX_KIND, type IndexField, indexId, parseField } from './formats/index-spec.ts';
-import { decodeIndexState } from '../../features/src/indexes/apply/index-state.ts';
 
 export function addIndex(name: string, fields: string[], { prefix = '', isUnique = false } = {}) {
   const parsed = fields.map((field) => parseField(field) as IndexField);

@@ -16,12 +16,12 @@
  */
 import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
+import { encodeBareRecord } from './bare-record.ts';
 import { isKey, isNamespace } from './command-validity.ts';
 import { CompactionMarks } from './compaction-marks.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
-import { encodeBareRecord } from '../../features/src/indexes/apply/index-rows.ts';
 import type { KeyAtHand, NewValue } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import type { LeaseTable } from './lease-table.ts';

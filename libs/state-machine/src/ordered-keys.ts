@@ -319,22 +319,6 @@ export function namespaceKey(kind: number, namespace: string): Uint8Array {
   return bytes;
 }
 
-export function indexStateKey(namespace: string, name: string): Uint8Array {
-  const bytes = new Uint8Array(2 + asciiTextLength(namespace) + asciiTextLength(name));
-  bytes[1] = System.indexState;
-  writeAsciiText(bytes, writeAsciiText(bytes, 2, namespace), name);
-  return bytes;
-}
-
-export function droppedRowsKey(id: number): Uint8Array {
-  return systemKey(System.droppedRows, id);
-}
-
-export const DROPPED_ROWS = {
-  from: droppedRowsKey(0),
-  to: Uint8Array.of(Space.system, System.droppedRows + 1),
-} as const;
-
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);
 
 export function leaseKey(lease: number): Uint8Array {
@@ -390,7 +374,7 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
 /** 00 · u8 kind · u64 number, and room for `more` bytes. */
-function systemKey(kind: number, number: number, more = 0): Uint8Array {
+export function systemKey(kind: number, number: number, more = 0): Uint8Array {
   const bytes = new Uint8Array(10 + more);
   bytes[1] = kind;
   writeU64(bytes, 2, number);

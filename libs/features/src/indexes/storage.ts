@@ -1,8 +1,8 @@
 /** What a storage reports about indexes. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import { type IndexSummary, IndexTable } from '@kvstore/state-machine';
 import type { StorageFeature } from '../storage-feature.ts';
+import { type IndexSummary, IndexTable } from './apply/index-table.ts';
 
 export const indexReports: StorageFeature = { observe: observeIndexes };
 

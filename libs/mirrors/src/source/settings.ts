@@ -1,12 +1,7 @@
 /** The rule for history and the definitions, as a standby gets them. */
+import { decodeIndexState, INDEX_KIND } from '@kvstore/features/indexes/apply';
 import { cursorAfter, decodeSink, encodeSink, type Sink } from '@kvstore/sinks';
-import {
-  decodeIndexState,
-  type FoundDefinition,
-  INDEX_KIND,
-  type MirrorItem,
-  SINK_KIND,
-} from '@kvstore/state-machine';
+import { type FoundDefinition, type MirrorItem, SINK_KIND } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
 import { ask, type MirrorClient } from '../store.ts';
 

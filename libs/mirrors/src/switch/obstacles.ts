@@ -4,7 +4,8 @@
  */
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
-import { INDEX_KIND, isHoldName } from '@kvstore/state-machine';
+import { INDEX_KIND } from '@kvstore/features/indexes/apply';
+import { isHoldName } from '@kvstore/state-machine';
 import type { Peer } from '../peer.ts';
 import { phaseOf } from '../source/settings.ts';
 import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../store.ts';

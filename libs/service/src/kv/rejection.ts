@@ -1,5 +1,5 @@
 /** Converts a rejection by the cluster to a `Failure`, the same for every protocol. */
-import { failure, type Failure } from '@kvstore/contract';
+import { type Failure, failure } from '@kvstore/contract';
 import { RejectCode, type Rejected, violatedIndex } from '@kvstore/state-machine';
 import { assertNever } from '@kvstore/std';
 

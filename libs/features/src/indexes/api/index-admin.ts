@@ -14,20 +14,21 @@ import {
 } from '@kvstore/service';
 import {
   decodeIndexSpec,
-  decodeIndexState,
   type DefinitionId,
   encodeIndexSpec,
-  fieldText,
   type FoundDefinition,
-  INDEX_KIND,
   type IndexField,
-  indexId,
   type IndexSpec,
-  type IndexState,
-  invalidIndexSpec,
-  parseField,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
+import {
+  fieldText,
+  INDEX_KIND,
+  indexId,
+  invalidIndexSpec,
+  parseField,
+} from '../apply/index-definition.ts';
+import { decodeIndexState, type IndexState } from '../apply/index-state.ts';
 import { indexName, indexNotFound, refusalOfKeys } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;

@@ -2,7 +2,7 @@
  * The values that a field with `each:` takes from an array. Its path is a JSON pointer to the array. After
  * a segment `*`, it may continue with a pointer into each element.
  */
-import { JsonScanner } from '../../../../state-machine/src/json-scanner.ts';
+import { JsonScanner } from '@kvstore/state-machine';
 
 /** Bounds the rows that one write adds to an index. It must never change. */
 const ELEMENTS_MAX = 256;
@@ -32,8 +32,9 @@ export class ArrayElements {
     for (const element of elements) {
       const problem = scanner.scan(element);
       if (problem !== undefined) return `has an element that ${problem}`;
-      if (scanner.starts[0] !== -1)
+      if (scanner.starts[0] !== -1) {
         values.push(element.subarray(scanner.starts[0], scanner.ends[0]));
+      }
     }
     return values;
   }

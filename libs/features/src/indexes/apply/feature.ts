@@ -1,13 +1,10 @@
 /** Indexes in the state machine: it builds them, keeps their rows in step with the keys, and searches them. */
-import {
-  type ApplyFeature,
-  indexedOf,
-  IndexTable,
-  refusedByIndex,
-  runIndexQuery,
-  stepIndexes,
-} from '@kvstore/state-machine';
+import type { ApplyFeature } from '@kvstore/state-machine';
 import { indexKind } from './index-kind.ts';
+import { indexedOf, refusedByIndex } from './index-refusals.ts';
+import { stepIndexes } from './index-steps.ts';
+import { IndexTable } from './index-table.ts';
+import { runIndexQuery } from './run-query.ts';
 
 export const indexes: ApplyFeature = {
   definitionKinds: [indexKind],
@@ -17,7 +14,7 @@ export const indexes: ApplyFeature = {
       tables: [table],
       queries: {
         index: (query, { at, slice, writer }) =>
-          runIndexQuery({ store, indexes: table }, query, at, slice, writer),
+          runIndexQuery(store, table.find(query.namespace, query.name), query, at, slice, writer),
       },
       beginEntry(hasCommands) {
         if (!hasCommands) stepIndexes(keyspace);

@@ -1,16 +1,14 @@
 /** How the store treats the definitions of indexes. */
+import { decodeIndexSpec, type DefinitionKind, INDEXES_LEVEL } from '@kvstore/state-machine';
+import { equalBytes } from '@kvstore/std';
 import {
-  decodeIndexSpec,
-  type DefinitionKind,
   INDEX_KIND,
-  INDEXES_LEVEL,
   INDEXES_PER_NAMESPACE_MAX,
-  IndexTable,
   invalidIndex,
   levelOfIndex,
-  setIndex,
-} from '@kvstore/state-machine';
-import { equalBytes } from '@kvstore/std';
+} from './index-definition.ts';
+import { setIndex } from './index-steps.ts';
+import { IndexTable } from './index-table.ts';
 import { checkIndexable } from './restore-check.ts';
 
 export const indexKind: DefinitionKind = {

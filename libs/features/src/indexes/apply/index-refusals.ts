@@ -4,19 +4,17 @@
  *
  * A refusal names no other key and no term: the writer may not be allowed to read them.
  */
+import {
+  type KeyAtHand,
+  type KeyChanges,
+  type Keyspace,
+  RejectCode,
+  type Rejected,
+  rejected,
+} from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
-import type { KeyAtHand } from '../../../../state-machine/src/key-change.ts';
-import type { Keyspace } from '../../../../state-machine/src/keyspace.ts';
-import { RejectCode, type Rejected, rejected } from '../../../../state-machine/src/outcome.ts';
 import { termsOnlyIn } from './index-rows.ts';
 import { type Index, type IndexedKey, IndexTable, nextRow } from './index-table.ts';
-import type { Indexable } from './terms.ts';
-
-export interface IndexedWrite {
-  readonly at: KeyAtHand;
-  /** Undefined: the key is deleted. */
-  readonly content: Indexable | undefined;
-}
 
 /** The rows of a key, as `IndexTable.lookUp` has found them. */
 export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
@@ -24,19 +22,18 @@ export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
 }
 
 /**
- * For writes of one namespace that share a revision. Only their result counts, so two keys can swap
- * their terms. Undefined among them: an operation that writes nothing. `namesPlaces`: they
- * are the operations of a request, in order.
+ * Checks writes of one namespace that share a revision. Only their combined result counts, so two keys
+ * can swap their terms. With `namesOperations`, a refusal names the position of the write.
  */
 export function refusedByIndex(
   keyspace: Keyspace,
-  writes: readonly (IndexedWrite | undefined)[],
-  namesPlaces: boolean,
+  writes: KeyChanges,
+  namesOperations: boolean,
 ): Rejected | undefined {
   const claims = new Set<string>();
   for (const [place, write] of writes.entries()) {
     if (write?.content === undefined) continue;
-    const where = namesPlaces ? `operation ${place}: ` : '';
+    const where = namesOperations ? `operation ${place}: ` : '';
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
       const row = nextRow(indexed, write.content);
@@ -45,19 +42,18 @@ export function refusedByIndex(
         return rejected(RejectCode.notIndexable, keyspace.revision, detail);
       }
       if (row === undefined || !index.spec.isUnique) continue;
-      const isTwice =
-        writes.length > 1 && !row.terms.every((term) => isFirstClaim(claims, index, term));
+
       const added = termsOnlyIn(row, indexed.row);
-      if (isTwice || added.some((term) => holderOf(keyspace, index, term, writes) !== undefined)) {
+      const isTakenByEarlierWrite = writes.length > 1 && !claimTerms(claims, index, row.terms);
+      const isTakenByOtherKey = (term: Uint8Array) =>
+        holderOf(keyspace, index, term, writes) !== undefined;
+      if (isTakenByEarlierWrite || added.some(isTakenByOtherKey)) {
+        // `violatedIndex` reads the name from the end of this text.
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
       // The holder of the term may be among the keys that have no row yet.
-      if (
-        added.length > 0 &&
-        index.state.isInherited === true &&
-        index.state.phase === 'building'
-      ) {
+      if (added.length > 0 && isInheritedBuild(index)) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
       }
@@ -66,20 +62,21 @@ export function refusedByIndex(
   return undefined;
 }
 
-/**
- * The name of the index in a unique violation. It is the last word of the detail at every feature level,
- * and so also in the outcomes that earlier releases have remembered for idempotency keys.
- */
-export function violatedIndex({ detail }: Rejected): string {
-  return detail.slice(detail.lastIndexOf(' ') + 1);
+function isInheritedBuild({ state }: Index): boolean {
+  return state.isInherited === true && state.phase === 'building';
 }
 
-function isFirstClaim(claims: Set<string>, { name }: Index, term: Uint8Array): boolean {
-  const { size } = claims;
-  return claims.add(`${name} ${termText(term)}`).size > size;
+/** Adds the terms to `claims`. Returns false if one of them was claimed already. */
+function claimTerms(claims: Set<string>, { name }: Index, terms: readonly Uint8Array[]): boolean {
+  for (const term of terms) {
+    const claim = `${name} ${termText(term)}`;
+    if (claims.has(claim)) return false;
+    claims.add(claim);
+  }
+  return true;
 }
 
-/** For sets and maps. */
+/** Converts bytes to a string that can be the key of a set or map. */
 export function termText(term: Uint8Array): string {
   return String.fromCharCode(...term);
 }
@@ -92,7 +89,7 @@ export function holderOf(
   keyspace: Keyspace,
   index: Index,
   term: Uint8Array,
-  writes: readonly (IndexedWrite | undefined)[],
+  writes: KeyChanges,
 ): Uint8Array | undefined {
   const { revision } = keyspace;
   const indexes = keyspace.table(IndexTable);

@@ -1,13 +1,28 @@
 /**
  * The rows of one index. They are versions of keys in the reserved namespace `~` + id, so they share
- * reads at a revision, compaction, snapshots and the comparison of replicas with all other keys. They have
- * no changes, and count as no keys.
+ * reads at a revision, compaction, snapshots and the comparison of replicas with all other keys. They do
+ * not appear in the feed of changes, and are not counted as keys.
  *
  *   row          term · key  →  u16 length of the term
  *   reverse row  FF · key    →  term, or for several: FF · u16 terms × u16+term
  *
- * Only a large value has a reverse row. The term of a small one is found sooner by scanning it again.
+ * Only a large value has a reverse row. The term of a small one is found faster by scanning it again.
  */
+import {
+  decodeRecord,
+  encodeBareRecord,
+  encodeTombstone,
+  KeyWalk,
+  namespacePrefix,
+  newestVersionKey,
+  type OrderedStore,
+  RESERVED,
+  Scratch,
+  setRevision,
+  Slice,
+  userKeyOf,
+  versionPrefixLength,
+} from '@kvstore/state-machine';
 import {
   assert,
   ByteReader,
@@ -17,33 +32,19 @@ import {
   prefixEnd,
   type Revision,
 } from '@kvstore/std';
-import {
-  namespacePrefix,
-  newestVersionKey,
-  RESERVED,
-  setRevision,
-  userKeyOf,
-  versionPrefixLength,
-} from '../../../../state-machine/src/ordered-keys.ts';
-import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
-import { KeyWalk } from '../../../../state-machine/src/queries/key-walk.ts';
-import { Slice } from '../../../../state-machine/src/queries/slice.ts';
-import { Scratch } from '../../../../state-machine/src/scratch.ts';
-import { decodeRecord, encodeTombstone, encodeValueRecord } from '../../../../state-machine/src/stored-record.ts';
 
-/** What an index has for one key. */
+/** The entries of an index for one key. */
 export interface Row {
   /** At least one, distinct and ascending. Each is stored as a row. */
   readonly terms: readonly Uint8Array[];
   readonly hasReverse: boolean;
 }
 
-/** Must never change. */
+/** This limit decides which rows are stored, so it must never change. */
 const SMALL_VALUE_BYTES_MAX = 2_048;
-/** No term begins with it. */
+/** The first byte of a reverse row. No term begins with this byte. */
 const REVERSE = Uint8Array.of(0xff);
 const NO_TIME = 0 as LogTimeMs;
-const NO_REVISION = 0 as Revision;
 
 export function needsReverse(valueLength: number): boolean {
   return valueLength > SMALL_VALUE_BYTES_MAX;
@@ -86,10 +87,12 @@ export class IndexRows {
       const { length } = term;
       this.#put(rows, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
     }
-    if (after?.hasReverse !== true) {
-      if (before?.hasReverse === true) this.remove(rows, this.#join(REVERSE, key), at);
-    } else if (removed.length + added.length > 0 || before?.hasReverse !== true) {
-      this.#put(rows, this.#join(REVERSE, key), at, encodeTerms(after.terms));
+    const hadReverse = before?.hasReverse === true;
+    if (after?.hasReverse === true) {
+      const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
+      if (!isUpToDate) this.#put(rows, this.#join(REVERSE, key), at, encodeTerms(after.terms));
+    } else if (hadReverse) {
+      this.remove(rows, this.#join(REVERSE, key), at);
     }
   }
 
@@ -97,7 +100,7 @@ export class IndexRows {
     this.#store.put(this.#versionOf(rows, rowKey, at), encodeTombstone(at, 'delete', NO_TIME));
   }
 
-  /** A copy of the present terms of a key with a large value. */
+  /** A copy of the current terms of a key with a large value. */
   reverse(rows: string, key: Uint8Array): Uint8Array[] | undefined {
     const probe = newestVersionKey(rows, this.#join(REVERSE, key), this.#versionKey);
     const stored = this.#store.newest(probe, versionPrefixLength(probe));
@@ -131,7 +134,7 @@ export class IndexRows {
     return versionKey;
   }
 
-  /** Valid until the next call. */
+  /** The result is valid until the next call. */
   #join(head: Uint8Array, key: Uint8Array): Uint8Array {
     const rowKey = this.#rowKey.take(head.length + key.length);
     rowKey.set(head);
@@ -152,31 +155,8 @@ function decodeTerms(stored: Uint8Array): Uint8Array[] {
   return reader.u8() === REVERSE[0] ? reader.list(reader.u16(), () => reader.bytes16()) : [stored];
 }
 
-/** A record in a reserved namespace. Its other fields are zero, which compresses well. */
-export function encodeBareRecord(
-  modRevision: Revision,
-  updatedAt: LogTimeMs,
-  value: Uint8Array,
-  scratch?: Scratch,
-): Uint8Array {
-  return encodeValueRecord(
-    {
-      modRevision,
-      createRevision: NO_REVISION,
-      version: 0,
-      createdAt: NO_TIME,
-      updatedAt,
-      expiresAt: undefined,
-      contentType: '',
-      tags: [],
-      value,
-    },
-    scratch,
-  );
-}
-
 export interface RowBounds {
-  /** Keys of rows. `from` is included, `to` is not. Undefined: all that follow. */
+  /** Keys of rows. `from` is included, `to` is not. Without `to`, there is no upper bound. */
   readonly from: Uint8Array;
   readonly to: Uint8Array | undefined;
   readonly reverse: boolean;
@@ -200,12 +180,12 @@ export class RowWalk {
     return this.#walk.next();
   }
 
-  /** A copy of the key of the present row. */
+  /** A copy of the key of the current row. */
   get rowKey(): Uint8Array {
     return userKeyOf(this.#walk.versionKey, this.#keyAt);
   }
 
-  /** A copy of the key that the present row points to. */
+  /** A copy of the key that the current row points to. */
   get key(): Uint8Array {
     const record = decodeRecord(this.#walk.record as Uint8Array);
     assert(record.kind === 'value', 'a removed row among live ones');

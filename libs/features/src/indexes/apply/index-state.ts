@@ -18,7 +18,7 @@ const COUNTS = 64;
 const INHERITED = 128;
 
 export interface IndexState {
-  /** Names its rows. Each build has a new one. */
+  /** Identifies the namespace of the rows. Each build has a new id. */
   readonly id: number;
   phase: (typeof PHASES)[number];
   /** It was ready in the former primary, and was still being built here at the promotion. */
@@ -33,7 +33,7 @@ export interface IndexState {
   key: Uint8Array;
   /** When failed on a duplicate: the other key. */
   otherKey: Uint8Array;
-  /** When failed: why. It has no part of a key or value. */
+  /** Why the build has failed. It never quotes a key or value. */
   problem: string;
 }
 
@@ -52,11 +52,14 @@ export function encodeIndexState(state: IndexState): Uint8Array {
 /** Throws `DecodeError`. The keys are views. */
 export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
-  const [id, code] = [reader.u64(), reader.u8()];
+  const id = reader.u64();
+  const code = reader.u8();
   const phase = PHASES[code % COUNTS];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
-  const [rows, readyAt] = [reader.u64(), reader.u64() as Revision];
-  const [key, otherKey] = [reader.bytes16(), reader.bytes16()];
+  const rows = reader.u64();
+  const readyAt = reader.u64() as Revision;
+  const key = reader.bytes16();
+  const otherKey = reader.bytes16();
   const problem = decodeUtf8(reader.bytes16());
   const leftOut = (code & COUNTS) === 0 ? undefined : reader.u64();
   reader.end();

@@ -6,10 +6,8 @@
  * Invariant: a step that writes rows takes a revision of its own. Rows at an earlier revision would change
  * what replicas have already compared (`state-sum.ts`).
  */
+import { decodeRecord, type DefinitionId, type Keyspace } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
-import type { DefinitionId } from '../../../../state-machine/src/definition-table.ts';
-import type { Keyspace } from '../../../../state-machine/src/keyspace.ts';
-import { decodeRecord } from '../../../../state-machine/src/stored-record.ts';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
 import type { IndexState } from './index-state.ts';
@@ -17,11 +15,11 @@ import { type Index, IndexTable, rowFor } from './index-table.ts';
 
 /** Keys or rows in one step. These must never change. A unique index also searches for each term. */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
-/** So many bytes of a record count as another key, because they are scanned with it. */
+/** A record counts as one more key for each such number of bytes, because it has to be scanned. */
 const BYTES_PER_KEY = 1_024;
 const NOTHING = new Uint8Array(0);
 
-type Failed = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
+type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
@@ -29,8 +27,8 @@ interface Page {
   /** Number of live keys without a term. */
   leftOut: number;
   /** The first value that cannot be indexed. */
-  unreadable: Failed | undefined;
-  /** Undefined: these were the last keys. */
+  unreadable: BuildFailure | undefined;
+  /** The first key of the next page. Undefined if this is the last page. */
   next: Uint8Array | undefined;
 }
 
@@ -104,7 +102,11 @@ function readPage(keyspace: Keyspace, index: Index): Page {
   return page;
 }
 
-function firstDuplicate(keyspace: Keyspace, index: Index, rows: Page['rows']): Failed | undefined {
+function firstDuplicate(
+  keyspace: Keyspace,
+  index: Index,
+  rows: Page['rows'],
+): BuildFailure | undefined {
   if (!index.spec.isUnique) return undefined;
   const inPage = new Map<string, Uint8Array>();
   for (const { key, row } of rows) {
@@ -124,10 +126,11 @@ function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
   let next: Uint8Array | undefined;
   let left: number = StepMax.drop;
   for (const { key, isLive } of keyspace.storedKeys(rows, from, undefined)) {
-    if (left-- === 0) {
+    if (left === 0) {
       next = key;
       break;
     }
+    left -= 1;
     if (isLive) live.push(key);
   }
   const at = live.length > 0 ? keyspace.takeRevision() : keyspace.revision;

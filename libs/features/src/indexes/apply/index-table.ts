@@ -1,29 +1,30 @@
 /**
  * The indexes of all namespaces, and the upkeep of their rows. `Keyspace` calls it for every key that it
- * writes or removes, so no writer can miss an index. It refuses nothing: `index-refusals.ts` does, before.
+ * writes or removes, so no writer can miss an index. It refuses nothing, because `index-refusals.ts` has checked the write.
  *
  * Invariants
  *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
  *      building, none when failed. Such a key has a row for each term of its newest version, and no other.
  *   2. Rows are written at the revision of their key's change, or at that of a step (`index-steps.ts`).
  *   3. An id is never used again. So the rows of a dropped index can be removed while a new one is built.
- *   4. Between two entries, the store has what memory has.
+ *   4. Between two entries, the stored state equals the state in memory.
  */
-import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import type { DefinitionId, DefinitionTable } from '../../../../state-machine/src/definition-table.ts';
-import { readU64 } from '../../../../state-machine/src/fixed-fields.ts';
-import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from '../../../../state-machine/src/ordered-keys.ts';
-import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
-import { decodeRecord, readValueLength } from '../../../../state-machine/src/stored-record.ts';
-import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
 import {
   decodeIndexSpec,
-  INDEX_KIND,
+  decodeRecord,
+  type DefinitionId,
+  type DefinitionTable,
   INDEX_OPTIONS_LEVEL,
-  INDEXES_PER_NAMESPACE_MAX,
   type IndexSpec,
-} from '../../../../state-machine/src/formats/index-spec.ts';
+  type OrderedStore,
+  readU64,
+  readValueLength,
+} from '@kvstore/state-machine';
+import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
+import { INDEX_KIND, INDEXES_PER_NAMESPACE_MAX } from './index-definition.ts';
+import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
 import { decodeIndexState, encodeIndexState, type IndexState } from './index-state.ts';
+import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from './system-keys.ts';
 import { type Indexable, TermReader } from './terms.ts';
 
 export interface Index {
@@ -40,7 +41,7 @@ export interface Index {
 /** A key that was looked up, in one of the indexes that cover it. */
 export interface IndexedKey {
   readonly index: Index;
-  /** False: a later step of the build indexes the key as it is then. */
+  /** False if the build has not reached the key yet. A later step indexes it. */
   readonly isMaintained: boolean;
   readonly row: Row | undefined;
   /** The key is maintained and has a value, but no term. */
@@ -63,9 +64,9 @@ export class IndexTable {
   /** Each list is sorted by name. */
   readonly #byNamespace = new Map<string, readonly Index[]>();
   readonly #building = new Set<Index>();
-  /** By the id of rows that no index has any more: the first that is not removed yet. */
+  /** The next row to remove, by the id of each dropped index. */
   readonly #dropped = new Map<number, Uint8Array>();
-  /** Whose state has changed in this entry. */
+  /** The indexes whose state has changed in this entry. */
   readonly #dirty = new Set<Index>();
 
   /** Throws `DecodeError`. */
@@ -84,7 +85,7 @@ export class IndexTable {
     return this.#of(namespace).find((index) => index.name === name);
   }
 
-  /** In no order. */
+  /** All indexes, in no particular order. */
   get all(): readonly IndexSummary[] {
     return [...this.#byNamespace.values()].flat().map(({ namespace, name, state }) => {
       return { namespace, name, phase: state.phase, rows: state.rows };
@@ -110,7 +111,7 @@ export class IndexTable {
     return [...this.#dropped].toSorted(([a], [b]) => a - b)[0];
   }
 
-  /** As `decodeIndexState` reads it. A view. */
+  /** Returns a view of the encoded state, for `decodeIndexState`. */
   storedState({ namespace, name }: DefinitionId): Uint8Array {
     return this.#store.get(indexStateKey(namespace, name)) ?? NOTHING;
   }
@@ -161,18 +162,19 @@ export class IndexTable {
     for (const index of this.#building) this.update(index, { isInherited: true });
   }
 
-  /** After a step of its build. */
+  /** Records the progress of a build. The rows of a failed build are dropped. */
   update(index: Index, changes: Partial<IndexState>): void {
     const { state } = index;
     Object.assign(state, changes);
     this.#dirty.add(index);
     if (state.phase !== 'building') this.#building.delete(index);
-    if (state.phase !== 'failed' || state.rows === 0) return;
-    state.rows = 0;
-    this.droppedUpTo(state.id, NOTHING);
+    if (state.phase === 'failed' && state.rows > 0) {
+      state.rows = 0;
+      this.droppedUpTo(state.id, NOTHING);
+    }
   }
 
-  /** The rows of this id are removed up to `next`. Undefined: all of them. */
+  /** Records that the rows before `next` are removed, or all rows if it is undefined. */
   droppedUpTo(id: number, next: Uint8Array | undefined): void {
     if (next === undefined) {
       this.#dropped.delete(id);
@@ -183,7 +185,7 @@ export class IndexTable {
     }
   }
 
-  /** `live`: the record of the key, if it is a value. Undefined: no index covers the key. */
+  /** `live` is the record of the key, if it exists. Returns undefined if no index covers the key. */
   lookUp(
     namespace: string,
     key: Uint8Array,
@@ -196,14 +198,16 @@ export class IndexTable {
       const { spec, state } = index;
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
       const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
-      const row = isMaintained && live !== undefined ? this.#rowOf(index, key, live) : undefined;
-      const isLeftOut = isMaintained && live !== undefined && row === undefined;
-      (found ??= []).push({ index, isMaintained, row, isLeftOut, next: undefined });
+      const hasMaintainedValue = isMaintained && live !== undefined;
+      const row = hasMaintainedValue ? this.#rowOf(index, key, live) : undefined;
+      const isLeftOut = hasMaintainedValue && row === undefined;
+      found ??= [];
+      found.push({ index, isMaintained, row, isLeftOut, next: undefined });
     }
     return found;
   }
 
-  /** The key has got a new value at this revision. Undefined: it was removed. */
+  /** Updates the rows of a key that has got the value `to`, or was removed if that is undefined. */
   changed(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
@@ -217,8 +221,10 @@ export class IndexTable {
 
   write(index: Index, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     this.rows.replace(index.rows, key, at, before, after);
-    if ((before === undefined) === (after === undefined)) return;
-    index.state.rows += before === undefined ? 1 : -1;
+    const hadRow = before !== undefined;
+    const hasRow = after !== undefined;
+    if (hadRow === hasRow) return;
+    index.state.rows += hasRow ? 1 : -1;
     assert(index.state.rows >= 0, 'rows of an index below zero');
     this.#dirty.add(index);
   }
@@ -246,7 +252,8 @@ export class IndexTable {
   #insert({ namespace, name }: DefinitionId, view: Uint8Array, state: IndexState): Index {
     const body = new Uint8Array(view);
     const spec = decodeIndexSpec(body);
-    const [rows, terms] = [rowsNamespace(state.id), new TermReader(spec.fields)];
+    const rows = rowsNamespace(state.id);
+    const terms = new TermReader(spec.fields);
     const index = { namespace, name, body, spec, state, rows, terms };
     const all = [...this.#of(namespace), index].toSorted((a, b) => (a.name < b.name ? -1 : 1));
     this.#byNamespace.set(namespace, all);
@@ -266,7 +273,7 @@ export class IndexTable {
   }
 }
 
-/** The row of a value. A string: why it cannot have one. */
+/** Returns the row of a value, undefined if it has no term, or the reason why it cannot be indexed. */
 export function rowFor(index: Index, content: Indexable): Row | string | undefined {
   const terms = index.terms.termsOf(content);
   if (typeof terms === 'string') return terms;

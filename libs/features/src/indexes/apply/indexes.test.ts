@@ -2,17 +2,17 @@
 import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { QuotaTable } from '@kvstore/features/quotas/apply';
+import {
+  type Command,
+  decodeResult,
+  INDEXES_LEVEL,
+  type Operation,
+  RejectCode,
+  startOver,
+} from '@kvstore/state-machine';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
-import type { Command } from '../../../../state-machine/src/commands/command.ts';
-import type { Operation } from '../../../../state-machine/src/transactions/operation.ts';
 import { quota } from '../../../../state-machine/src/definitions.test-support.ts';
-import { del, put, putUpload, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
-import { RejectCode } from '../../../../state-machine/src/outcome.ts';
-import { decodeResult } from '../../../../state-machine/src/queries/query.ts';
-import { startOver } from '../../../../state-machine/src/restore/start-over.ts';
-import { INDEXES_LEVEL } from '../../../../state-machine/src/formats/index-spec.ts';
-import { IndexTable } from './index-table.ts';
 import {
   addIndex,
   ask,
@@ -22,6 +22,14 @@ import {
   settle,
   stateOf,
 } from '../../../../state-machine/src/indexes.test-support.ts';
+import {
+  del,
+  put,
+  putUpload,
+  TestMachine,
+  write,
+} from '../../../../state-machine/src/machine.test-support.ts';
+import { IndexTable } from './index-table.ts';
 
 const UNIQUE = addIndex('mail', ['/mail'], { isUnique: true });
 const TAKEN = { code: RejectCode.uniqueViolation };
@@ -42,7 +50,7 @@ beforeEach(() => {
   machine.raise();
 });
 
-test('a unique index over duplicates fails and is never ready; without them it is built', () => {
+test('the build of a unique index fails on duplicates, and succeeds once they are gone', () => {
   machine.run([...users(300), user('z', 'm1000'), UNIQUE]);
   settle(machine);
   const failed = { phase: 'failed', key: 'z', otherKey: 'k1000', rows: 0 };
@@ -54,7 +62,7 @@ test('a unique index over duplicates fails and is never ready; without them it i
   expect(withMail('m1000')).toEqual(['k1000']);
 });
 
-test('a duplicate that is written during a build fails the write, or else the build', () => {
+test('a duplicate that is written during a build fails either the write or the build', () => {
   machine.run([...users(300), UNIQUE]);
   expect(ask(machine, indexQuery('mail')).status).toBe('building');
   const outcomes = machine.run([user('a', 'm1000'), user('z', 'm1000'), user('a', 'm1299')]);
@@ -102,7 +110,7 @@ test('a transaction may swap values, and one that would leave a duplicate writes
   expect(found(machine, indexQuery('mail'))).toEqual(['b', 'c']);
 });
 
-test('a holder that has expired is not found and does not keep its value', () => {
+test('an expired key is not found, and another key can take its unique value', () => {
   const brief = users(300).map((command) => ({ ...command, ttlMs: 1_000 }));
   machine.run([UNIQUE, ...brief]);
   machine.run([], { stamp: 1_000 });
@@ -142,7 +150,7 @@ test('a value that a JSON index cannot read is refused, and an index of tags tak
   expect(found(machine, indexQuery('team', { equal: ['x'] }))).toEqual(['a']);
 });
 
-test('rows and steps are no keys: counts, quotas and changes leave them out', () => {
+test('index rows and build steps do not appear in counts, quotas or changes', () => {
   machine.run([quota({ keys: 300 }), ...users(300), UNIQUE]);
   settle(machine);
   const query = { kind: 'namespaces', at: undefined, resumeAt: undefined } as const;
@@ -162,7 +170,7 @@ test('rows and steps are no keys: counts, quotas and changes leave them out', ()
   expect(withMail('z')).toEqual([]);
 });
 
-test('an index needs its feature level, a valid definition, and room', () => {
+test('an index is refused below its feature level, if it is invalid, or if its namespace has too many', () => {
   const nine = Array.from({ length: 9 }, (_, n) => addIndex(`i${n}`, ['/a']));
   expect(machine.run(nine).at(-1)).toMatchObject({ code: RejectCode.definitionsFull });
   expect(machine.run([removeIndex('i0'), UNIQUE])[1]).toMatchObject({ existed: false });
@@ -175,7 +183,7 @@ test('an index needs its feature level, a valid definition, and room', () => {
   expect(older.run([UNIQUE])).toMatchObject([{ code: RejectCode.featureLevel }]);
 });
 
-test('after a restore from files an index works, and a build goes on', () => {
+test('after a restore from files an index works, and a build continues', () => {
   machine.run([UNIQUE, ...users(300), user('brief', 'b', { ttlMs: 1_000 })]);
   machine.run([addIndex('again', ['/mail'])]);
   const steps = startOver(machine.store, APPLY_FEATURES, {
@@ -205,5 +213,5 @@ hostileBytes('index result', {
     indexQuery('mail', { equal: ['1', '2'] }),
   ].map((query) => sample.machine.query(query, () => false)),
   decode: (bytes) => decodeResult('index', bytes),
-  corpus: join(import.meta.dirname, '../../testdata/hostile'),
+  corpus: join(import.meta.dirname, 'testdata/hostile'),
 });

@@ -6,12 +6,19 @@
  *   2. A key with several rows within the bounds is visited at the first of them, in the direction of the
  *      query. That depends only on its value, so it comes once however the result is paged.
  */
+import {
+  decodeRecord,
+  isValueRecord,
+  newestVersionKey,
+  type OrderedStore,
+  readExpiresAt,
+  type ReadPoint,
+  setRevision,
+  type Slice,
+  type ValueRecord,
+  versionPrefixLength,
+} from '@kvstore/state-machine';
 import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import { newestVersionKey, setRevision, versionPrefixLength } from '../../../../state-machine/src/ordered-keys.ts';
-import type { OrderedStore } from '../../../../state-machine/src/ordered-store.ts';
-import type { ReadPoint } from '../../../../state-machine/src/queries/read-point.ts';
-import type { Slice } from '../../../../state-machine/src/queries/slice.ts';
-import { decodeRecord, isValueRecord, readExpiresAt, type ValueRecord } from '../../../../state-machine/src/stored-record.ts';
 import { termText } from './index-refusals.ts';
 import { type RowBounds, RowWalk } from './index-rows.ts';
 import type { Index } from './index-table.ts';
@@ -26,11 +33,11 @@ export interface Selection {
   readonly at: ReadPoint;
 }
 
-/** The read of a key takes about as long as so many steps of a walk, and one more for each KiB. */
+/** The read of a key takes about as long as this many steps of a walk, and one more for each KiB. */
 const STEPS_PER_READ = 8;
 
 export class MatchWalk {
-  /** It stands at the row of the last match. The caller closes it. */
+  /** This walk is positioned at the row of the last match. The caller closes it. */
   readonly rows: RowWalk;
   readonly #store: OrderedStore;
   readonly #index: Index;
@@ -59,11 +66,13 @@ export class MatchWalk {
     const { prefix, mayRepeat, at } = this.#selection;
     while (this.rows.next()) {
       const { key } = this.rows;
-      if (!sharesPrefix(key, prefix, prefix.length) || this.#seen?.has(termText(key))) continue;
+      if (!sharesPrefix(key, prefix, prefix.length)) continue;
+      if (this.#seen?.has(termText(key))) continue;
       this.#seen?.add(termText(key));
       const record = recordAt(this.#store, this.#index.namespace, key, at.revision);
       this.#slice.spend(STEPS_PER_READ + (record.length >> 10));
-      if ((readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0)) continue;
+      const hasExpired = (readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0);
+      if (hasExpired) continue;
       if (!mayRepeat || this.#isFirstRowOf(record)) return { key, record };
     }
     return undefined;
@@ -85,6 +94,7 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   if (resumeAt === undefined) return bounds;
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
+  // Reverse rows begin with FF, and a cursor must not extend the walk into them.
   const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
   return isBefore ? { ...bounds, to: resumeAt } : bounds;
 }

@@ -3,23 +3,24 @@
  * them again, and drops what compaction may drop. On both, each ready index must equal a scan at every
  * readable revision since it became ready, and the sums by which replicas are compared must agree.
  */
+import {
+  type AppliedEntry,
+  type Command,
+  decodeResult,
+  type IndexQuery,
+  keptPairs,
+  type Operation,
+  type RangeQuery,
+  type ReadPoint,
+  RejectCode,
+  Space,
+  STATE_START,
+  StateSum,
+  type SumPoint,
+  type ValueRecord,
+} from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, logIndex, logTimeMs, revision, term } from '@kvstore/std';
 import { amount, type Dice, forSeeds, range } from '@kvstore/testing';
-import type { Command } from '../../../../state-machine/src/commands/command.ts';
-import type { Operation } from '../../../../state-machine/src/transactions/operation.ts';
-import { keptPairs } from '../../../../state-machine/src/kept-pairs.ts';
-import { del, put, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
-import { hex, type MemoryStore } from '../../../../state-machine/src/memory-store.test-support.ts';
-import { decodeIdentity, identityOf, isSameKey, Space, VERSIONS_START } from '../../../../state-machine/src/ordered-keys.ts';
-import { RejectCode } from '../../../../state-machine/src/outcome.ts';
-import { decodeResult } from '../../../../state-machine/src/queries/query.ts';
-import type { RangeQuery } from '../../../../state-machine/src/queries/range.ts';
-import type { ReadPoint } from '../../../../state-machine/src/queries/read-point.ts';
-import type { AppliedEntry } from '../../../../state-machine/src/state-machine.ts';
-import { STATE_START, StateSum, type SumPoint } from '../../../../state-machine/src/state-sum.ts';
-import { checkStore } from '../../../../state-machine/src/store-check.test-support.ts';
-import { isValueRecord, type ValueRecord } from '../../../../state-machine/src/stored-record.ts';
-import type { IndexQuery } from '../../../../state-machine/src/formats/index-query.ts';
 import {
   addIndex,
   counted,
@@ -28,6 +29,21 @@ import {
   removeIndex,
   stateOf,
 } from '../../../../state-machine/src/indexes.test-support.ts';
+import {
+  del,
+  put,
+  TestMachine,
+  write,
+} from '../../../../state-machine/src/machine.test-support.ts';
+import { hex, type MemoryStore } from '../../../../state-machine/src/memory-store.test-support.ts';
+import {
+  decodeIdentity,
+  identityOf,
+  isSameKey,
+  VERSIONS_START,
+} from '../../../../state-machine/src/ordered-keys.ts';
+import { checkStore } from '../../../../state-machine/src/store-check.test-support.ts';
+import { isValueRecord } from '../../../../state-machine/src/stored-record.ts';
 
 const INDEXES = {
   mail: { fields: ['/mail'], prefix: 'u/', isUnique: true },
@@ -159,8 +175,9 @@ class World {
         const covered = all.filter(({ key }) => key.startsWith(INDEXES[name].prefix));
         expect([state.rows, state.leftOut]).toEqual([keys.length, covered.length - keys.length]);
       }
-      if (INDEXES[name].isUnique)
+      if (INDEXES[name].isUnique) {
         expect(new Set(rows.map(({ text }) => text)).size).toBe(rows.length);
+      }
       const query = indexQuery(name, { at, keysOnly: true });
       expect(found(this.steady, query)).toEqual(keys);
       this.#checkPaged(query, rows);

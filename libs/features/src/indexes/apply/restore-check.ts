@@ -1,17 +1,17 @@
 /** Checks that an index of the cluster would take every key that a restore writes. */
 import {
   decodeIndexSpec,
-  decodeIndexState,
   type FoundDefinition,
   type PreviewedKey,
   type RestoreObstacle,
   type RestorePreview,
-  TermReader,
-  termText,
 } from '@kvstore/state-machine';
 import { sharesPrefix, xxh32 } from '@kvstore/std';
+import { termText } from './index-refusals.ts';
+import { decodeIndexState } from './index-state.ts';
+import { TermReader } from './terms.ts';
 
-/** One pass searches about so many terms for duplicates, which take some hundred MB. */
+/** One pass searches about this many terms for duplicates, which take some hundred MB. */
 const TERMS_PER_PASS = 2_000_000;
 
 export async function checkIndexable(

@@ -1,8 +1,8 @@
 /** The scanner and the terms, compared with `JSON.parse` and with arithmetic. */
+import { type IndexField, JsonScanner } from '@kvstore/state-machine';
 import { compareBytes, encodeUtf8 } from '@kvstore/std';
 import { type Dice, forSeeds, jsonLike } from '@kvstore/testing';
-import { type IndexField, parseField } from '../../../../state-machine/src/formats/index-spec.ts';
-import { JsonScanner } from '../../../../state-machine/src/json-scanner.ts';
+import { parseField } from './index-definition.ts';
 import { TermReader } from './terms.ts';
 
 const POINTERS = ['/a', '/0', '/a/a', '/a/0', '/1/a', '/', '/b', '/é', '/😀', '/~1', '/\n', '/1/1'];
@@ -30,8 +30,9 @@ function memberOf(document: unknown, pointer: string): unknown {
   let value = document;
   for (const segment of pointer.split('/').slice(1)) {
     const name = Array.isArray(value) ? segment : hexOf(segment.replace('~1', '/'));
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name))
+    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) {
       return undefined;
+    }
     value = (value as Record<string, unknown>)[name];
   }
   return value;

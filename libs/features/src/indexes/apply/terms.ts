@@ -11,22 +11,27 @@
  * A field with `nocase:` is folded first. With `each:`, a value has a term for each distinct element.
  * All of this is part of a feature level, and must never change.
  */
+import {
+  type Chunks,
+  type IndexField,
+  JsonScanner,
+  numberEnd,
+  type Tag,
+  unescaped,
+} from '@kvstore/state-machine';
 import { ByteWriter, compareBytes, decodeUtf8, encodeUtf8, equalBytes } from '@kvstore/std';
-import type { Tag } from '../../../../state-machine/src/commands/write.ts';
-import type { Chunks } from '../../../../state-machine/src/stored-record.ts';
 import { ArrayElements } from './array-elements.ts';
 import { foldCase } from './case-folding.ts';
-import { fieldText, type IndexField } from '../../../../state-machine/src/formats/index-spec.ts';
-import { JsonScanner, numberEnd, unescaped } from '../../../../state-machine/src/json-scanner.ts';
+import { fieldText } from './index-definition.ts';
 
-/** Of one field, as text. */
+/** The size limit of one indexed field, as text. */
 const FIELD_BYTES_MAX = 256;
 const EXPONENT_MAX = 999_999;
 const EXPONENT_BIAS = 0x80_8080;
 const END = 1;
 const NumberSign = { negative: 1, zero: 2, positive: 3 } as const;
 const [QUOTE, BACKSLASH, MINUS, DOT, ZERO] = [0x22, 0x5c, 0x2d, 0x2e, 0x30];
-/** By the first byte of a value. All others are numbers. */
+/** The type of a JSON value by its first byte. Any other byte begins a number. */
 const JSON_TYPES = new Map(
   Object.entries({
     '"': 'string',
@@ -57,7 +62,7 @@ const NO_ELEMENTS: readonly Uint8Array[] = [encodeUtf8('null')];
 
 export class TermReader {
   readonly #fields: readonly IndexField[];
-  /** Undefined: all fields are tags, so the value can be anything. */
+  /** Undefined if all fields are tags, so the value can be anything. */
   readonly #scanner: JsonScanner | undefined;
   /** The field with `each:`, and its place among the pointers of the scanner. */
   readonly #array: ArrayField | undefined;
@@ -93,7 +98,7 @@ export class TermReader {
     return terms.length > 1 ? sortedDistinct(terms) : terms;
   }
 
-  /** The beginning of the terms whose leading fields are these texts. A string: why there is none. */
+  /** Returns the prefix of the terms with these leading fields, or the reason why a text does not fit its field. */
   termOfTexts(texts: readonly string[]): Uint8Array | string {
     const term = this.#term.clear();
     for (const [place, text] of texts.entries()) {
@@ -120,8 +125,9 @@ export class TermReader {
     const from = this.#scanner?.starts[place] as number;
     const found = jsonTypeAt(value, from);
     if (found === 'null') return NO_ELEMENTS;
-    if (found !== 'array')
+    if (found !== 'array') {
       return `${elements.pointer || 'the value'} has the type ${found}, not array`;
+    }
     const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[place]));
     if (typeof values === 'string') return `${path} ${values}`;
     return values.length === 0 ? NO_ELEMENTS : values;
@@ -143,8 +149,9 @@ export class TermReader {
           : addJson(term, field, value, starts[place] as number, ends[place] as number);
         place += 1;
       }
-      if (typeof added === 'string')
+      if (typeof added === 'string') {
         return `${field.isArray ? 'an element of ' : ''}${field.path} ${added}`;
+      }
       isComplete &&= added;
     }
     return isComplete ? term.finishCopy() : undefined;
@@ -161,7 +168,7 @@ function jsonTypeAt(json: Uint8Array, at: number): string {
   return at < 0 ? 'null' : (JSON_TYPES.get(json[at] as number) ?? 'number');
 }
 
-/** Here and below: whether the field is there, or what is wrong with it. */
+/** Each `add` function returns whether the field is present, or the reason why it is invalid. */
 function addJson(
   term: ByteWriter,
   field: IndexField,

@@ -1,12 +1,8 @@
 /** Reads the nodes that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
 import { textOf } from '@kvstore/service';
-import {
-  ArrayElements,
-  type IndexField,
-  JsonScanner,
-  TermReader,
-  type ValueRecord,
-} from '@kvstore/state-machine';
+import { type IndexField, JsonScanner, type ValueRecord } from '@kvstore/state-machine';
+import { ArrayElements } from '../../apply/array-elements.ts';
+import { TermReader } from '../../apply/terms.ts';
 import type { NodeName } from './search.ts';
 
 const EMPTY_ARRAY = /^\[\s*\]$/;

@@ -13,15 +13,8 @@ import {
   revisionOf,
   textOf,
 } from '@kvstore/service';
-import {
-  fieldText,
-  type IndexField,
-  type IndexQuery,
-  invalidIndexSpec,
-  parseField,
-  type RangeResult,
-  type ValueRecord,
-} from '@kvstore/state-machine';
+import type { IndexField, IndexQuery, RangeResult, ValueRecord } from '@kvstore/state-machine';
+import { fieldText, invalidIndexSpec, parseField } from '../../apply/index-definition.ts';
 import { askIndex, type FoundResult, indexName, prefixOf } from '../index-lookup.ts';
 import { EdgeReader } from './edge-reader.ts';
 import { type EdgePage, type NodeName, search } from './search.ts';

@@ -9,13 +9,13 @@ import {
   type ActiveActiveCommand,
   type ActiveState,
   type AddActiveAction,
-  IndexTable,
   type Keyspace,
   type Outcome,
   REGION_CHECKS_LEVEL,
   RejectCode,
   rejected,
 } from '@kvstore/state-machine';
+import { IndexTable } from '../../../indexes/apply/index-table.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
 import { MirrorTable } from '../mirror/mirror-table.ts';
 import { ActiveTable } from './active-table.ts';

@@ -2,7 +2,6 @@
 import {
   after,
   type FollowAction,
-  IndexTable,
   type Keyspace,
   type MirrorAction,
   type MirrorControlCommand,
@@ -15,6 +14,7 @@ import {
   TIMED_IDS_LEVEL,
 } from '@kvstore/state-machine';
 import { assertNever, revision, type Revision } from '@kvstore/std';
+import { IndexTable } from '../../../indexes/apply/index-table.ts';
 import { discardIncomplete } from './apply-changes.ts';
 import { MIRROR_CLAIM_MS, MirrorTable, NO_MIRROR } from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';

@@ -1,0 +1,112 @@
+/** The definition of an index: its id, the syntax of its fields, and its limits. Its encoding is in the state machine's `formats/index-spec.ts`. */
+import {
+  decodeIndexSpec,
+  type DefinitionId,
+  DEPTH_MAX,
+  INDEX_FIELD_TYPES,
+  INDEX_OPTIONS_LEVEL,
+  INDEXES_LEVEL,
+  type IndexField,
+  type IndexSpec,
+  isKey,
+  isNamespace,
+  utf8Length,
+} from '@kvstore/state-machine';
+import { DecodeError } from '@kvstore/std';
+import { splitAtWildcards } from './array-elements.ts';
+
+export const INDEX_KIND = 'index';
+export const INDEXES_PER_NAMESPACE_MAX = 8;
+
+const FIELDS_MAX = 3;
+const PATH_BYTES_MAX = 255;
+const OPTIONS = /^(?:each:nocase:|nocase:each:|each:|nocase:)/;
+const TAG_NAME = /^[a-z0-9._-]{1,64}$/;
+
+export function indexId(namespace: string, name: string): DefinitionId {
+  return { kind: INDEX_KIND, namespace, name };
+}
+
+/** Parses `/mail`, `number:/age`, `tag:team` or `each:nocase:/mails`. Returns undefined for an unknown type. */
+export function parseField(text: string): IndexField | undefined {
+  const options = OPTIONS.exec(text)?.[0] ?? '';
+  const field = parsePlainField(text.slice(options.length));
+  if (field === undefined) return undefined;
+  return {
+    ...field,
+    isArray: options.includes('each:'),
+    ignoresCase: options.includes('nocase:'),
+  };
+}
+
+function parsePlainField(text: string): IndexField | undefined {
+  if (text.startsWith('/')) return { type: 'string', path: text };
+  const type = INDEX_FIELD_TYPES.find((each) => text.startsWith(`${each}:`));
+  return type && { type, path: text.slice(type.length + 1) };
+}
+
+export function fieldText({ type, path, isArray, ignoresCase }: IndexField): string {
+  const options = `${isArray ? 'each:' : ''}${ignoresCase ? 'nocase:' : ''}`;
+  return type === 'string' ? `${options}${path}` : `${options}${type}:${path}`;
+}
+
+/** The feature level that a definition needs. Every level refuses a malformed one as invalid. */
+export function levelOfIndex(body: Uint8Array): number {
+  try {
+    const { fields } = decodeIndexSpec(body);
+    const hasOptions = fields.some(({ isArray, ignoresCase }) => isArray || ignoresCase);
+    return hasOptions ? INDEX_OPTIONS_LEVEL : INDEXES_LEVEL;
+  } catch (error) {
+    if (error instanceof DecodeError) return INDEXES_LEVEL;
+    throw error;
+  }
+}
+
+/** Returns why the spec is invalid, or undefined if it is valid. */
+export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefined {
+  if (prefix.length > 0 && !isKey(prefix)) return 'the prefix of an index has at most 1024 bytes';
+  if (fields.length === 0 || fields.length > FIELDS_MAX) {
+    return `an index has 1 to ${FIELDS_MAX} fields`;
+  }
+  if (new Set(fields.map(({ path }) => path)).size < fields.length) {
+    return 'an index names each field once';
+  }
+  if (fields.filter(({ isArray }) => isArray).length > 1) {
+    return 'only one field of an index can have each:';
+  }
+  return fields.map(invalidField).find((reason) => reason !== undefined);
+}
+
+function invalidField({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
+  if (OPTIONS.test(path)) {
+    return 'each: and nocase: come before the type, as in each:number:/scores';
+  }
+  if (ignoresCase && type !== 'string' && type !== 'tag') return 'nocase: is for strings and tags';
+  if (isArray && splitAtWildcards(path).length > 2) {
+    return 'a field with each: has at most one segment *';
+  }
+  if (type === 'tag') {
+    if (isArray) return 'each: is for JSON arrays, and a tag has one value';
+    return TAG_NAME.test(path) ? undefined : 'the name of a tag must match [a-z0-9._-]{1,64}';
+  }
+  if (!path.startsWith('/') || /~(?![01])/.test(path)) {
+    return 'a JSON pointer begins with /, and has ~ only as ~0 (for ~) or ~1 (for /)';
+  }
+  const fits = utf8Length(path) <= PATH_BYTES_MAX && path.split('/').length <= DEPTH_MAX + 1;
+  return fits
+    ? undefined
+    : `a JSON pointer has at most ${PATH_BYTES_MAX} bytes and ${DEPTH_MAX} levels`;
+}
+
+/** Returns why the id or the encoded spec is invalid, or undefined if both are valid. */
+export function invalidIndex(id: DefinitionId, body: Uint8Array): string | undefined {
+  if (id.namespace === '' || !isNamespace(id.name)) {
+    return 'an index has a namespace, and a name that matches [a-z0-9][a-z0-9._-]{0,62}';
+  }
+  try {
+    return invalidIndexSpec(decodeIndexSpec(body));
+  } catch (error) {
+    if (error instanceof DecodeError) return `the definition of an index: ${error.message}`;
+    throw error;
+  }
+}

@@ -1,0 +1,3 @@
+/** What other libs and tests use of indexes. */
+export { INDEX_KIND, indexId, parseField } from './index-definition.ts';
+export { decodeIndexState } from './index-state.ts';

@@ -1,0 +1,129 @@
+/** Answers a query of an index, in the format that `formats/index-query.ts` of the state machine describes. */
+import {
+  type IndexQuery,
+  type IndexResult,
+  type IndexSpec,
+  ItemWriter,
+  type OrderedStore,
+  type ReadPoint,
+  RESULT_BYTES_MAX,
+  type Slice,
+  writeIndexResultHead,
+  writeReadPoint,
+} from '@kvstore/state-machine';
+import { type ByteWriter, prefixEnd, type Revision, sharesPrefix } from '@kvstore/std';
+import type { RowBounds } from './index-rows.ts';
+import type { Index } from './index-table.ts';
+import { MatchWalk } from './match-walk.ts';
+
+/** The size of an item without its key and record. */
+const ITEM_BYTES = 19;
+const NONE = new Uint8Array(0);
+
+/** Appends the result to `writer`. `index` is undefined if it does not exist. */
+export function runIndexQuery(
+  store: OrderedStore,
+  index: Index | undefined,
+  query: IndexQuery,
+  at: ReadPoint,
+  slice: Slice,
+  writer: ByteWriter,
+): void {
+  if (index === undefined) return writeRefusal(writer, index, 'missing');
+  const { phase, readyAt, leftOut } = index.state;
+  if (phase !== 'ready') return writeRefusal(writer, index, phase);
+  if (at.revision < readyAt) return writeRefusal(writer, index, 'too-early');
+  const bounds = boundsOf(index, query);
+  if (typeof bounds === 'string') return writeRefusal(writer, index, 'invalid', bounds);
+
+  const isPartial = excludesKeys(query, index.spec);
+  writeIndexResultHead(writer, {
+    status: 'found',
+    body: index.body,
+    readyAt,
+    detail: '',
+    leftOut: isPartial ? undefined : leftOut,
+    isPartial,
+  });
+  const { resumeAt, prefix = NONE, equal } = query;
+  // A key can match several times unless the query fixes the value of the array field.
+  const mayRepeat = index.spec.fields.findIndex(({ isArray }) => isArray) >= equal.length;
+  const walk = new MatchWalk(store, index, { bounds, resumeAt, prefix, mayRepeat, at }, slice);
+  try {
+    writeReadPoint(writer, at);
+    const nextMatch = writeMatches(walk, query, writer);
+    const nextRow = nextMatch ?? walk.rows.ahead;
+    writer.bytes16(resumePosition(nextRow, query.reverse));
+    const resumesOutside = nextRow !== nextMatch;
+    if (isPartial) writer.u8(resumesOutside ? 1 : 0);
+  } finally {
+    walk.rows.close();
+  }
+}
+
+function writeRefusal(
+  writer: ByteWriter,
+  index: Index | undefined,
+  status: IndexResult['status'],
+  detail = '',
+): void {
+  writeIndexResultHead(writer, {
+    status,
+    body: index?.body ?? NONE,
+    readyAt: index?.state.readyAt ?? (0 as Revision),
+    detail,
+    leftOut: undefined,
+    isPartial: false,
+  });
+}
+
+function resumePosition(nextRow: Uint8Array | undefined, reverse: boolean): Uint8Array {
+  if (nextRow === undefined) return NONE;
+  // A descending page excludes its position, so it gets the successor of the row.
+  return reverse ? Uint8Array.of(...nextRow, 0) : nextRow;
+}
+
+/** Whether the prefix of the query excludes keys that the index covers. */
+function excludesKeys({ prefix = NONE }: IndexQuery, spec: IndexSpec): boolean {
+  return !sharesPrefix(spec.prefix, prefix, prefix.length);
+}
+
+/** Returns the reason as a string if the query does not fit the index. */
+function boundsOf({ terms }: Index, query: IndexQuery): RowBounds | string {
+  const { equal, reverse } = query;
+  const from = terms.termOfTexts(query.from === undefined ? equal : [...equal, query.from]);
+  const last = terms.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
+  if (typeof from === 'string') return from;
+  if (typeof last === 'string') return last;
+  const to = query.to === undefined ? prefixEnd(last, last.length) : last;
+  return { from, to, reverse };
+}
+
+/** Returns the row of the first match that the page has no room for, if the walk has reached one. */
+function writeMatches(
+  walk: MatchWalk,
+  query: IndexQuery,
+  writer: ByteWriter,
+): Uint8Array | undefined {
+  const { keysOnly, countOnly, limit } = query;
+  const countsAt = writer.length;
+  writer.u32(0).u32(0);
+  const items = new ItemWriter(writer);
+  let room = Math.min(query.bytesMax, RESULT_BYTES_MAX);
+  let count = 0;
+  let match = walk.next();
+  while (match !== undefined && count < limit) {
+    if (!countOnly) {
+      const { key, record } = match;
+      room -= ITEM_BYTES + key.length + (keysOnly ? 0 : record.length);
+      if (count > 0 && room < 0) break;
+      if (keysOnly) items.key(key, key.length, record, 0);
+      else items.entry(key, key.length, record, 0, record.length);
+    }
+    count += 1;
+    match = walk.next();
+  }
+  writer.patchU32(countsAt, count);
+  writer.patchU32(countsAt + 4, countOnly ? 0 : count);
+  return match && walk.rows.rowKey;
+}

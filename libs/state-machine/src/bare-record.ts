@@ -1,0 +1,30 @@
+/** The record of a key in a reserved namespace, which no client reads. */
+import type { LogTimeMs, Revision } from '@kvstore/std';
+import type { Scratch } from './scratch.ts';
+import { encodeValueRecord } from './stored-record.ts';
+
+const NO_TIME = 0 as LogTimeMs;
+const NO_REVISION = 0 as Revision;
+
+/** All other fields are zero, which compresses well. */
+export function encodeBareRecord(
+  modRevision: Revision,
+  updatedAt: LogTimeMs,
+  value: Uint8Array,
+  scratch?: Scratch,
+): Uint8Array {
+  return encodeValueRecord(
+    {
+      modRevision,
+      createRevision: NO_REVISION,
+      version: 0,
+      createdAt: NO_TIME,
+      updatedAt,
+      expiresAt: undefined,
+      contentType: '',
+      tags: [],
+      value,
+    },
+    scratch,
+  );
+}
