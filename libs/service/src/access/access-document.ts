@@ -1,13 +1,13 @@
 /**
  * Roles and users, as administrators write them and as the store keeps them (JSON).
  *
- * Invariant: a document that was accepted refers to nothing that it does not have.
+ * Invariant: in a valid document, every role of a user exists.
  */
 import { isUsername, USERNAME_FORM } from '@kvstore/std';
 import { checkNamespace } from '../kv/kv-input.ts';
 import { parsePermission } from './permission.ts';
 
-/** How a user shows that it is the one. */
+/** The ways in which a user can authenticate. */
 export const AUTH_METHODS = ['certificate', 'jwt', 'password', 'ldap'] as const;
 export type AuthMethod = (typeof AUTH_METHODS)[number];
 
@@ -24,15 +24,15 @@ export interface User {
   readonly namespace_prefix?: string;
   /** Narrows what its roles allow to these namespaces. */
   readonly namespaces?: readonly string[];
-  /** Of `hashPassword`. Never shown. */
+  /** The result of `hashPassword`. The API never returns it. */
   readonly password_hash?: string;
-  /** At each gateway. */
+  /** This limit and the following ones apply to each gateway separately. */
   readonly requests_per_second?: number;
   readonly bytes_per_second?: number;
   readonly watches?: number;
 }
 
-/** What all callers together may ask of a gateway in a namespace. */
+/** The rate limits of a namespace at each gateway, for all callers together. */
 export interface NamespaceLimit {
   readonly namespace: string;
   readonly requests_per_second?: number;
@@ -56,19 +56,19 @@ const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
 /** Why the document cannot be used. Undefined if it can. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
-  const foreign = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
-  if (foreign !== undefined) return `${shown(foreign.namespace)} cannot be a namespace.`;
+  const invalid = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
+  if (invalid !== undefined) return `${quoted(invalid.namespace)} cannot be a namespace.`;
   const names = new Set<string>();
   for (const role of roles) {
     const fault = names.has(role.name) ? 'is there twice' : roleFault(role);
-    if (fault !== undefined) return `The role ${shown(role.name)} ${fault}.`;
+    if (fault !== undefined) return `The role ${quoted(role.name)} ${fault}.`;
     names.add(role.name);
   }
   const usernames = new Set<string>();
   for (const user of users) {
     const { username } = user;
     const fault = usernames.has(username) ? 'is there twice' : userFault(user, names);
-    if (fault !== undefined) return `The user ${shown(username)} ${fault}.`;
+    if (fault !== undefined) return `The user ${quoted(username)} ${fault}.`;
     usernames.add(username);
   }
   return undefined;
@@ -91,12 +91,12 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   const name = usernameFault(username);
   if (name !== undefined) return name;
   if (!AUTH_METHODS.includes(method)) {
-    return `has the auth_method ${shown(method)}, which is none of ${AUTH_METHODS.join(', ')}`;
+    return `has the auth_method ${quoted(method)}, which is none of ${AUTH_METHODS.join(', ')}`;
   }
   const missing = user.roles.find((role) => !roles.has(role));
-  if (missing !== undefined) return `has the role ${shown(missing)}, which does not exist`;
-  const foreign = namespaces.find((each) => checkNamespace(each) !== undefined);
-  if (foreign !== undefined) return `has ${shown(foreign)} in namespaces, which cannot be one`;
+  if (missing !== undefined) return `has the role ${quoted(missing)}, which does not exist`;
+  const invalid = namespaces.find((each) => checkNamespace(each) !== undefined);
+  if (invalid !== undefined) return `has ${quoted(invalid)} in namespaces, which cannot be one`;
   if (method === 'password' && hash === undefined) return 'has no password';
   if (BY_PASSWORD.includes(method) && username.includes(':')) {
     return `has a colon in its name, which cannot be sent with auth_method ${method}`;
@@ -117,7 +117,7 @@ function isLimit(value: number): boolean {
   return Number.isSafeInteger(value) && value > 0;
 }
 
-function shown(text: string): string {
+function quoted(text: string): string {
   return JSON.stringify(text.slice(0, 100));
 }
 

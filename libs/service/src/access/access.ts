@@ -1,7 +1,7 @@
 /**
- * The access rules of the store, as this gateway knows them. It need not follow the store: whatever
- * answer or refusal shows that there are newer ones waits until they are here (`AccessView`). So a
- * gateway that knows nothing yet lets nothing through that the rules forbid.
+ * This gateway's copy of the access rules. It does not watch the store: an answer or refusal that
+ * reveals newer rules is held back until they are loaded (`AccessView`). So even a gateway that has
+ * loaded no rules yet lets nothing through that they forbid.
  */
 import {
   type AccessView,
@@ -9,7 +9,7 @@ import {
   type KvClient,
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument } from './access-document.ts';
@@ -19,7 +19,7 @@ const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } a
 const GLANCE_MS = 1_000;
 const READ_MS = 2_000;
 const PAUSE_MS = 100;
-/** Any key does: its answer tells which rules there are. */
+/** Any key will do: every answer carries the revision of the rules. */
 const PROBE: GetRequest = {
   namespace: DEFAULT_NAMESPACE,
   key: Buffer.from('rules'),
@@ -35,11 +35,11 @@ export class Access implements AccessView {
   #rules = NO_RULES;
   readonly #initial: AccessDocument | undefined;
   #client: RulesClient | undefined;
-  #wanted = 0;
+  #wantedRevision = 0;
   #reading: Promise<void> | undefined;
   #stopped = false;
 
-  /** `initial` is in force until the store has rules, which it gets from here. */
+  /** `initial` is written to a store that has no rules, and is in force until it has some. */
   constructor(log: EventLog, initial?: AccessDocument) {
     this.#log = log;
     this.#initial = initial;
@@ -57,10 +57,10 @@ export class Access implements AccessView {
   /** Reads the rules through this client, whose `AccessView` it is. */
   readBy(client: RulesClient): void {
     this.#client = client;
-    if (this.#initial !== undefined) void this.#store(client, encodeDocument(this.#initial));
+    if (this.#initial !== undefined) void this.#storeInitial(client, encodeDocument(this.#initial));
   }
 
-  /** `listener` is called whenever other rules are in force, until the returned function is. */
+  /** Calls `listener` whenever the rules change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -71,33 +71,33 @@ export class Access implements AccessView {
   }
 
   reach(revision: number): Promise<void> {
-    this.#wanted = Math.max(this.#wanted, revision);
+    this.#wantedRevision = Math.max(this.#wantedRevision, revision);
     if (this.revision >= revision) return Promise.resolve();
-    this.#reading ??= this.#readOn().finally(() => (this.#reading = undefined));
+    this.#reading ??= this.#catchUp().finally(() => (this.#reading = undefined));
     return this.#reading;
   }
 
-  /** Makes sure that the present rules are known here. For requests that read no key. */
+  /** Loads the current rules if this copy is stale. For requests that read no key. */
   async confirm(timeoutMs: number): Promise<Failure | undefined> {
     const answer = await this.#client?.get(PROBE, timeoutMs);
-    return answer?.kind === 'failure' ? answer : undefined;
+    return isFailure(answer) ? answer : undefined;
   }
 
   /**
-   * The same by one storage, which may be a moment behind. For reports: they have to come without a
-   * majority, and must not wake a consensus that rests.
+   * Like `confirm`, but asks a single storage, which may lag briefly. For reports, which must work
+   * without a majority and must not wake an idle consensus.
    */
   async glance(): Promise<void> {
     await this.#client?.get({ ...PROBE, ...EVENTUAL }, GLANCE_MS);
   }
 
-  /** Resolves when the store has told whether it has rules. It may take until it is ready. */
+  /** Resolves once it is known whether the store has rules, which may take until it is ready. */
   async known(): Promise<void> {
     while (!this.#stopped && (await this.confirm(READ_MS)) !== undefined) await pause();
   }
 
   /** Gives the store its first rules. If it has some, the configuration is not used any more. */
-  async #store(client: RulesClient, document: Uint8Array): Promise<void> {
+  async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {
       kind: 'set-access',
       namespace: DEFAULT_NAMESPACE,
@@ -122,19 +122,19 @@ export class Access implements AccessView {
     }
   }
 
-  /** Without a majority, the storage that has told of newer rules can still show them. */
-  async #readOn(): Promise<void> {
-    while (this.revision < this.#wanted && !this.#stopped) {
+  /** Tries an eventual read first, because that works without a majority. */
+  async #catchUp(): Promise<void> {
+    while (this.revision < this.#wantedRevision && !this.#stopped) {
       for (const consistency of [EVENTUAL, LINEARIZABLE]) {
-        if (this.revision >= this.#wanted) break;
+        if (this.revision >= this.#wantedRevision) break;
         const answer = await this.#client?.query({ kind: 'access' }, consistency, READ_MS);
-        if (answer?.kind === 'answered') this.#take(answer.result);
+        if (answer?.kind === 'answered') this.#install(answer.result);
       }
-      if (this.revision < this.#wanted) await pause();
+      if (this.revision < this.#wantedRevision) await pause();
     }
   }
 
-  #take({
+  #install({
     revision,
     document,
   }: {

@@ -15,7 +15,7 @@ export type GroupRoles = ReadonlyMap<string, readonly string[]>;
 
 /** Its `roles` are those of its groups, whether the store has them or not. */
 export interface MappedUser extends User {
-  /** As its source knows it. `username` is the principal. */
+  /** The name in the directory or the JWT. `username` is the principal. */
   readonly sourceName: string;
 }
 

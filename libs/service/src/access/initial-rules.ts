@@ -1,4 +1,4 @@
-/** The roles and users with which a configuration lets a new store begin. */
+/** The initial roles and users of a new store, from the configuration. */
 import { decodeJson, FieldError, operationOf } from '@kvstore/api';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -8,7 +8,7 @@ import { lockoutOf, type LoginConfig, loginsOf, mapsGroups } from './logins.ts';
 
 type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
-/** Without them, an item is not what it seems to be. All others may be left out. */
+/** These fields are kept even when empty. All others are dropped if they have their default. */
 const REQUIRED: ReadonlySet<string> = new Set([
   'name',
   'permissions',
@@ -17,7 +17,7 @@ const REQUIRED: ReadonlySet<string> = new Set([
   'auth_method',
 ]);
 
-/** Undefined: it names none. Throws `StartError`. */
+/** Returns undefined if the configuration has neither roles nor users. Throws `StartError`. */
 export function initialRules(config: Settings): AccessDocument | undefined {
   const { roles, users } = config;
   if (roles === undefined && users === undefined) return undefined;
@@ -25,10 +25,10 @@ export function initialRules(config: Settings): AccessDocument | undefined {
     roles: listOf<Role>('RoleList', 'roles', roles).map(withoutDefaults),
     users: listOf<User>('UserList', 'users', users).map(withoutDefaults),
   };
-  const secret = document.users.find(({ auth_method: method }) => isPassword(method));
-  if (secret !== undefined) {
+  const passwordUser = document.users.find(({ auth_method: method }) => isPassword(method));
+  if (passwordUser !== undefined) {
     throw refused(
-      `the user ${secret.username} of the configuration has auth_method password, and a configuration has no passwords`,
+      `the user ${passwordUser.username} of the configuration has auth_method password, and a configuration has no passwords`,
       'Begin with an administrator that has another one, and make this user by `kvstore user set`.',
     );
   }
@@ -40,12 +40,12 @@ export function initialRules(config: Settings): AccessDocument | undefined {
   return document;
 }
 
-/** What is not named is a password, as for `kvstore user set`. */
+/** The method defaults to a password, as in `kvstore user set`. */
 function isPassword(method: string): boolean {
   return method === 'password' || method === '';
 }
 
-/** A store that nothing can administer would stay closed. */
+/** Refuses rules under which nobody could administer the store. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
   const logins = loginsOf(config);
   const isOpen = document.users.length === 0 && !mapsGroups(logins);
@@ -64,7 +64,7 @@ function refuseLockout(document: AccessDocument, config: Settings): void {
   );
 }
 
-/** As the API reads them, so that names and types are checked in the same way. */
+/** Decodes with the codec of the API, so that names and types are checked in the same way. */
 function listOf<Item>(
   operation: 'RoleList' | 'UserList',
   name: 'roles' | 'users',

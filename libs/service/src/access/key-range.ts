@@ -17,7 +17,7 @@ export function keysWithPrefix(prefix: Uint8Array): KeyRange {
   return { from: prefix, to: prefixEnd(prefix, prefix.length) };
 }
 
-/** Undefined: they have no key in common. */
+/** The intersection of two ranges, or undefined if it is empty. */
 export function common(one: KeyRange, other: KeyRange): KeyRange | undefined {
   const from = Buffer.compare(one.from, other.from) > 0 ? one.from : other.from;
   const to = isAtOrBefore(one.to, other.to) ? one.to : other.to;

@@ -10,7 +10,7 @@
  * A key that is attached after the check is deleted, too: its writer has chosen this lease.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { FoundLease, LeaseQuery, WriteRequest } from '@kvstore/state-machine';
 import { ANONYMOUS } from '../auth/authenticator.ts';
 import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
@@ -38,20 +38,22 @@ export async function refusalOfLeaseChange(
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
     const answer = await client.query(query, LINEARIZABLE, timeoutMs);
-    if (answer.kind === 'failure') return answer;
+    if (isFailure(answer)) return answer;
     const { lease: found } = answer.result;
     const owner = found && ownerOf(found);
-    if (owner !== undefined && (owner === user.username || isAdministrator)) return undefined;
+    const hasOwner = owner !== undefined;
+    if (hasOwner && (owner === user.username || isAdministrator)) return undefined;
     if (!mayWrite('some')) return permissionDenied(user, { ...write, keys: 'some' });
     // Why a missing lease passes: the store answers a repeated revocation by its idempotency key.
-    if (found === undefined || (owner === undefined && isKeepAlive)) return undefined;
-    if (owner !== undefined && found.count === 0) {
+    if (found === undefined) return undefined;
+    if (!hasOwner && isKeepAlive) return undefined;
+    if (hasOwner && found.count === 0) {
       const detail =
         'The lease belongs to another user and has no keys. Ask its owner or an administrator.';
       return failure('PERMISSION_DENIED', detail);
     }
     if (!found.keys.every((key) => mayWrite(onlyKey(key)))) {
-      const remedy = owner === undefined ? '' : ' Ask its owner or an administrator.';
+      const remedy = hasOwner ? ' Ask its owner or an administrator.' : '';
       const detail = `The lease has keys that ${user.username} may not write.${remedy}`;
       return failure('PERMISSION_DENIED', detail);
     }

@@ -1,6 +1,6 @@
 /**
- * What a user, or all callers in a namespace, may ask of this gateway in a second. What was idle may ask
- * for one second's worth at once.
+ * The rate limits of users and namespaces at this gateway. After an idle period, a burst of one
+ * second's allowance is admitted.
  *
  * Invariant: only the first step of a request is refused. A retry would stop at the same later step.
  * Invariant: only users and namespaces that the present rules name have a meter.
@@ -19,63 +19,64 @@ const SECOND_MS = 1_000;
 
 export class Limits {
   readonly #access: Access;
-  readonly #meters = new Map<string, Meter>();
-  readonly #ofNamespaces = new Map<string, Meter>();
+  readonly #userMeters = new Map<string, Meter>();
+  readonly #namespaceMeters = new Map<string, Meter>();
 
   constructor(access: Access) {
     this.#access = access;
     access.onChange(() => {
-      for (const username of this.#meters.keys()) {
-        if (access.rules.userOf(username) === undefined) this.#meters.delete(username);
+      for (const username of this.#userMeters.keys()) {
+        if (access.rules.userOf(username) === undefined) this.#userMeters.delete(username);
       }
-      for (const namespace of this.#ofNamespaces.keys()) {
+      for (const namespace of this.#namespaceMeters.keys()) {
         const isLimited = access.rules.limitOf(namespace) !== undefined;
-        if (!isLimited) this.#ofNamespaces.delete(namespace);
+        if (!isLimited) this.#namespaceMeters.delete(namespace);
       }
     });
   }
 
   /** One request of any kind. */
   request(user: KnownUser): Failure | undefined {
-    return this.#take(user, 'requests_per_second', 1);
+    return this.#charge(user, 'requests_per_second', 1);
   }
 
   read(namespace: string, { isFollowUp = false }: RequestStep): Failure | undefined {
     const limit = this.#access.rules.limitOf(namespace);
-    return isFollowUp ? undefined : this.#take(limit, 'requests_per_second', 1);
+    return isFollowUp ? undefined : this.#charge(limit, 'requests_per_second', 1);
   }
 
-  /** A large value may exceed the limit, and the next ones wait for it. */
+  /** A large value may exceed the limit. Later writes are refused until it is paid off. */
   write(user: KnownUser | undefined, request: WriteRequest & RequestStep): Failure | undefined {
     const limit = this.#access.rules.limitOf(request.namespace);
     if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
-    // Why: these name a namespace too, whose clients must not keep its limit from being changed.
+    // Administrative commands carry a namespace too. They are exempt, so that its clients cannot
+    // prevent a change of its limit.
     if (needsOfWrite(request)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);
     return (
-      this.#take(user, 'bytes_per_second', bytes, isFollowUp) ??
-      this.#take(limit, 'requests_per_second', isFollowUp ? 0 : 1) ??
-      this.#take(limit, 'bytes_per_second', bytes, isFollowUp)
+      this.#charge(user, 'bytes_per_second', bytes, isFollowUp) ??
+      this.#charge(limit, 'requests_per_second', isFollowUp ? 0 : 1) ??
+      this.#charge(limit, 'bytes_per_second', bytes, isFollowUp)
     );
   }
 
-  /** Undefined: it may be opened, and `release` has to be called when it ends. */
+  /** Counts a new watch, or refuses it. Call `release` when a counted watch ends. */
   watch(user: KnownUser): Failure | undefined {
     const { watches: max, username } = user;
     if (max === undefined) return undefined;
-    const meter = meterIn(this.#meters, username);
+    const meter = meterIn(this.#userMeters, username);
     if (meter.watches >= max) return exceeded(username, `${max} open watches`);
     meter.watches += 1;
     return undefined;
   }
 
   release({ watches, username }: KnownUser): void {
-    const meter = watches === undefined ? undefined : this.#meters.get(username);
+    const meter = watches === undefined ? undefined : this.#userMeters.get(username);
     if (meter !== undefined && meter.watches > 0) meter.watches -= 1;
   }
 
-  #take(
+  #charge(
     limited: KnownUser | NamespaceLimit | undefined,
     rate: Rate,
     count: number,
@@ -85,9 +86,9 @@ export class Limits {
     if (limited === undefined || perSecond === undefined || count === 0) return undefined;
     const isUser = 'username' in limited;
     const meter = isUser
-      ? meterIn(this.#meters, limited.username)
-      : meterIn(this.#ofNamespaces, limited.namespace);
-    const waitMs = meter.take(rate, perSecond, count, isAdmitted);
+      ? meterIn(this.#userMeters, limited.username)
+      : meterIn(this.#namespaceMeters, limited.namespace);
+    const waitMs = meter.charge(rate, perSecond, count, isAdmitted);
     if (waitMs === 0) return undefined;
     const who = isUser ? limited.username : `All clients of the namespace ${limited.namespace}`;
     const unit = rate === 'requests_per_second' ? 'requests' : 'bytes';
@@ -101,7 +102,7 @@ function valueBytesOf(request: WriteRequest): number {
       return request.value.length;
     case 'patch':
       return request.patch.length;
-    // It pays for the first chunk, so that not any number of uploads can begin at once.
+    // The first chunk is charged in advance, which limits how many uploads can begin at once.
     case 'upload-begin':
       return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);
     case 'upload-chunk':
@@ -132,18 +133,18 @@ function meterIn(meters: Map<string, Meter>, name: string): Meter {
 
 class Meter {
   watches = 0;
-  /** What was taken and not yet made up for. Why not as a time: the limit may be raised. */
+  /** Usage that is not paid off yet. It is a count and not a time, because the limit may change. */
   readonly #debts = {
     requests_per_second: { count: 0, atMs: 0 },
     bytes_per_second: { count: 0, atMs: 0 },
   };
 
-  /** Returns how long it has to wait. 0: it was taken. */
-  take(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
+  /** Charges `count` and returns 0, or returns the milliseconds to wait before a retry. */
+  charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const nowMs = performance.now();
     const debt = this.#debts[rate];
     const owed = Math.max(debt.count - ((nowMs - debt.atMs) * perSecond) / SECOND_MS, 0);
-    // More than a second's worth is taken when nothing is owed.
+    // More than a second's allowance is admitted only if nothing is owed.
     const excess = owed - Math.max(perSecond - count, 0);
     if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
     debt.count = owed + count;

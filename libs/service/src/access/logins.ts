@@ -37,17 +37,17 @@ export function loginsOf(config: LoginConfig): Logins {
   };
 }
 
-/** Then every request needs credentials, even in a store without users. */
+/** If groups are mapped, every request needs credentials, even in a store without users. */
 export function mapsGroups({ groupRoles: { jwt, ldap } }: Logins): boolean {
   return jwt.size + ldap.size > 0;
 }
 
 export type Lockout =
   | { readonly kind: 'no-administrator' }
-  /** `options`: each of them would let one in, as in `jwt.issuer or ldap.url`. */
+  /** Any of `options` would let an administrator log in, as in `jwt.issuer or ldap.url`. */
   | { readonly kind: 'no-login'; readonly options: string };
 
-/** Undefined: an administrator of `document` can log in, or a group makes its members one. */
+/** Returns undefined if an administrator can log in, as a user or through a mapped group. */
 export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | undefined {
   const administrating = administratorRoles(document);
   const administrates = (roles: readonly string[]): boolean =>

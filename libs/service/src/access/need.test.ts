@@ -26,7 +26,7 @@ test.each<[NestedOperation, string[]]>([
   [{ kind: 'range', key: a, end: undefined, revision: 0, withValues: true }, ['read a..a\0']],
   [{ kind: 'branch', compares: [compare], success: [], failure: [] }, ['list a..b', 'read a..b']],
 ])(
-  'operation %# needs its permissions, however deep in a list that may not run',
+  'operation %# needs its permissions even in a nested branch that may not run',
   (operation, expected) => {
     const needs = needsOfWrite({
       kind: 'nested-transaction',

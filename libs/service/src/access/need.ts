@@ -1,7 +1,7 @@
 /**
- * What a request needs to be allowed. Derived from the command or query that is sent to the cluster,
- * which every protocol makes in the same way: so no protocol can forget it, and it holds for exactly
- * the keys that are read or written.
+ * The permissions that a request needs. They are derived from the command or query that is sent to
+ * the cluster, so no protocol can forget them, and they cover exactly the keys that are read or
+ * written.
  */
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
@@ -24,7 +24,7 @@ export type Need =
   | {
       readonly service: 'kvstore';
       readonly verb: KeyVerb;
-      /** Undefined: all of them. */
+      /** Undefined: all namespaces. */
       readonly namespace: string | undefined;
       /** All of these, or `some`: any one key of the namespace. */
       readonly keys: KeyRange | 'some';
@@ -38,12 +38,12 @@ const CLUSTER_WRITE: Need = { service: 'cluster', verb: 'write' };
 const CLUSTER_ACCESS: Need = { service: 'cluster', verb: 'access' };
 const NOTHING: readonly Need[] = [];
 
-function of(verb: KeyVerb, namespace: string | undefined, keys: KeyRange | 'some'): Need {
+function keyNeed(verb: KeyVerb, namespace: string | undefined, keys: KeyRange | 'some'): Need {
   return { service: 'kvstore', verb, namespace, keys };
 }
 
 export function needsOfGet({ namespace, key }: GetRequest): readonly Need[] {
-  return [of('read', namespace, onlyKey(key))];
+  return [keyNeed('read', namespace, onlyKey(key))];
 }
 
 export function needsOfWrite(request: WriteRequest): readonly Need[] {
@@ -54,19 +54,19 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'upload-begin':
     case 'set-ttl':
     case 'delete':
-      return [of('write', namespace, onlyKey(request.key))];
+      return [keyNeed('write', namespace, onlyKey(request.key))];
     // Its refusals, such as those of a schema, describe the stored value.
     case 'patch':
       return [
-        of('write', namespace, onlyKey(request.key)),
-        of('read', namespace, onlyKey(request.key)),
+        keyNeed('write', namespace, onlyKey(request.key)),
+        keyNeed('read', namespace, onlyKey(request.key)),
       ];
     case 'delete-range':
-      return [of('write', namespace, { from: request.from, to: request.to })];
+      return [keyNeed('write', namespace, { from: request.from, to: request.to })];
     case 'transaction':
       return [
-        // A comparison tells what is there, also by not holding.
-        ...request.compares.map(({ key }) => of('read', namespace, onlyKey(key))),
+        // A comparison reveals something about the key, even when it fails.
+        ...request.compares.map(({ key }) => keyNeed('read', namespace, onlyKey(key))),
         ...[...request.success, ...request.failure].flatMap((each) => ofOperation(namespace, each)),
       ];
     case 'nested-transaction':
@@ -79,12 +79,12 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'lease-keep-alive':
     case 'upload-chunk':
     case 'upload-discard':
-      return [of('write', namespace, 'some')];
+      return [keyNeed('write', namespace, 'some')];
     // It can end the lease of any user.
     case 'lease-import':
-      return [CLUSTER_WRITE, of('write', namespace, ALL_KEYS)];
+      return [CLUSTER_WRITE, keyNeed('write', namespace, ALL_KEYS)];
     case 'mark-compacted':
-      return [of('write', namespace, ALL_KEYS)];
+      return [keyNeed('write', namespace, ALL_KEYS)];
     case 'compact':
     case 'set-retention':
     case 'advance-revision':
@@ -106,20 +106,20 @@ function ofOperation(namespace: string, { kind, key }: Operation): readonly Need
   const keys = onlyKey(key);
   switch (kind) {
     case 'get':
-      return [of('read', namespace, keys)];
+      return [keyNeed('read', namespace, keys)];
     case 'put':
     case 'delete':
-      return [of('write', namespace, keys)];
-    // It answers with the sum.
+      return [keyNeed('write', namespace, keys)];
+    // An addition returns the sum, which reveals the value.
     case 'add':
-      return [of('write', namespace, keys), of('read', namespace, keys)];
+      return [keyNeed('write', namespace, keys), keyNeed('read', namespace, keys)];
   }
 }
 
-/** Of all branches, because only apply knows which ones are taken. */
+/** Covers all branches, because only the state machine knows which ones are taken. */
 function ofNested(namespace: string, root: Branch): readonly Need[] {
   const { compares, leaves } = partsOf(root);
-  // Comparisons of ranges tell which keys there are.
+  // A comparison over a range reveals which keys exist.
   const needs = compares.flatMap((span) => ofSpan(namespace, span, ['list', 'read']));
   for (const leaf of leaves) {
     if (leaf.kind === 'range') {
@@ -138,11 +138,11 @@ function ofNested(namespace: string, root: Branch): readonly Need[] {
 function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
   if (end === undefined) {
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
-    return needed.map((verb) => of(verb, namespace, onlyKey(key)));
+    return needed.map((verb) => keyNeed(verb, namespace, onlyKey(key)));
   }
   // A range without keys shows and changes nothing.
   const keys = common(ALL_KEYS, { from: key, to: end.length === 0 ? undefined : end }) ?? 'some';
-  return verbs.map((verb) => of(verb, namespace, keys));
+  return verbs.map((verb) => keyNeed(verb, namespace, keys));
 }
 
 export function needsOfQuery(query: Query): readonly Need[] {
@@ -153,25 +153,25 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'index':
       return ofIndexedKeys(query, 'some');
     case 'usage':
-      return [of('list', query.namespace, keysWithPrefix(query.prefix))];
+      return [keyNeed('list', query.namespace, keysWithPrefix(query.prefix))];
     case 'history':
-      return [of('read', query.namespace, onlyKey(query.key))];
+      return [keyNeed('read', query.namespace, onlyKey(query.key))];
     case 'changes': {
       const { from, to } = query;
       return ofChanges(query.namespace || undefined, { from, to });
     }
-    // Answers are cut down to what may be listed.
+    // The answer is filtered to what the caller may list.
     case 'namespaces':
       return NOTHING;
-    // Of its keys, the answer names those that may be listed. As in etcd, any user may ask for its time.
+    // The answer names only keys that the caller may list. As in etcd, any user may read the TTL.
     case 'lease':
-      return query.withoutKeys === true ? NOTHING : [of('write', query.namespace, 'some')];
+      return query.withoutKeys === true ? NOTHING : [keyNeed('write', query.namespace, 'some')];
     case 'leases':
-      return [of('write', query.namespace, 'some')];
-    // Only an entry that was read names its chunks.
+      return [keyNeed('write', query.namespace, 'some')];
+    // Chunks can be found only through an entry, whose read was authorized.
     case 'chunk':
       return NOTHING;
-    // Every refused read tells it, too.
+    // Every read of a compacted revision reveals this too.
     case 'compaction':
       return NOTHING;
     case 'retention':
@@ -199,19 +199,22 @@ function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readon
   const to = end?.length === 0 ? undefined : end;
   const keys = common(keysWithPrefix(prefix), { from, to });
   // A range without keys shows nothing.
-  if (keys === undefined) return [of('list', namespace, 'some')];
-  const list = of('list', namespace, keys);
-  return give === 'entries' ? [list, of('read', namespace, keys)] : [list];
+  if (keys === undefined) return [keyNeed('list', namespace, 'some')];
+  const list = keyNeed('list', namespace, keys);
+  return give === 'entries' ? [list, keyNeed('read', namespace, keys)] : [list];
 }
 
-/** For any answer of an index, also a refusal: all keys that it covers within the prefix of the query. */
+/**
+ * Any answer of an index, even a refusal, needs access to all keys that the index covers within the
+ * prefix of the query.
+ */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
   if (spec === undefined) return NOTHING;
   const asked = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
   return ofIndexedKeys(query, common(asked, keysWithPrefix(spec.prefix)) ?? asked);
 }
 
-/** Also without values, because a match tells a part of the value. */
+/** Needs `read` even if no values are returned, because a match reveals a part of the value. */
 function ofIndexedKeys(
   { namespace, name: index }: IndexQuery,
   keys: KeyRange | 'some',
@@ -226,12 +229,12 @@ function ofIndexedKeys(
 }
 
 function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {
-  return [of('list', namespace, keys), of('read', namespace, keys)];
+  return [keyNeed('list', namespace, keys), keyNeed('read', namespace, keys)];
 }
 
 export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly Need[] {
   const { namespace, from, to } = boundsOf(range);
-  if (range.kind === 'key') return [of('read', namespace, { from, to })];
+  if (range.kind === 'key') return [keyNeed('read', namespace, { from, to })];
   return ofChanges(namespace, { from, to });
 }
 
@@ -253,7 +256,7 @@ export function needsOfBackups(request: BackupRequest): readonly Need[] {
   if (request.kind !== 'restore') return [backups];
   // The backup service writes in its own name, so this is the only check of these keys.
   const { namespace, prefix = '' } = request;
-  return [backups, of('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
+  return [backups, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }
 
 export function needsOfSinks(): readonly Need[] {

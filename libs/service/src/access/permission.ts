@@ -27,11 +27,11 @@ export type Verb = (typeof VERBS)[Service][number];
 export interface Permission {
   readonly service: Service;
   readonly verbs: readonly Verb[];
-  /** Of `kvstore`. */
+  /** Only permissions of the service `kvstore` restrict keys. */
   readonly keys: KeyRange;
 }
 
-/** Returns why it is none. */
+/** Returns the permission, or the reason why the text is invalid. */
 export function parsePermission(text: string): Permission | string {
   const [name = '', verb = '', ...rest] = text.split(':');
   const verbs: readonly Verb[] | undefined = Object.hasOwn(VERBS, name)
@@ -48,7 +48,7 @@ export function parsePermission(text: string): Permission | string {
   return { service, verbs: given, keys: keysOf(keys) };
 }
 
-/** A last `*` stands for whatever follows. */
+/** A trailing `*` makes the text a prefix. */
 function keysOf(text: string): KeyRange {
   return text.endsWith('*')
     ? keysWithPrefix(Buffer.from(text.slice(0, -1)))

@@ -1,4 +1,4 @@
-/** What a caller is told that may not do what it asked for. */
+/** Builds the PERMISSION_DENIED failure, which names what the caller lacks and what it has. */
 import { failure, type Failure } from '@kvstore/contract';
 import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '@kvstore/std';
@@ -30,7 +30,8 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
 
 function keysText(keys: KeyRange | 'some', index: string | undefined): string {
   if (index === undefined) return keys === 'some' ? '' : ` for ${rangeText(keys)}`;
-  return ` for the keys of the index ${index}${keys === 'some' ? '' : ` (${rangeText(keys)})`}`;
+  const range = keys === 'some' ? '' : ` (${rangeText(keys)})`;
+  return ` for the keys of the index ${index}${range}`;
 }
 
 function allowedText(user: KnownUser, need: Need): string {
@@ -46,13 +47,11 @@ function allowedText(user: KnownUser, need: Need): string {
 function rangeText({ from, to }: KeyRange): string {
   if (from.length === 0 && to === undefined) return 'all keys';
   if (to === undefined) return `keys from ${keyText(from)} on`;
-  if (to.length === from.length + 1 && Buffer.compare(to.subarray(0, -1), from) === 0) {
-    return keyText(from);
-  }
+  const isOneKey = to.length === from.length + 1 && Buffer.compare(to.subarray(0, -1), from) === 0;
+  if (isOneKey) return keyText(from);
   const end = prefixEnd(from, from.length);
-  if (from.length > 0 && end !== undefined && Buffer.compare(end, to) === 0) {
-    return `keys that begin with ${keyText(from)}`;
-  }
+  const isPrefix = from.length > 0 && end !== undefined && Buffer.compare(end, to) === 0;
+  if (isPrefix) return `keys that begin with ${keyText(from)}`;
   return `keys from ${keyText(from)} to ${keyText(to)}`;
 }
 

@@ -1,6 +1,9 @@
-/** Who can get into the store after a restore. The backup service cannot know: it depends on the configuration of the gateway. */
+/**
+ * Determines who can log in after a restore. The backup service cannot, because that depends on the
+ * configuration of the gateway.
+ */
 import type { KvClient } from '@kvstore/cluster-client';
-import type { Failure, RestoreState } from '@kvstore/contract';
+import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
 import type { Authenticator } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
 import { type Lockout, lockoutOf } from './logins.ts';
@@ -32,10 +35,10 @@ export class RestoreAccess {
     return this.#parts.access.rules.hasUsers;
   }
 
-  /** All that a ticket allows. */
+  /** Returns the state of the ticket's restore. A ticket gives access to nothing else. */
   async stateOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);
-    return 'kind' in state ? state : this.withLockoutWarning(state);
+    return isFailure(state) ? state : this.withLockoutWarning(state);
   }
 
   /** Adds a warning if the restore has brought users back, for as long as no administrator can log in here. */

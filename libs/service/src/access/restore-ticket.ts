@@ -5,7 +5,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
-import { failure, type Failure, type RestoreState } from '@kvstore/contract';
+import { failure, type Failure, isFailure, type RestoreState } from '@kvstore/contract';
 
 const TICKET_BYTES = 16;
 const INVALID = failure(
@@ -24,7 +24,7 @@ export async function restoreOfTicket(
   timeoutMs: number,
 ): Promise<RestoreState | Failure> {
   const report = await client.backups({ kind: 'restore-state' }, timeoutMs);
-  if (report.kind === 'failure') return report;
+  if (isFailure(report)) return report;
   const { restore } = report;
   return restore?.ticketHash === hashOf(ticket) ? { ...restore, changedKey: undefined } : INVALID;
 }

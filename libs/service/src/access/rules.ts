@@ -1,5 +1,5 @@
 /**
- * The access rules of the store in the form in which requests are judged. Immutable.
+ * The access rules of the store, prepared for authorizing requests. Immutable.
  *
  * Invariant: what no role allows is refused. A document that this build cannot read allows nothing.
  */
@@ -30,7 +30,7 @@ export interface KnownUser extends User {
 }
 
 export class Rules {
-  /** Of the store's rules. 0: it has none. */
+  /** The revision of the stored rules. 0: the store has none. */
   readonly revision: number;
   /** As it is stored, or empty if this build cannot read it. */
   readonly document: AccessDocument;
@@ -66,13 +66,18 @@ export class Rules {
     return this.#users.get(username);
   }
 
-  /** Whether a user has this name in any spelling. Its entry then decides, and no group does. */
+  /**
+   * Whether a stored user has this name in any spelling. That user takes precedence over groups.
+   */
   hasNameLike(name: string): boolean {
     this.#foldedNames ??= new Set(Array.from(this.#users.keys(), foldUsername));
     return this.#foldedNames.has(foldUsername(name));
   }
 
-  /** With those of its roles that exist. Undefined: a user of the store has its name. */
+  /**
+   * Resolves the roles of a mapped user, ignoring those that do not exist. Returns undefined if a
+   * user of the store has the same name.
+   */
   mappedUserOf(mapped: MappedUser): KnownUser | undefined {
     let user = this.#mapped.get(mapped);
     if (user !== undefined) return user;
@@ -98,13 +103,13 @@ export function administratorRoles({ roles }: AccessDocument): ReadonlySet<strin
   return new Set(
     roles
       .filter(({ permissions }) =>
-        permissions.map(parsePermission).some((each) => isOf(each, 'cluster', 'access')),
+        permissions.map(parsePermission).some((each) => permits(each, 'cluster', 'access')),
       )
       .map(({ name }) => name),
   );
 }
 
-function isOf(permission: Permission | string, service: Service, verb: Verb): boolean {
+function permits(permission: Permission | string, service: Service, verb: Verb): boolean {
   if (typeof permission === 'string' || permission.service !== service) return false;
   return permission.verbs.includes(verb);
 }
@@ -130,7 +135,7 @@ export function allows(user: KnownUser, need: Need): boolean {
   return keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
 }
 
-/** All keys of that kind of access, in the namespaces that the user may use. */
+/** The key ranges for which the user has this verb, in the namespaces that it may use. */
 export function rangesOf(user: KnownUser, need: Pick<Need, 'verb'>): readonly KeyRange[] {
   return user.grants.flatMap(({ service, verb, keys }) =>
     service === 'kvstore' && verb === need.verb ? [keys] : [],

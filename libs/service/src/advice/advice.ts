@@ -1,11 +1,12 @@
 /** `Advice`: applies the rules to what the nodes report now. */
+import { isFailure } from '@kvstore/contract';
 import type { Handler } from '../operations/operation.ts';
 import { findings, unchecked } from './rules.ts';
 
 export const advice: Handler<'Advice'> = async (_request, { kv, client, timeoutMs }) => {
   const nodes = await kv.status(timeoutMs);
-  if ('code' in nodes) return nodes;
+  if (isFailure(nodes)) return nodes;
   const hotKeys = await client.sampledKeys();
-  if ('code' in hotKeys) return hotKeys;
+  if (isFailure(hotKeys)) return hotKeys;
   return { findings: findings({ nodes, hotKeys }), unchecked: unchecked(nodes) };
 };

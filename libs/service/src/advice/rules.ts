@@ -30,21 +30,24 @@ interface Advice {
 export type Finding = Advice & { readonly rule: string };
 
 const MIB = 1024 ** 2;
-/** In a minute. Fewer cost little, whatever their share. */
+/** Cache misses per minute. Fewer than this cost little, whatever the hit rate. */
 const MISSES_MIN = 6_000;
 const HIT_PERCENT_GOOD = 90;
-/** An emptier cache is still filling. Not 1: a merge takes the blocks of its inputs out. */
+/**
+ * Below this fraction, a cache is still filling. It is less than 1 because a compaction evicts the
+ * blocks of its inputs.
+ */
 const CACHE_FULL = 0.75;
 /** The largest `block_cache_size`. */
 const CACHE_BYTES_MAX = 64 * 1024 * MIB;
 /** Enough room for data above what a process needs to start. */
 const HEADROOM = 1.5;
 const SLOW_SYNC_US = 100_000;
-/** In a minute. With fewer, the 99th percentile is one outlier. */
+/** Writes per minute. With fewer, the 99th percentile is a single outlier. */
 const WRITES_MIN = 100;
-/** On disk, beside its key and value. */
+/** The disk space that a revision takes in addition to its key and value. */
 const REVISION_BYTES = 150;
-/** History is large from this multiple of the live data on, if it also takes this part of the disk. */
+/** History is large if it reaches both this multiple of the live data and this part of the disk. */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
 const HOT_READS_PER_SECOND = 500;
 /** A copy of a key is worth keeping if it is read so many times before it changes. */
@@ -68,7 +71,7 @@ export function findings(observed: Observed): readonly Finding[] {
   );
 }
 
-/** What the rules could not look at, so that no findings are not mistaken for good health. */
+/** Lists what could not be checked, so that an empty report is not mistaken for good health. */
 export function unchecked(nodes: readonly NodeStatus[]): readonly string[] {
   return nodes.flatMap(({ node, consensus, storage }) => {
     const gaps: string[] = [];
@@ -99,7 +102,10 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
   };
 }
 
-/** Founders that are all of the members lose the store together, so theirs would not be a second one. */
+/**
+ * Finds nodes that could found a second store after losing their data. If all members are founders
+ * there is no such risk, because the first store is then lost too.
+ */
 function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
     const founders = consensus?.foundsWith;
@@ -129,7 +135,8 @@ function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
 
 function slowFsync({ consensus, storage }: NodeStatus): Advice | undefined {
   const syncUs = consensus?.usage?.syncP99Us ?? 0;
-  if (syncUs < SLOW_SYNC_US || (storage?.usage?.writes ?? 0) < WRITES_MIN) return undefined;
+  const writes = storage?.usage?.writes ?? 0;
+  if (syncUs < SLOW_SYNC_US || writes < WRITES_MIN) return undefined;
   return {
     evidence: `an fsync of the log took ${Math.round(syncUs / 1_000)} ms at p99 in the last minute`,
     option: 'data_dir',
@@ -152,7 +159,7 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
   };
 }
 
-/** What costs no memory comes first. */
+/** Prefers advice that needs no additional memory. */
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
   if (cacheSizedBy !== 'option' && poolBytes === 0) {
@@ -196,9 +203,10 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const kept = revision - history.oldest;
     const wanted = Math.ceil(kept / 4);
-    // Why: two minutes are always kept, and what a sink holds beyond the rule. A lower rule frees neither.
+    // A lower retention frees neither what a sink holds back, nor the last two minutes.
     const isHeld = history.revisions !== 0 && kept > 1.5 * history.revisions;
-    if (isHeld || wanted <= 2 * writes) continue;
+    const isWithinTwoMinutes = wanted <= 2 * writes;
+    if (isHeld || isWithinTwoMinutes) continue;
     const age = history.ageMs === 0 ? 'none' : `${history.ageMs / 1_000}s`;
     const advice = {
       evidence: `${kept} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,
@@ -212,7 +220,7 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
 }
 
 function hotKeys({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
-  // Why a whole minute: a burst just after the start is no rate.
+  // Require the reads of a whole minute, so that a burst just after the start does not count.
   const readsMin = HOT_READS_PER_SECOND * MINUTE_SECONDS;
   return keys
     .filter(({ reads, writes }) => reads >= readsMin && reads >= READS_PER_WRITE * writes)

@@ -1,19 +1,18 @@
 /** The anchors of the audit log as stored definitions, one for each gateway, and `AuditAnchors`, which lists them. */
 import type { Anchor, AnchorStore } from '@kvstore/audit';
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
-import { FailureException } from '@kvstore/contract';
+import { isFailure, orThrow } from '@kvstore/contract';
 import { AUDIT_ANCHORS_KIND } from '@kvstore/state-machine';
 import type { Handler } from '../operations/operation.ts';
 
 const TIMEOUT_MS = 10_000;
 
-/** `client`: of the gateway itself. */
+/** `client` acts for the gateway itself, not for a caller. */
 export function anchorStore(client: KvClient): AnchorStore {
   const definitions = new Definitions(client, 'audit');
   return {
     async list() {
-      const found = await definitions.list(AUDIT_ANCHORS_KIND, TIMEOUT_MS);
-      if ('code' in found) throw new FailureException(found);
+      const found = orThrow(await definitions.list(AUDIT_ANCHORS_KIND, TIMEOUT_MS));
       return found.map(({ id, version, body }) => ({
         gateway: id.name,
         version,
@@ -22,10 +21,11 @@ export function anchorStore(client: KvClient): AnchorStore {
     },
     async set(gateway, version, anchors) {
       const id = { kind: AUDIT_ANCHORS_KIND, namespace: '', name: gateway };
-      const done = await (anchors === undefined
-        ? definitions.delete(id, version, TIMEOUT_MS)
-        : definitions.set(id, Buffer.from(JSON.stringify(anchors)), version, TIMEOUT_MS));
-      if (done.kind === 'failure') throw new FailureException(done);
+      orThrow(
+        await (anchors === undefined
+          ? definitions.delete(id, version, TIMEOUT_MS)
+          : definitions.set(id, Buffer.from(JSON.stringify(anchors)), version, TIMEOUT_MS)),
+      );
     },
   };
 }
@@ -33,7 +33,7 @@ export function anchorStore(client: KvClient): AnchorStore {
 export const auditAnchors: Handler<'AuditAnchors'> = async (_request, context) => {
   const { client, principal, timeoutMs } = context;
   const found = await new Definitions(client, principal).list(AUDIT_ANCHORS_KIND, timeoutMs);
-  if ('code' in found) return found;
+  if (isFailure(found)) return found;
   return { anchors: found.flatMap(({ body }) => anchorsIn(body)) };
 };
 

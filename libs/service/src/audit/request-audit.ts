@@ -80,7 +80,10 @@ export class RequestAudit {
     return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
   }
 
-  /** For a request that is refused before it becomes a call. `caller`: what its authentication gave. */
+  /**
+   * Records a request that is refused before it becomes a call. `caller` is the result of its
+   * authentication.
+   */
   refused(
     protocol: string,
     name: string,
@@ -131,7 +134,7 @@ class AuditedRequest {
     this.#address = clientAddressOf(sender);
   }
 
-  /** Then it may run only after `recordFirst`. */
+  /** An administrative change may run only after `recordFirst` has succeeded. */
   get isChange(): boolean {
     return this.#operation.isChange;
   }
@@ -159,14 +162,18 @@ class AuditedRequest {
 
   end(why: Failure | undefined): void {
     const denied = this.#output && deniedKeysOf(this.#output);
-    const refusal = this.#refusalOf(denied === undefined ? why?.code : 'PERMISSION_DENIED');
+    const refusal = this.#refusalEventOf(denied === undefined ? why?.code : 'PERMISSION_DENIED');
     const event = refusal ?? this.#operation.event;
     if (event === undefined) return;
     const entry = this.#entry(event, why?.code ?? 'OK');
     if (event === 'authentication_failure') {
-      this.#log.record({ ...entry, principal: undefined, ...this.#claim() }, this.isChange);
-    } else if (denied === undefined) this.#log.record(entry, this.isChange);
-    else {
+      this.#log.record(
+        { ...entry, principal: undefined, ...this.#claimedIdentity() },
+        this.isChange,
+      );
+    } else if (denied === undefined) {
+      this.#log.record(entry, this.isChange);
+    } else {
       const others = entry.keys?.filter((key) => !denied.includes(key)) ?? [];
       const keys = [...denied, ...others].slice(0, KEYS_MAX);
       this.#log.record({ ...entry, keys, denied_count: denied.length });
@@ -175,7 +182,7 @@ class AuditedRequest {
 
   /** The end of a stream that was recorded when it opened. Only a loss of access is recorded. */
   interrupted(why: Failure): void {
-    if (this.#refusalOf(why.code) !== undefined) this.end(why);
+    if (this.#refusalEventOf(why.code) !== undefined) this.end(why);
   }
 
   /** A watch is recorded when it opens or fails to, and again if it loses its access. */
@@ -197,23 +204,26 @@ class AuditedRequest {
   }
 
   /** Undefined: access was not refused, or such refusals are not recorded. */
-  #refusalOf(code: Failure['code'] | undefined): AuditEvent | undefined {
+  #refusalEventOf(code: Failure['code'] | undefined): AuditEvent | undefined {
     if (code === undefined) return undefined;
-    const isUnknown = this.#isAuthenticationRefused || code === 'UNAUTHENTICATED';
-    if (!isUnknown && code !== 'PERMISSION_DENIED') return undefined;
-    const event = isUnknown ? 'authentication_failure' : 'authorization_failure';
+    const isUnauthenticated = this.#isAuthenticationRefused || code === 'UNAUTHENTICATED';
+    if (!isUnauthenticated && code !== 'PERMISSION_DENIED') return undefined;
+    const event = isUnauthenticated ? 'authentication_failure' : 'authorization_failure';
     return this.#log.events.has(event) ? event : undefined;
   }
 
-  #entry(event: AuditEvent, result: string) {
-    const { protocol, name, isAdministrative } = this.#operation;
+  #subject(): Subject {
     const input = this.#input;
-    const { namespace, keys, count, parameters }: Subject =
-      input === undefined
-        ? {}
-        : isAdministrative
-          ? parametersOf(input)
-          : (this.#operation.subjectOf?.(input, this.#output) ?? subjectOf(name, input));
+    if (input === undefined) return {};
+    const operation = this.#operation;
+    if (operation.isAdministrative) return parametersOf(input);
+    return operation.subjectOf?.(input, this.#output) ?? subjectOf(operation.name, input);
+  }
+
+  #entry(event: AuditEvent, result: string) {
+    const { protocol, name } = this.#operation;
+    const input = this.#input;
+    const { namespace, keys, count, parameters } = this.#subject();
     const output = this.#output;
     return {
       event,
@@ -233,16 +243,19 @@ class AuditedRequest {
     };
   }
 
-  /** Why only names of users: people type passwords and tokens in place of a name. */
-  #claim(): { readonly auth_method: string; readonly user?: string } {
+  /**
+   * Who the sender claimed to be. A typed name is recorded only if that user exists, because people
+   * type passwords and tokens in place of a name.
+   */
+  #claimedIdentity(): { readonly auth_method: string; readonly user?: string } {
     const { credentials } = this.#sender;
     if (credentials === undefined) return { auth_method: 'none' };
-    const shown = readCredentials(credentials);
-    if (shown === undefined) return { auth_method: 'unknown' };
-    if (shown.kind === 'jwt') return { auth_method: 'bearer' };
-    if (shown.kind === 'login') return { auth_method: 'password', user: shown.username };
-    const isName =
-      shown.kind === 'certificate' || this.#access.rules.userOf(shown.username) !== undefined;
-    return { auth_method: shown.kind, ...(isName && { user: shown.username }) };
+    const parsed = readCredentials(credentials);
+    if (parsed === undefined) return { auth_method: 'unknown' };
+    if (parsed.kind === 'jwt') return { auth_method: 'bearer' };
+    if (parsed.kind === 'login') return { auth_method: 'password', user: parsed.username };
+    const isSafeToRecord =
+      parsed.kind === 'certificate' || this.#access.rules.userOf(parsed.username) !== undefined;
+    return { auth_method: parsed.kind, ...(isSafeToRecord && { user: parsed.username }) };
   }
 }

@@ -9,9 +9,9 @@ import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts
 
 export interface Subject {
   readonly namespace?: string | undefined;
-  /** The first `KEYS_MAX`. */
+  /** The first `KEYS_MAX` keys. */
   readonly keys?: readonly string[] | undefined;
-  /** Of all keys, if there are more. */
+  /** The number of keys, if `keys` is truncated. */
   readonly count?: number | undefined;
   readonly parameters?: object | undefined;
 }
@@ -64,7 +64,7 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...DEFINITION_KINDS.all.flatMap(({ audit }) => audit.textFields),
 ]);
 
-/** Of an operation on keys, leases or locks. */
+/** The subject of an operation on keys, leases or locks. */
 export function subjectOf(operation: string, input: object): Subject {
   if (operation === 'Put') return oneKey(input as PutInput);
   if (operation === 'Get') return oneKey((input as GetInput).read);
@@ -85,7 +85,7 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
   return { namespace, keys: [textOf(key)] };
 }
 
-/** Of an administrative operation. */
+/** The subject of an administrative operation. */
 export function parametersOf(input: object): Subject {
   const fields = Object.entries(input).filter(([field, value]) =>
     ADMINISTRATIVE_TEXTS.has(field)
@@ -96,7 +96,10 @@ export function parametersOf(input: object): Subject {
   return { parameters: objectOf(fields) };
 }
 
-/** A batch succeeds as a whole, even if access to some of its keys is refused. Undefined: none was. */
+/**
+ * The keys of a batch to which access was denied, or undefined if there are none. The batch itself
+ * succeeds even then.
+ */
 export function deniedKeysOf(output: object): readonly string[] | undefined {
   const { results } = output as { results?: readonly { key: string; code?: string }[] };
   const denied = results?.filter(

@@ -1,6 +1,6 @@
 /**
- * Who asks: the credentials of a request in, its caller or a refusal out. Every protocol asks a
- * `Authenticator`, and no operation runs without the caller that it gives.
+ * Authentication: turns the credentials of a request into its caller, or into a refusal. Every
+ * protocol uses an `Authenticator`, and no operation runs without a caller from it.
  *
  * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
@@ -10,27 +10,27 @@ import type { Logins } from '../access/logins.ts';
 import type { LdapSessions } from './ldap-sessions.ts';
 
 /**
- * What a request shows: its `Authorization`, in whatever way its protocol carries one, or what stands
- * for the certificate of its connection (`client-certificate.ts`).
+ * The `Authorization` of a request, however its protocol carries it, or a string that represents
+ * the client certificate of its connection (`certificateOf`).
  */
 export type Credentials = string | undefined;
 
 /** All requests with the same credentials have the same object, unless `verify` is set. */
 export interface Caller {
   readonly kind: 'caller';
-  /** Stands in every command, and so in the log of the store. */
+  /** Recorded in every command, and so in the log of the store. */
   readonly principal: string;
   /** It may do everything, whatever the access rules say. */
   readonly isOwner?: boolean;
-  /** It has shown that it is the user `principal`. */
+  /** The caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;
-  /** It is no user of the store, and has its roles from its groups. */
+  /** Set if the caller is not a user of the store, and gets its roles from its groups. */
   readonly mapped?: MappedUser | undefined;
   /** Set if the store holds its password. It changes with that password, and does not reveal it. */
   readonly passwordId?: string | undefined;
   /** Why its credentials are not valid any more. */
   readonly revoked?: Failure | undefined;
-  /** Its credentials were not looked at, because the store had no users. */
+  /** Verifies the credentials later. Set if that was skipped because the store had no users. */
   readonly verify?: () => Promise<Caller | Failure>;
 }
 
@@ -41,13 +41,13 @@ export interface Authenticator {
   readonly isProtected: boolean;
   /** It accepts the token of `auth_token_file`, so a lockout is recoverable. */
   readonly hasToken?: boolean;
-  /** Undefined: no way to log in is known to be missing. */
+  /** The configured login methods. Undefined: all are assumed to work. */
   readonly logins?: Logins | undefined;
   /** Undefined if the configuration names no directory. */
   readonly ldapSessions?: LdapSessions | undefined;
   /**
-   * Finds out whose credentials these are, if that takes time. `admit` knows it afterwards. Undefined:
-   * it knows it now.
+   * Does the slow part of authentication, after which `admit` has the result. Returns undefined if
+   * `admit` has it already.
    */
   verify(credentials: Credentials): Promise<void> | undefined;
   admit(credentials: Credentials): Caller | Failure;
@@ -57,7 +57,7 @@ export interface Authenticator {
 
 export const ANONYMOUS: Caller = { kind: 'caller', principal: 'anonymous' };
 
-/** Admits every request, whatever it shows. */
+/** Admits every request, whatever its credentials. */
 export const NO_AUTHENTICATION: Authenticator = {
   isOpen: true,
   isProtected: false,

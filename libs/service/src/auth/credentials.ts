@@ -1,16 +1,16 @@
-/** Reads what a request shows: `Basic`, `Bearer`, or the certificate of its connection. */
+/** Parses credentials: `Basic`, `Bearer`, or the client certificate of a connection. */
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 
-/** Only this process knows it, so no text of a client is taken for a certificate. */
+/** Only this process knows the prefix, so a client cannot pass off a header as a certificate. */
 const CERTIFICATE = `certificate ${randomUUID()} `;
 /** The same for a login that this process has read from a token of its cluster. */
 const LOGIN = `login ${randomUUID()} `;
 const LDAP_SESSION = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
 const BASIC = /^basic /i;
-/** Before the address from which a password comes. */
-const FROM = '\0';
+/** Separates a password from the address of the client that sent it. */
+const ADDRESS_SEPARATOR = '\0';
 
 /** What a token holds in place of an LDAP password: see `ldap-sessions.ts`. */
 export interface LdapSession {
@@ -20,7 +20,7 @@ export interface LdapSession {
   readonly groups: readonly string[] | undefined;
 }
 
-export type Shown =
+export type ParsedCredentials =
   | { readonly kind: 'certificate'; readonly username: string }
   | { readonly kind: 'password'; readonly username: string; readonly password: string }
   | { readonly kind: 'login'; readonly username: string; readonly passwordId: string }
@@ -43,15 +43,18 @@ export function ldapLoginOf(session: LdapSession): string {
 }
 
 /**
- * With a password stands where it comes from, so what is kept of its check counts there alone. Else a
- * guesser would learn from a user that is logged in which password is right, however many were wrong.
+ * Appends the client's address to a password, so that its cached check is valid for that address
+ * only. Otherwise the cache entry of a logged-in user would confirm a right guess, however many
+ * wrong ones came before.
  */
 export function sentFrom(address: string | undefined, authorization: string): string {
-  return BASIC.test(authorization) ? `${authorization}${FROM}${address}` : authorization;
+  return BASIC.test(authorization)
+    ? `${authorization}${ADDRESS_SEPARATOR}${address}`
+    : authorization;
 }
 
-/** Undefined: it is nothing that proves a user. */
-export function readCredentials(credentials: string): Shown | undefined {
+/** Returns undefined if the credentials are malformed or have an unknown scheme. */
+export function readCredentials(credentials: string): ParsedCredentials | undefined {
   if (credentials.startsWith(CERTIFICATE)) {
     return { kind: 'certificate', username: credentials.slice(CERTIFICATE.length) };
   }
@@ -67,7 +70,7 @@ export function readCredentials(credentials: string): Shown | undefined {
   if (whole === undefined || scheme === undefined) return undefined;
   const value = credentials.slice(whole.length);
   if (scheme.toLowerCase() === 'bearer') return { kind: 'jwt', token: value };
-  const end = value.lastIndexOf(FROM);
+  const end = value.lastIndexOf(ADDRESS_SEPARATOR);
   const bytes = Buffer.from(end === -1 ? value : value.slice(0, end), 'base64');
   const text = bytes.toString('utf8');
   const colon = text.indexOf(':');

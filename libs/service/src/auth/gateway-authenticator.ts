@@ -1,8 +1,9 @@
 /**
- * The authenticator of a gateway. A token of `auth_token_file` owns the store. All others are users of the
- * access rules, or members of mapped groups. While there is none of the three, every request is served.
+ * The authenticator of a gateway. A token of `auth_token_file` may do everything. Other callers are
+ * users of the access rules, or members of mapped groups. While there are no tokens, users or
+ * mapped groups, every request is served.
  */
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
 import { ALL_LOGINS, type Logins, mapsGroups } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Authenticator } from './authenticator.ts';
@@ -24,24 +25,24 @@ export class GatewayAuthenticator implements Authenticator {
   readonly logins: Logins;
   readonly ldapSessions: LdapSessions | undefined;
   readonly #mapsGroups: boolean;
-  readonly #takesJwt: boolean;
+  readonly #acceptsJwt: boolean;
   readonly #access: Access;
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #identities: Identities;
   readonly #listeners: (() => void)[] = [];
 
   constructor({ access, verifiers, logins = ALL_LOGINS, tokens }: GatewayAuthenticatorParts) {
-    const tell = (): void => {
+    const notifyRevoked = (): void => {
       for (const listener of this.#listeners) listener();
     };
     this.logins = logins;
     this.ldapSessions = verifiers.ldapSessions;
     this.#mapsGroups = mapsGroups(logins);
-    this.#takesJwt = verifiers.jwt !== undefined;
+    this.#acceptsJwt = verifiers.jwt !== undefined;
     this.#access = access;
     this.#tokens = tokens;
-    this.#identities = new Identities(access, verifiers, logins.groupRoles, tell);
-    tokens?.onRevoked(tell);
+    this.#identities = new Identities(access, verifiers, logins.groupRoles, notifyRevoked);
+    tokens?.onRevoked(notifyRevoked);
   }
 
   get isOpen(): boolean {
@@ -58,18 +59,18 @@ export class GatewayAuthenticator implements Authenticator {
 
   verify(credentials: Credentials): Promise<void> | undefined {
     if (credentials === undefined || this.isOpen) return undefined;
-    const owner = this.#tokens?.admit(credentials);
-    return owner?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
+    const byToken = this.#tokens?.admit(credentials);
+    return byToken?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
   }
 
   admit(credentials: Credentials): Caller | Failure {
     const { hasUsers } = this.#access.rules;
-    const owner = this.#tokens?.admit(credentials);
-    if (owner?.kind === 'caller') return owner;
+    const byToken = this.#tokens?.admit(credentials);
+    if (byToken?.kind === 'caller') return byToken;
     if (hasUsers || this.#mapsGroups) return this.#identities.admit(credentials);
-    if (credentials === undefined) return owner ?? ANONYMOUS;
-    // Perhaps there are users that this gateway has not heard of.
-    if (owner !== undefined) return this.#whyUnchecked(credentials) ?? owner;
+    if (credentials === undefined) return byToken ?? ANONYMOUS;
+    // The store may have users that this gateway does not know yet.
+    if (byToken !== undefined) return this.#whyUnchecked(credentials) ?? byToken;
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);
@@ -81,10 +82,13 @@ export class GatewayAuthenticator implements Authenticator {
     this.#listeners.push(listener);
   }
 
-  /** A login that could not be checked, as without a leader, is not wrong: its client must retry. */
+  /**
+   * Returns the failure that prevented the check of a login, such as a missing leader. The client
+   * must then retry, and not conclude that its credentials are wrong.
+   */
   #whyUnchecked(credentials: string): Failure | undefined {
-    if (!this.#takesJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
+    if (!this.#acceptsJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
     const answer = this.#identities.admit(credentials);
-    return answer.kind === 'failure' && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;
+    return isFailure(answer) && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;
   }
 }

@@ -1,22 +1,22 @@
 /**
- * Which user of the access rules a request comes from. A check may take long, so its result is kept:
- * a password as long as the user has it, a JWT until it ends.
+ * Finds the user of the access rules that a request comes from. A check may be slow, so its result
+ * is cached: for a password until it changes, for a JWT until it expires.
  *
  * Invariants
- *   1. A refusal is never based on outdated rules: they are read again before.
- *   2. A caller is revoked as soon as the rules change how its user is known, its JWT ends, or its
- *      groups give it other roles.
- *   3. At most `ENTRIES_MAX` users are kept. What began with an older one, such as a watch, ends.
- *   4. No number of wrong credentials ends what a user has begun.
+ *   1. A refusal is never based on outdated rules: they are read again first.
+ *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
+ *      expires, or its groups give it other roles.
+ *   3. At most `ENTRIES_MAX` callers are cached. Evicting one revokes it, which ends its watches.
+ *   4. Wrong credentials never evict a caller, however many are sent.
  */
 import { hash } from 'node:crypto';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
 import { type GroupSource, type MappedUser, mapUser } from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
-import { type LdapSession, readCredentials, type Shown } from './credentials.ts';
+import { type LdapSession, readCredentials, type ParsedCredentials } from './credentials.ts';
 import type { Caller } from './authenticator.ts';
 import type { Verifiers } from './verifiers.ts';
 
@@ -40,15 +40,15 @@ const NAMELESS = failure(
   'UNAUTHENTICATED',
   'The client certificate names no user: it needs exactly one common name or SPIFFE ID. A proxy forwards only a SPIFFE ID.',
 );
-const WRONG = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
+const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
 
 class User implements Caller {
   readonly kind = 'caller';
   readonly isKnown = true;
   readonly principal: string;
-  /** How the rules say that it is known. */
-  readonly knownBy: string;
+  /** The result of `fingerprintOf` when the user authenticated. */
+  readonly fingerprint: string;
   readonly mapped: MappedUser | undefined;
   readonly passwordId: string | undefined;
   revoked: Failure | undefined;
@@ -56,7 +56,7 @@ class User implements Caller {
   constructor(user: StoredUser | MappedUser) {
     this.mapped = 'sourceName' in user ? user : undefined;
     this.principal = user.username;
-    this.knownBy = knownByOf(user);
+    this.fingerprint = fingerprintOf(user);
     this.passwordId = passwordIdOf(user);
   }
 }
@@ -69,10 +69,10 @@ interface Refusal {
 interface Entry {
   readonly answer: User;
   readonly freshUntilMs: number;
-  readonly end: NodeJS.Timeout | undefined;
+  readonly expiryTimer: NodeJS.Timeout | undefined;
 }
 
-interface Found {
+interface Authenticated {
   readonly user: StoredUser | MappedUser;
   readonly validUntilMs?: number | undefined;
 }
@@ -83,7 +83,7 @@ export class Identities {
   readonly #groupRoles: Logins['groupRoles'];
   /** By credentials. The oldest ones come first. */
   readonly #entries = new Map<string, Entry>();
-  /** In the same way. */
+  /** By credentials, oldest first. Separate from `#entries` because of invariant 4. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #pending = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
@@ -99,16 +99,18 @@ export class Identities {
     this.#groupRoles = groupRoles;
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#rulesChanged());
-    verifiers.onOtherKeys?.(() => void this.#checkTokens());
+    verifiers.onOtherKeys?.(() => void this.#recheckTokens());
   }
 
-  /** Undefined: `admit` has an answer. */
+  /** Returns undefined if `admit` has a fresh answer already. */
   verify(credentials: string): Promise<void> | undefined {
     const entry = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
     if (entry !== undefined && Date.now() < entry.freshUntilMs) return undefined;
-    const begun = this.#pending.get(credentials);
-    if (begun !== undefined) return begun;
-    const verifying = this.#find(credentials).finally(() => this.#pending.delete(credentials));
+    const pending = this.#pending.get(credentials);
+    if (pending !== undefined) return pending;
+    const verifying = this.#authenticate(credentials).finally(() =>
+      this.#pending.delete(credentials),
+    );
     this.#pending.set(credentials, verifying);
     return verifying;
   }
@@ -119,95 +121,98 @@ export class Identities {
     return known?.answer ?? EXPIRED;
   }
 
-  async #find(credentials: string): Promise<void> {
-    const shown = readCredentials(credentials);
-    if (shown === undefined) return this.#keep(credentials, UNREADABLE);
+  async #authenticate(credentials: string): Promise<void> {
+    const parsed = readCredentials(credentials);
+    if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
     const { revision } = this.#access;
     const wasRight = this.#entries.has(credentials);
-    let found = await this.#check(shown, wasRight);
-    if ('code' in found && found.code === 'UNAUTHENTICATED') {
+    let found = await this.#check(parsed, wasRight);
+    if (isFailure(found) && found.code === 'UNAUTHENTICATED') {
       const why = await this.#access.confirm(CONFIRM_MS);
       if (why !== undefined) found = why;
-      else if (this.#access.revision !== revision) found = await this.#check(shown, wasRight);
+      else if (this.#access.revision !== revision) found = await this.#check(parsed, wasRight);
     }
-    // Why again: another password may have been set while this one was checked.
-    if (!('code' in found) && !this.#isPresent(new User(found.user)))
-      return this.#find(credentials);
-    this.#keep(credentials, found, shown);
+    if (isFailure(found)) return this.#cacheRefusal(credentials, found);
+    // The password may have been changed during the check.
+    if (!this.#isStillValid(new User(found.user))) return this.#authenticate(credentials);
+    this.#cacheUser(credentials, found, parsed);
   }
 
-  /** Whether the present rules still know it in the way in which it was proven. */
-  #isPresent({ principal, knownBy, mapped }: User): boolean {
+  /** Whether the current rules still accept the way in which this user authenticated. */
+  #isStillValid({ principal, fingerprint, mapped }: User): boolean {
     const { rules } = this.#access;
     if (mapped !== undefined) return rules.mappedUserOf(mapped) !== undefined;
     const present = rules.userOf(principal);
-    return present !== undefined && knownByOf(present) === knownBy;
+    return present !== undefined && fingerprintOf(present) === fingerprint;
   }
 
-  #keep(credentials: string, found: Found | Failure, shown?: Shown): void {
+  #cacheRefusal(credentials: string, refusal: Failure): void {
+    const freshUntilMs = Date.now() + REFUSAL_MS;
+    // Any other code means that the check was not possible. Open watches then continue.
+    if (refusal.code === 'UNAUTHENTICATED' && this.#entries.has(credentials)) {
+      this.#revokeAndNotify(credentials, refusal);
+    }
+    this.#refusals.delete(credentials);
+    this.#refusals.set(credentials, { answer: refusal, freshUntilMs });
+    const [oldest = credentials] = this.#refusals.keys();
+    if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
+  }
+
+  #cacheUser(
+    credentials: string,
+    { user, validUntilMs }: Authenticated,
+    parsed: ParsedCredentials,
+  ): void {
     const nowMs = Date.now();
     const before = this.#entries.get(credentials);
-    if ('code' in found) {
-      // Else nothing could tell: new requests are refused, and what has begun goes on.
-      if (found.code === 'UNAUTHENTICATED' && before !== undefined) {
-        this.#revoke(credentials, found);
-        this.#onRevoked();
-      }
-      this.#refusals.delete(credentials);
-      this.#refusals.set(credentials, { answer: found, freshUntilMs: nowMs + REFUSAL_MS });
-      const [oldest = credentials] = this.#refusals.keys();
-      if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
-    } else {
-      // Why the same object: what it has begun goes on, and has to end with it.
-      const isSame = before?.answer.knownBy === knownByOf(found.user);
-      const answer = isSame ? before.answer : new User(found.user);
-      if (before !== undefined && !isSame) {
-        this.#revoke(credentials, EXPIRED);
-        this.#onRevoked();
-      }
-      clearTimeout(before?.end);
-      this.#entries.delete(credentials);
-      this.#refusals.delete(credentials);
-      const { validUntilMs } = found;
-      const isLasting = shown?.kind === 'certificate' || found.user.auth_method === 'password';
-      const freshUntilMs = isLasting ? Infinity : nowMs + FRESH_MS;
-      this.#entries.set(credentials, {
-        answer,
-        freshUntilMs: Math.min(freshUntilMs, validUntilMs ?? Infinity),
-        end: validUntilMs === undefined ? undefined : this.#endAt(credentials, validUntilMs),
-      });
-    }
-    const [oldest] = this.#entries.keys();
-    if (this.#entries.size > ENTRIES_MAX && oldest !== undefined) {
-      this.#revoke(oldest, EXPIRED);
-      this.#onRevoked();
-    }
+    // An unchanged user keeps its object, because open watches learn of a revocation through it.
+    const isSame = before?.answer.fingerprint === fingerprintOf(user);
+    const answer = isSame ? before.answer : new User(user);
+    if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, EXPIRED);
+    clearTimeout(before?.expiryTimer);
+    this.#entries.delete(credentials);
+    this.#refusals.delete(credentials);
+    const dependsOnRulesOnly = parsed.kind === 'certificate' || user.auth_method === 'password';
+    const freshUntilMs = dependsOnRulesOnly ? Infinity : nowMs + FRESH_MS;
+    this.#entries.set(credentials, {
+      answer,
+      freshUntilMs: Math.min(freshUntilMs, validUntilMs ?? Infinity),
+      expiryTimer:
+        validUntilMs === undefined ? undefined : this.#expireAt(credentials, validUntilMs),
+    });
+    const [oldest = credentials] = this.#entries.keys();
+    if (this.#entries.size > ENTRIES_MAX) this.#revokeAndNotify(oldest, EXPIRED);
   }
 
-  /** Timers take no longer delay. What it has begun ends then, and may begin again. */
-  #endAt(credentials: string, validUntilMs: number): NodeJS.Timeout {
+  /** A JWT that outlives the longest timer is revoked early. Its client can send it again. */
+  #expireAt(credentials: string, validUntilMs: number): NodeJS.Timeout {
     const leftMs = Math.min(Math.max(validUntilMs - Date.now(), 0), TIMER_MS_MAX);
-    return setTimeout(() => {
-      this.#revoke(credentials, EXPIRED);
-      this.#onRevoked();
-    }, leftMs).unref();
+    return setTimeout(() => this.#revokeAndNotify(credentials, EXPIRED), leftMs).unref();
+  }
+
+  #revokeAndNotify(credentials: string, why: Failure): void {
+    this.#revoke(credentials, why);
+    this.#onRevoked();
   }
 
   #revoke(credentials: string, why: Failure): void {
     const entry = this.#entries.get(credentials);
     if (entry === undefined) return;
-    clearTimeout(entry.end);
+    clearTimeout(entry.expiryTimer);
     this.#entries.delete(credentials);
     entry.answer.revoked = why;
   }
 
-  /** One after another: there may be thousands. What a withdrawn key has signed ends. */
-  async #checkTokens(): Promise<void> {
+  /**
+   * Revokes the JWTs that a withdrawn key has signed. Checks one at a time, because there may be
+   * thousands.
+   */
+  async #recheckTokens(): Promise<void> {
     for (const credentials of new Set([...this.#entries.keys(), ...this.#pending.keys()])) {
       if (readCredentials(credentials)?.kind !== 'jwt') continue;
-      // Why: it may be checked by the former keys.
+      // A check in progress may still use the old keys.
       await this.#pending.get(credentials);
-      await this.#find(credentials);
+      await this.#authenticate(credentials);
     }
   }
 
@@ -215,34 +220,41 @@ export class Identities {
     const { rules } = this.#access;
     this.#refusals.clear();
     for (const [credentials, { answer }] of this.#entries) {
-      if (this.#isPresent(answer)) continue;
+      if (this.#isStillValid(answer)) continue;
       const isGone = answer.mapped === undefined && rules.userOf(answer.principal) === undefined;
-      this.#revoke(credentials, isGone ? goneUser() : EXPIRED);
+      this.#revoke(credentials, isGone ? removedUser() : EXPIRED);
     }
     this.#onRevoked();
   }
 
-  async #check(shown: Shown, wasRight: boolean): Promise<Found | Failure> {
-    if (shown.kind === 'jwt') return this.#checkToken(shown.token);
-    if (shown.kind === 'ldap-session') return this.#checkLdapSession(shown);
-    if (shown.kind === 'certificate') {
-      const user = this.#access.rules.userOf(shown.username);
-      if (shown.username === '') return NAMELESS;
+  async #check(parsed: ParsedCredentials, wasRight: boolean): Promise<Authenticated | Failure> {
+    if (parsed.kind === 'jwt') return this.#checkToken(parsed.token);
+    if (parsed.kind === 'ldap-session') return this.#checkLdapSession(parsed);
+    if (parsed.kind === 'certificate') {
+      const user = this.#access.rules.userOf(parsed.username);
+      if (parsed.username === '') return NAMELESS;
       return user?.auth_method === 'certificate'
         ? { user }
-        : unknownName(shown.username, 'certificate');
+        : unknownName(parsed.username, 'certificate');
     }
-    if (shown.kind === 'login') {
-      const user = this.#access.rules.userOf(shown.username);
-      return user !== undefined && passwordIdOf(user) === shown.passwordId ? { user } : EXPIRED;
+    if (parsed.kind === 'login') {
+      const user = this.#access.rules.userOf(parsed.username);
+      return user !== undefined && passwordIdOf(user) === parsed.passwordId ? { user } : EXPIRED;
     }
-    const { username, password } = shown;
+    return this.#checkPassword(parsed.username, parsed.password, wasRight);
+  }
+
+  async #checkPassword(
+    username: string,
+    password: string,
+    wasRight: boolean,
+  ): Promise<Authenticated | Failure> {
     const { ldap, ldapGroups } = this.#verifiers;
     if (ldapGroups !== undefined && (await this.#isUnknown(username))) {
       const name = foldUsername(username);
       const groups = await ldapGroups(name, password, wasRight);
-      if (groups === false) return WRONG;
-      return 'code' in groups ? groups : this.#mapGroups('ldap', name, groups);
+      if (groups === false) return WRONG_PASSWORD;
+      return isFailure(groups) ? groups : this.#mapGroups('ldap', name, groups);
     }
     const user = this.#access.rules.userOf(username);
     if (user?.auth_method === 'ldap' && ldap === undefined) {
@@ -254,10 +266,10 @@ export class Identities {
         ? await ldap(username, password, wasRight)
         : await this.#verifiers.password(username, password, user?.password_hash);
     if (typeof isRight === 'object') return isRight;
-    return isRight && user !== undefined ? { user } : WRONG;
+    return isRight && user !== undefined ? { user } : WRONG_PASSWORD;
   }
 
-  async #checkLdapSession(session: LdapSession): Promise<Found | Failure> {
+  async #checkLdapSession(session: LdapSession): Promise<Authenticated | Failure> {
     const { username, groups } = session;
     const { ldapSessions } = this.#verifiers;
     if (ldapSessions === undefined) return EXPIRED;
@@ -271,7 +283,7 @@ export class Identities {
     return user?.auth_method === 'ldap' ? { user } : EXPIRED;
   }
 
-  async #checkToken(token: string): Promise<Found | Failure> {
+  async #checkToken(token: string): Promise<Authenticated | Failure> {
     const { jwt } = this.#verifiers;
     if (jwt === undefined) {
       const detail =
@@ -279,23 +291,30 @@ export class Identities {
       return failure('UNAUTHENTICATED', detail);
     }
     const proven = await jwt(token);
-    if ('code' in proven) return proven;
+    if (isFailure(proven)) return proven;
     const { username, groups, validUntilMs } = proven;
     if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
       const found = this.#mapGroups('jwt', username, groups);
-      return 'code' in found ? found : { ...found, validUntilMs };
+      return isFailure(found) ? found : { ...found, validUntilMs };
     }
     const user = this.#access.rules.userOf(username);
     return user?.auth_method === 'jwt' ? { user, validUntilMs } : unknownName(username, 'jwt');
   }
 
-  /** Reads the rules before it says yes: the password of a user of the store must not go to the directory. */
+  /**
+   * Refreshes the rules before it calls a name unknown: the password of a user of the store must
+   * not be sent to the directory.
+   */
   async #isUnknown(username: string): Promise<boolean> {
     if (!this.#access.rules.hasNameLike(username)) await this.#access.glance();
     return !this.#access.rules.hasNameLike(username);
   }
 
-  #mapGroups(source: GroupSource, name: string, groups: readonly string[]): Found | Failure {
+  #mapGroups(
+    source: GroupSource,
+    name: string,
+    groups: readonly string[],
+  ): Authenticated | Failure {
     const user = mapUser(source, name, groups, this.#groupRoles[source]);
     const known = isUsername(user.username) ? this.#access.rules.mappedUserOf(user) : undefined;
     if (known === undefined) return unknownName(name, source);
@@ -311,18 +330,20 @@ export class Identities {
   }
 }
 
-/** Another password, or another way to be known, ends what was proven before. */
-function knownByOf(user: StoredUser | MappedUser): string {
+/** Changes with the password, the method or the mapped roles, which invalidates earlier logins. */
+function fingerprintOf(user: StoredUser | MappedUser): string {
   if ('sourceName' in user) return `groups ${user.roles.join()}`;
   return `${user.auth_method} ${user.password_hash ?? ''}`;
 }
 
 /** A digest of the stored hash. It lacks the salt, so guesses cannot be tested against it. */
 function passwordIdOf(user: StoredUser | MappedUser): string | undefined {
-  return user.auth_method === 'password' ? hash('sha256', knownByOf(user), 'base64url') : undefined;
+  return user.auth_method === 'password'
+    ? hash('sha256', fingerprintOf(user), 'base64url')
+    : undefined;
 }
 
-function goneUser(): Failure {
+function removedUser(): Failure {
   return failure('UNAUTHENTICATED', 'The user has been removed.');
 }
 

@@ -35,14 +35,14 @@ test('without a file the authenticator is open', async () => {
   expect(authenticator.admit(undefined)).toMatchObject({ kind: 'caller', principal: 'anonymous' });
 });
 
-test('a missing file ends the start', async () => {
+test('a missing token file fails the start', async () => {
   const parts = { log, access, shutdown: new Shutdown({ log }) };
   await expect(openAuthenticator(configOf(join(folder, 'none')), parts)).rejects.toThrow(
     'there is no file',
   );
 });
 
-test('the file is read again when it changes, and what cannot be used changes nothing', async () => {
+test('the token file is reloaded when it changes, and invalid content is ignored', async () => {
   const path = join(folder, 'token');
   writeFileSync(path, ONE);
   const closing: (() => Promise<void>)[] = [];

@@ -24,11 +24,23 @@ function monitorOf(reports: readonly ReportedProtection[], stored = NO_RULES) {
 }
 
 test.each([
-  ['all ask for credentials', [guarded('a'), guarded('b')], []],
-  ['none does', [open('a'), open('b')], []],
-  ['two of three do not', [open('c'), guarded('a'), open('b')], ['b', 'c']],
-  ['a consensus has missed that one is fixed', [guarded('a'), guarded('b', 1), open('b', 9)], []],
-  ['or that it is open', [guarded('a'), guarded('b', 9), open('b', 1)], ['b']],
+  ['no gateway is reported if all ask for credentials', [guarded('a'), guarded('b')], []],
+  ['no gateway is reported if all are open', [open('a'), open('b')], []],
+  [
+    'open gateways beside a protected one are reported',
+    [open('c'), guarded('a'), open('b')],
+    ['b', 'c'],
+  ],
+  [
+    'a newer report that a gateway is protected overrides an older one',
+    [guarded('a'), guarded('b', 1), open('b', 9)],
+    [],
+  ],
+  [
+    'a newer report that a gateway is open overrides an older one',
+    [guarded('a'), guarded('b', 9), open('b', 1)],
+    ['b'],
+  ],
 ])('%s', async (_, reports, names) => {
   expect(await monitorOf(reports).monitor.find()).toEqual(names);
 });

@@ -28,7 +28,7 @@ interface Parts {
 }
 
 const ANSWER_MS = 1_000;
-/** Between two reports. It doubles, because the first ones may find no consensus yet. */
+/** The pause between reports starts short, because the first ones may reach no consensus yet. */
 const CHECKS = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
@@ -63,7 +63,7 @@ export class OpenGateways {
     clearTimeout(this.#timer);
   }
 
-  /** Asks the cluster. The names are sorted. If nobody answers, they are those of the last time. */
+  /** Returns the sorted names of the open gateways, or the last result if no node answers. */
   async find(timeoutMs = ANSWER_MS): Promise<readonly string[]> {
     const { own, exchange, access } = this.#parts;
     const reports = await exchange(own, Math.min(timeoutMs, ANSWER_MS));

@@ -15,7 +15,7 @@ async function noticesOf(authenticator: Pick<Authenticator, 'isOpen'>, host: str
   return { logged, notes };
 }
 
-test('a store that anyone can reach says so, with the remedy, and is ready all the same', async () => {
+test('an open store on a public address warns with a remedy, and stays ready', async () => {
   const { logged, notes } = await noticesOf(NO_AUTHENTICATION, '0.0.0.0');
   expect(logged).toHaveLength(1);
   expect(logged[0]).toContain('auth_token_file');
@@ -23,7 +23,7 @@ test('a store that anyone can reach says so, with the remedy, and is ready all t
   expect(notes).toEqual([{ name: 'access', failing, isNote: true }]);
 });
 
-test('one with a token, or for this machine only, has nothing to say', async () => {
+test('a store with a token or on a loopback address does not warn', async () => {
   const nothing = { logged: [], notes: [] };
   expect(await noticesOf(NO_AUTHENTICATION, '127.0.0.1')).toEqual(nothing);
   expect(await noticesOf(new TokenAuthenticator(['first-token-0123456789']), '0.0.0.0')).toEqual(

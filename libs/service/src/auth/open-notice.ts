@@ -1,4 +1,7 @@
-/** A store that other machines can reach, and that asks for no credentials, says so: at its start and in `/readyz?verbose`. */
+/**
+ * Warns at the start and in `/readyz?verbose` if other machines can reach a store that asks for no
+ * credentials.
+ */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { HealthRegistry } from '@kvstore/process';
 import { isLoopback, manualPage } from '@kvstore/std';

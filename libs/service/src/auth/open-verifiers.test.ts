@@ -1,4 +1,4 @@
-/** Settings of credentials that cannot be right end the start, and the message names the option. */
+/** Invalid authentication settings fail the start, and the message names the option. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';

@@ -28,22 +28,22 @@ export async function openVerifiers(
   { groupRoles }: Logins = ALL_LOGINS,
 ): Promise<Verifiers> {
   let passwords: Identity.PasswordChecks | undefined;
-  let otherKeys = (): void => undefined;
+  let keysChanged = (): void => undefined;
   return {
     async password(username, password, hash) {
-      if (passwords === undefined) passwords = new (await load()).PasswordChecks();
+      if (passwords === undefined) passwords = new (await loadIdentity()).PasswordChecks();
       return passwords.check(username, password, hash);
     },
     ...(await ldapOf(config, [...groupRoles.ldap.keys()], parts)),
-    jwt: await jwtOf(config, parts, () => otherKeys()),
+    jwt: await jwtOf(config, parts, () => keysChanged()),
     onOtherKeys(listener) {
-      otherKeys = listener;
+      keysChanged = listener;
     },
   };
 }
 
-/** Why later: most stores have no users, and it costs start time. */
-const load = (): Promise<typeof Identity> => import('@kvstore/identity');
+/** Loaded on demand: most stores have no users, and loading costs start time. */
+const loadIdentity = (): Promise<typeof Identity> => import('@kvstore/identity');
 
 async function ldapOf(
   config: VerifierConfig,
@@ -57,7 +57,7 @@ async function ldapOf(
   if (url === undefined || userDn === undefined) {
     throw missing('ldap', url === undefined ? 'url' : 'user_dn');
   }
-  const { LdapLogin } = await load();
+  const { LdapLogin } = await loadIdentity();
   const directory = LdapLogin.open({
     url,
     userDn,
@@ -102,11 +102,13 @@ async function jwtOf(
     const remedy = 'Set it, or remove jwt.groups_claim.';
     throw new StartError('CONFIGURATION', 'jwt has a groups_claim and no group_roles', remedy);
   }
-  if (absent.length === 3 && !mapsGroups && audienceClaim === undefined) return undefined;
+  const isOff =
+    absent.length === Object.keys(given).length && !mapsGroups && audienceClaim === undefined;
+  if (isOff) return undefined;
   if (issuer === undefined || audience === undefined || keys === undefined) {
     throw missing('jwt', absent.map(([name]) => name).join(' and no '));
   }
-  const { JwtVerifier } = await load();
+  const { JwtVerifier } = await loadIdentity();
   const verifier = await JwtVerifier.open(
     {
       issuer,

@@ -23,14 +23,14 @@ test.each([
   [`Bearer ${ONE.slice(1)}`, 'is not one of this store'],
   [`Bearer ${ONE} `, 'is not one of this store'],
   [`Bearer ${ONE}, Bearer ${ONE}`, 'is not one of this store'],
-])('%s is refused, without a word of the token', (given, why) => {
+])('%s is refused, and the failure does not reveal the token', (given, why) => {
   const answer = new TokenAuthenticator([ONE]).admit(given);
   expect(answer).toMatchObject({ kind: 'failure', code: 'UNAUTHENTICATED' });
   expect(JSON.stringify(answer)).toContain(why);
   expect(JSON.stringify(answer)).not.toContain('first');
 });
 
-test('a token changes in three steps, and only the last one revokes', () => {
+test('during a token rotation, only the removal of the old token revokes its callers', () => {
   const authenticator = new TokenAuthenticator([ONE]);
   const revoked = jest.fn();
   authenticator.onRevoked(revoked);

@@ -5,12 +5,12 @@
  * Invariants
  *   1. How long a comparison takes depends on the lengths only, never on where a token differs.
  *   2. A request allocates nothing here.
- *   3. No failure has a token, or a part of one.
+ *   3. No failure contains a token, or a part of one.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import type { Caller, Credentials, Authenticator } from './authenticator.ts';
 
-/** One token is one identity, so a change of the token is no change of the principal. */
+/** All tokens share one principal, so a rotation does not change it. */
 const PRINCIPAL = 'token';
 const SCHEME = 'bearer ';
 const SPACE = 0x20;
@@ -45,7 +45,7 @@ export class TokenAuthenticator implements Authenticator {
     this.replace(tokens);
   }
 
-  /** Callers with a token that stays are the same as before. */
+  /** A token that remains valid keeps its `Caller` object. */
   replace(tokens: readonly string[]): void {
     const before = this.#owners;
     this.#owners = tokens.map(
@@ -75,7 +75,9 @@ export class TokenAuthenticator implements Authenticator {
   }
 }
 
-/** Where the token begins in `Bearer TOKEN`. The scheme has no case. 0: it is another scheme. */
+/**
+ * The offset of the token in `Bearer TOKEN`, ignoring the case of the scheme. 0: another scheme.
+ */
 function tokenStart(credentials: string): number {
   for (let i = 0; i < SCHEME.length; i++) {
     // The bit turns letters into lower case, and leaves a space as it is.

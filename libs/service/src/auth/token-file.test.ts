@@ -6,7 +6,7 @@ import { readTokens } from './token-file.ts';
 const folder = mkdtempSync(join(tmpdir(), 'kvstore-token-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('what is wrong with a file names the option, the path and the remedy', async () => {
+test('the error for an invalid token file names the option, the path and the remedy', async () => {
   const short = join(folder, 'short');
   writeFileSync(short, 'secret');
   await expect(readTokens(short)).rejects.toMatchObject({

@@ -3,16 +3,16 @@ import { readFile } from 'node:fs/promises';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DecodeError, tokensIn } from '@kvstore/std';
 
-const MAKE = 'Write a token into it, such as `openssl rand -hex 32` makes.';
+const REMEDY = 'Write a token into it, such as `openssl rand -hex 32` makes.';
 
-/** Rejects with a `StartError`, which never shows what the file has. */
+/** Rejects with a `StartError`, which never reveals the content of the file. */
 export async function readTokens(path: string): Promise<readonly string[]> {
   try {
     return tokensIn(await readFile(path));
   } catch (error) {
-    if (error instanceof DecodeError) throw fault(`${path}: ${error.message}`, MAKE, error);
+    if (error instanceof DecodeError) throw fault(`${path}: ${error.message}`, REMEDY, error);
     const code = errorCode(error) ?? 'unknown error';
-    if (code === 'ENOENT') throw fault(`there is no file ${path}`, MAKE, error);
+    if (code === 'ENOENT') throw fault(`there is no file ${path}`, REMEDY, error);
     throw fault(`cannot read ${path} (${code})`, 'Let the user of this process read it.', error);
   }
 }

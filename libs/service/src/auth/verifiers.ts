@@ -4,17 +4,20 @@ import type { Proven } from '@kvstore/identity';
 import type { LdapSessions } from './ldap-sessions.ts';
 
 export interface Verifiers {
-  /** `hash` undefined: there is no such user, which must take as long. */
+  /** `hash` is undefined for an unknown user. That check must take as long as any other. */
   password(
     username: string,
     password: string,
     hash: string | undefined,
   ): Promise<boolean | Failure>;
-  /** `wasRight`: it is asked about again. Undefined: the configuration names no directory. */
+  /**
+   * Undefined if no directory is configured. `wasRight` is set when a password that was accepted
+   * earlier is checked again.
+   */
   readonly ldap:
     | ((username: string, password: string, wasRight: boolean) => Promise<boolean | Failure>)
     | undefined;
-  /** Like `ldap`. With the right password: the mapped groups of the user. Undefined: none is mapped. */
+  /** Like `ldap`, but returns the user's mapped groups. Undefined if no group is mapped. */
   readonly ldapGroups?: (
     username: string,
     password: string,
@@ -24,6 +27,6 @@ export interface Verifiers {
   readonly ldapSessions?: LdapSessions | undefined;
   /** Undefined: the configuration names no issuer. */
   readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;
-  /** Calls `listener` whenever the issuer has other keys, by which tokens have to be checked again. */
+  /** Calls `listener` whenever the issuer's keys change. Tokens must then be verified again. */
   onOtherKeys?(listener: () => void): void;
 }

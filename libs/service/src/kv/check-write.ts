@@ -34,7 +34,10 @@ import {
   checkValue,
 } from './kv-input.ts';
 
-/** What clients can write. Only restores and imports move the revision ahead, and access rules and definitions have checks of their own. */
+/**
+ * The writes that clients can send. Only restores and imports move the revision ahead, and access
+ * rules and definitions have checks of their own.
+ */
 export type ClientWrite = Exclude<
   WriteRequest,
   {
@@ -56,12 +59,15 @@ export type TransactionRequest = Extract<
 export function checkWrite(request: ClientWrite): Failure | undefined {
   return (
     checkNamespace(request.namespace) ??
-    ('key' in request
-      ? (checkKey(request.key) ?? checkConditions(request.conditions))
-      : undefined) ??
+    checkKeyAndConditions(request) ??
     checkIdempotencyKey(request.idempotencyKey) ??
     checkKind(request)
   );
+}
+
+function checkKeyAndConditions(request: ClientWrite): Failure | undefined {
+  if (!('key' in request)) return undefined;
+  return checkKey(request.key) ?? checkConditions(request.conditions);
 }
 
 function checkKind(request: ClientWrite): Failure | undefined {
@@ -80,7 +86,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'delete-range':
       return checkBound(request.from) ?? checkBound(request.to);
     case 'lease-grant':
-      // Apply checks the time of a wide one.
+      // The state machine checks the TTL of a wide lease.
       return request.wide === undefined ? checkLeaseTtl(request.ttlMs) : undefined;
     case 'delete':
     case 'lease-import':
@@ -111,7 +117,7 @@ function checkContent(content: Content): Failure | undefined {
     checkContentEncoding(content.contentEncoding) ??
     checkTags(content.tags) ??
     checkTtl(content.ttlMs) ??
-    checkEnd(content)
+    checkTtlOrLease(content)
   );
 }
 
@@ -124,7 +130,7 @@ function checkPatch(patch: Uint8Array): Failure | undefined {
   return failure('INVALID_ARGUMENT', `The patch has ${name} twice in one object.`);
 }
 
-function checkEnd({ lease, ttlMs }: Content): Failure | undefined {
+function checkTtlOrLease({ lease, ttlMs }: Content): Failure | undefined {
   if (lease === undefined || ttlMs === undefined) return undefined;
   return failure('INVALID_ARGUMENT', 'A key has a time to live or a lease, not both.');
 }
@@ -144,7 +150,7 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
   return checkOperations(success) ?? checkOperations(otherwise) ?? checkSize(request);
 }
 
-/** Its keys need not be UTF-8. */
+/** The keys of a nested transaction need not be UTF-8. */
 function checkNested(
   request: Extract<TransactionRequest, { kind: 'nested-transaction' }>,
 ): Failure | undefined {

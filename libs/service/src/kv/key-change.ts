@@ -12,7 +12,7 @@ interface WatchedKey {
 export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombstone';
 
 /**
- * Waits for a change after revision `after` for which `counts` is true. 'late': there was none
+ * Waits for a change after revision `after` for which `matches` is true. 'late': there was none
  * within `timeoutMs`.
  */
 export function keyChange(
@@ -20,24 +20,24 @@ export function keyChange(
   { namespace, key }: WatchedKey,
   after: Revision,
   timeoutMs: number,
-  counts: (change: Change) => boolean = () => true,
+  matches: (change: Change) => boolean = () => true,
 ): Promise<'changed' | 'late' | Failure> {
   return new Promise((resolve) => {
     const settle = (result: 'changed' | 'late' | Failure): void => {
-      clearTimeout(late);
+      clearTimeout(timer);
       watch.close();
       resolve(result);
     };
-    const late = setTimeout(() => settle('late'), timeoutMs);
+    const timer = setTimeout(() => settle('late'), timeoutMs);
     const range = { kind: 'key' as const, namespace, key };
     const watch: Watch = client.watch(
       { range, after, timeoutMs },
       {
         open: () => undefined,
         deliver: ({ changes }) => {
-          const isOver = changes.some(counts);
-          if (isOver) settle('changed');
-          return !isOver;
+          const hasMatch = changes.some(matches);
+          if (hasMatch) settle('changed');
+          return !hasMatch;
         },
         end: settle,
       },

@@ -16,6 +16,7 @@ import type {
 import {
   checkMemberRequest,
   type Failure,
+  isFailure,
   Limits,
   type MemberList,
   type MemberRequest,
@@ -67,7 +68,7 @@ interface Done {
   readonly 'put-upload': PutOutcome;
   readonly 'upload-discard': UploadOutcome;
 }
-const doneKinds: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
+const OUTCOME_KINDS: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   put: 'put',
   patch: 'put',
   'set-ttl': 'put',
@@ -103,9 +104,9 @@ export class KvApi {
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
   };
-  #leaves = false;
+  #isStopping = false;
 
-  /** `values`: those of another one, whose limits it shares. */
+  /** Pass the `values` of another `KvApi` to share its limits. */
   constructor(client: KvClient, values = new Values(client)) {
     this.#client = client;
     this.values = values;
@@ -125,10 +126,13 @@ export class KvApi {
     timeoutMs: number,
   ): Promise<Done[Request['kind']] | Failure> {
     const result = await this.#client.write(request, timeoutMs);
-    if (result.kind === 'failure') return result;
+    if (isFailure(result)) return result;
     const { outcome } = result;
     if (outcome.kind === 'rejected') return rejection(outcome);
-    assert(outcome.kind === doneKinds[request.kind], 'a write with the outcome of another kind');
+    assert(
+      outcome.kind === OUTCOME_KINDS[request.kind],
+      'a write with the outcome of another kind',
+    );
     return outcome as Done[Request['kind']];
   }
 
@@ -176,7 +180,7 @@ export class KvApi {
     options: DeleteOptions = { strict: false },
   ): Promise<DeletedOutcome | Failure> {
     const outcome = await this.write(request, timeoutMs);
-    if (outcome.kind === 'failure') return outcome;
+    if (isFailure(outcome)) return outcome;
     return outcome.existed || !options.strict ? outcome : keyNotFound(outcome.revision);
   }
 
@@ -216,14 +220,14 @@ export class KvApi {
     );
   }
 
-  /** From now on it is not ready. What is asked is answered all the same. */
+  /** Reports the gateway as not ready from now on. Requests are still served. */
   leave(): void {
-    this.#leaves = true;
+    this.#isStopping = true;
   }
 
   /** Why requests cannot be served, in one line. Undefined if they can. */
   get notReady(): string | undefined {
-    return this.#leaves ? 'the gateway is about to stop' : this.#client.notReady;
+    return this.#isStopping ? 'the gateway is about to stop' : this.#client.notReady;
   }
 
   /** Processes that may be too old for some features of this gateway. */

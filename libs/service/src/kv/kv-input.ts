@@ -40,9 +40,11 @@ export function valueTooLarge(
   bytes: number | undefined,
   max: number = Limits.valueBytesMax,
 ): Failure {
-  const size = bytes === undefined ? 'The value is larger than' : `The value has ${bytes} bytes,`;
-  const verb = bytes === undefined ? '' : ' the limit is';
-  return failure('VALUE_TOO_LARGE', `${size}${verb} ${max} bytes.`);
+  const detail =
+    bytes === undefined
+      ? `The value is larger than ${max} bytes.`
+      : `The value has ${bytes} bytes, the limit is ${max} bytes.`;
+  return failure('VALUE_TOO_LARGE', detail);
 }
 
 export function checkContentType(contentType: string): Failure | undefined {

@@ -5,7 +5,7 @@
  * holder.
  */
 import { followUp } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import {
   type Compare,
   decodeRecord,
@@ -32,7 +32,7 @@ export interface LockStep {
   readonly holder: LockHolder | undefined;
 }
 
-interface Asking {
+interface LockContext {
   readonly kv: KvApi;
   readonly principal: string;
   /** Time that is left for the request. */
@@ -41,13 +41,13 @@ interface Asking {
 
 /** Takes the lock if it is free. */
 export function takeLock(
-  asking: Asking,
+  context: LockContext,
   lock: Lock,
   { lease, value }: { readonly lease: number; readonly value: Uint8Array },
 ): Promise<LockStep | Failure> {
   const { key } = lock;
   const content = { value, contentType: DEFAULT_CONTENT_TYPE, tags: [], ttlMs: undefined, lease };
-  return decide(asking, lock, {
+  return writeOrReadHolder(context, lock, {
     compare: { key, target: 'exists', relation: 'equal', operand: 0 },
     write: { kind: 'put', key, ...content },
   });
@@ -55,20 +55,20 @@ export function takeLock(
 
 /** Releases the lock if this lease holds it. */
 export function releaseLock(
-  asking: Asking,
+  context: LockContext,
   lock: Lock,
   lease: number,
 ): Promise<LockStep | Failure> {
   const { key } = lock;
-  return decide(asking, lock, {
+  return writeOrReadHolder(context, lock, {
     compare: { key, target: 'lease', relation: 'equal', operand: lease },
     write: { kind: 'delete', key },
   });
 }
 
 /** Writes if the comparison holds, and otherwise reads the lock, in one transaction. */
-async function decide(
-  { kv, principal, time }: Asking,
+async function writeOrReadHolder(
+  { kv, principal, time }: LockContext,
   { namespace, key }: Lock,
   { compare, write }: { readonly compare: Compare; readonly write: Operation },
 ): Promise<LockStep | Failure> {
@@ -82,7 +82,7 @@ async function decide(
     failure: [{ kind: 'get' as const, key }],
   };
   const done = await kv.write(transaction, Math.max(time.ms, 1));
-  if (done.kind === 'failure') return done;
+  if (isFailure(done)) return done;
   const { revision, succeeded, results } = done;
   if (succeeded) return { isDone: true, revision, holder: undefined };
   const [got] = results as readonly Extract<OperationResult, { kind: 'got' }>[];
@@ -94,5 +94,5 @@ async function decide(
   // A large value is not in the outcome, so it is read separately.
   const past = { ...followUp(revision), atRevision: got.modRevision };
   const found = await kv.get({ namespace, key, ...past }, Math.max(time.ms, 1));
-  return found.kind === 'failure' ? found : { isDone: false, revision, holder: found.entry };
+  return isFailure(found) ? found : { isDone: false, revision, holder: found.entry };
 }

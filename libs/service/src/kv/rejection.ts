@@ -101,7 +101,7 @@ export function rejection(outcome: Rejected): Failure {
         `Nothing was changed: ${outcome.detail}. Correct the value, or use a key outside the prefix of the index.`,
         { extra: { reason: NOT_INDEXABLE } },
       );
-    // The caller judges the request again, so clients hardly ever see it.
+    // The gateway checks the request again and retries, so clients rarely see these.
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:
     case RejectCode.valueChanged:

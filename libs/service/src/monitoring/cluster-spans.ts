@@ -1,15 +1,16 @@
 /**
  * The spans of what a traced request asks of the cluster.
  *
- * Leader and storage tell durations, not times, so no two clocks are compared. Their spans are placed within that of the write,
- * and what is left of it is shared evenly by the three ways between the processes.
+ * The leader and the storage report durations, not times, so no two clocks are compared. Their
+ * spans are placed within the span of the write, and the remaining time is divided evenly among the
+ * three hops between the processes.
  */
 import type { CallTracer, WriteTiming } from '@kvstore/cluster-client';
 import type { Trace, Tracer } from '@kvstore/tracing';
 
-/** A request may ask thousands of times, as a long listing does. */
+/** Limits the spans of a trace: a long listing may call the cluster thousands of times. */
 const CALLS_MAX = 64;
-const WAYS = 3;
+const HOPS = 3;
 
 export function clusterTracer(tracer: Tracer): CallTracer {
   const calls = new WeakMap<Trace, number>();
@@ -23,7 +24,7 @@ export function clusterTracer(tracer: Tracer): CallTracer {
   return {
     ofWrite() {
       const trace = current();
-      return trace && ((way) => addWrite(trace, way));
+      return trace && ((timing) => addWrite(trace, timing));
     },
     ofRead(consistency) {
       const trace = current();
@@ -36,8 +37,8 @@ export function clusterTracer(tracer: Tracer): CallTracer {
   };
 }
 
-export function addWrite(trace: Pick<Trace, 'add'>, way: WriteTiming): void {
-  const { queuedMs, answeredMs, sent, committed, home, commit, apply } = way;
+export function addWrite(trace: Pick<Trace, 'add'>, timing: WriteTiming): void {
+  const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;
   const firstMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
   trace.add({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
   if (sent === undefined) return;
@@ -47,24 +48,30 @@ export function addWrite(trace: Pick<Trace, 'add'>, way: WriteTiming): void {
     endMs: answeredMs,
     attributes: { 'kvstore.attempts': sent.attempts, 'kvstore.log.index': committed?.index },
   });
-  const part = (name: string, node: string | undefined, startMs: number, ms: number, of = write) =>
-    trace.add({ name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } }, of);
+  const addSpan = (
+    name: string,
+    node: string | undefined,
+    startMs: number,
+    ms: number,
+    parent = write,
+  ) =>
+    trace.add({ name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } }, parent);
   // An earlier attempt may be the one that was committed.
   const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
   const sentMs = sent.lastMs + knownMs <= answeredMs ? sent.lastMs : firstMs;
-  const roomMs = Math.max(0, answeredMs - sentMs - knownMs);
+  const unexplainedMs = Math.max(0, answeredMs - sentMs - knownMs);
   // The entry has waited since its first batch, which may be another one.
-  const waitMs = Math.min(commit?.waitMs ?? 0, roomMs);
-  const wayMs = (roomMs - waitMs) / WAYS;
+  const waitMs = Math.min(commit?.waitMs ?? 0, unexplainedMs);
+  const hopMs = (unexplainedMs - waitMs) / HOPS;
   if (commit !== undefined) {
     const { commitMs, syncMs } = commit;
     const { leader } = committed ?? {};
-    const id = part('consensus commit', leader, sentMs + wayMs, waitMs + commitMs);
-    const proposedMs = sentMs + wayMs + waitMs;
-    if (syncMs !== undefined) part('consensus fsync', leader, proposedMs, syncMs, id);
-    part('consensus quorum', leader, proposedMs, commitMs, id);
+    const id = addSpan('consensus commit', leader, sentMs + hopMs, waitMs + commitMs);
+    const proposedMs = sentMs + hopMs + waitMs;
+    if (syncMs !== undefined) addSpan('consensus fsync', leader, proposedMs, syncMs, id);
+    addSpan('consensus quorum', leader, proposedMs, commitMs, id);
   }
   if (apply !== undefined) {
-    part('storage apply', home, answeredMs - wayMs - apply.applyMs, apply.applyMs);
+    addSpan('storage apply', home, answeredMs - hopMs - apply.applyMs, apply.applyMs);
   }
 }

@@ -1,7 +1,8 @@
 /**
  * A line in the log for each request, or for each that is slow or has failed.
  *
- * Invariant: a line has no value, no credentials and no query. Of REST it has the path, and so the key.
+ * Invariant: a line contains no value, credentials or query string. For REST it contains the path,
+ * and so the key.
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -11,7 +12,7 @@ import { WAITING } from './operation-kinds.ts';
 
 export type Protocol = 'rest' | 'grpc' | 'graphql' | 'etcd';
 
-/** They are read only when a request is logged or traced. */
+/** These fields are read only when a request is logged or traced. */
 export interface RequestFacts {
   readonly requestId: string;
   readonly socket?: Duplex | undefined;
@@ -39,21 +40,21 @@ export interface RequestLogOptions {
   readonly slowMs: number;
 }
 
-/** Answers that programs expect. */
+/** Results that are part of normal operation, and do not count as failed. */
 const ORDINARY: ReadonlySet<RequestCode> = new Set([
   'OK',
   'KEY_NOT_FOUND',
   'LEASE_NOT_FOUND',
   'CONDITION_FAILED',
 ]);
-/** Of slow and failed requests: while the store is in trouble, all of them are. */
+/** Limits the lines about slow and failed requests: during an outage, every request is one. */
 const LINES_PER_SECOND_MAX = 100;
 const TARGET_MAX = 256;
 
 export class RequestLog {
   readonly #options: RequestLogOptions;
   readonly #log: EventLog;
-  /** Within the second that began with the first of them. */
+  /** Slow and failed requests in the current second, which begins with the first of them. */
   #lines = 0;
 
   constructor(options: RequestLogOptions, log: EventLog) {
@@ -63,14 +64,14 @@ export class RequestLog {
 
   wants(op: string, code: RequestCode, durationMs: number): boolean {
     if (this.#options.which === 'all') return true;
-    if (this.#troubleOf(op, code, durationMs) === undefined) return false;
+    if (this.#warningOf(op, code, durationMs) === undefined) return false;
     if (++this.#lines === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
     return this.#lines <= LINES_PER_SECOND_MAX;
   }
 
   write({ protocol, op, code, durationMs, facts, traceId }: Answered): void {
-    const trouble = this.#troubleOf(op, code, durationMs);
-    this.#log.event(trouble === undefined ? 'info' : 'warn', trouble ?? 'request', {
+    const warning = this.#warningOf(op, code, durationMs);
+    this.#log.event(warning === undefined ? 'info' : 'warn', warning ?? 'request', {
       protocol,
       operation: op,
       target: facts.target?.replace(/\?.*$/s, '').slice(0, TARGET_MAX),
@@ -82,7 +83,7 @@ export class RequestLog {
     });
   }
 
-  #troubleOf(op: string, code: RequestCode, durationMs: number): string | undefined {
+  #warningOf(op: string, code: RequestCode, durationMs: number): string | undefined {
     if (!ORDINARY.has(code)) return 'failed request';
     return durationMs >= this.#options.slowMs && !WAITING.has(op) ? 'slow request' : undefined;
   }

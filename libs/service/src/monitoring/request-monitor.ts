@@ -24,7 +24,7 @@ export interface RequestMonitorOptions {
 
 /** One operation of one protocol. */
 export interface OperationMonitor {
-  /** `startedMs` as `performance.now()` gave it. `trace` ends with it. */
+  /** Records a finished call and ends its `trace`. `startedMs` is from `performance.now()`. */
   record(code: RequestCode, startedMs: number, facts: RequestFacts, trace?: Trace): void;
 }
 
@@ -51,7 +51,7 @@ export class RequestMonitor {
     this.#log = requestLog;
   }
 
-  /** By operation, of those that were asked for. */
+  /** The last minute of each operation that has been called. */
   get recent(): ReadonlyMap<string, RecentRequests> {
     return this.#recent;
   }
@@ -71,7 +71,7 @@ export class RequestMonitor {
           servesConsole && isFromConsole(facts)
             ? (recent.ofConsoles ??= new MinuteHistogram())
             : (recent.ofOthers ??= new MinuteHistogram());
-        histogram.record(durationMs, nowMs, isFault(code));
+        histogram.record(durationMs, nowMs, isServerError(code));
         if (this.#log?.wants(op, code, durationMs) === true) {
           const traceId = (trace ?? this.tracer?.current)?.traceId;
           this.#log.write({ protocol, op, code, durationMs, facts, traceId });
@@ -88,7 +88,7 @@ export class RequestMonitor {
   }
 }
 
-/** A span has no key and no value: traces go to other people than the data. */
+/** A span contains no key or value: those who read traces may have no access to the data. */
 export function endTrace(
   trace: Trace,
   name: string,
@@ -97,12 +97,12 @@ export function endTrace(
   { requestId }: RequestFacts,
 ): void {
   const attributes = { 'kvstore.code': code, 'kvstore.request_id': requestId };
-  const error = isFault(code) ? code : undefined;
+  const error = isServerError(code) ? code : undefined;
   trace.end({ name, startMs, endMs: performance.now(), attributes, error });
 }
 
-/** Of the store, not of the caller. */
-function isFault(code: RequestCode): boolean {
+/** Whether the store is at fault, and not the caller. */
+function isServerError(code: RequestCode): boolean {
   if (code === 'OK' || code === 'QUOTA_EXCEEDED') return false;
   return code === 'OVERLOADED' || errorRow(code).http >= 500;
 }

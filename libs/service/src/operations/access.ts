@@ -1,10 +1,10 @@
 /**
- * Roles and users. All of them are one document of the store, which is replaced if it is still the one
- * that was read. So a change is never lost, and no state in between is in force.
+ * The operations on roles, users and rate limits. All of these form one stored document, which is
+ * replaced by compare-and-swap. So no change is lost, and no partial change is ever in force.
  */
 import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { ACCESS_DOCUMENT_BYTES_MAX, RejectCode } from '@kvstore/state-machine';
 import {
   type AccessDocument,
@@ -26,7 +26,7 @@ const TRIES_MAX = 10;
 const CONFLICT = 409;
 const RETRY_AFTER_MS = 1_000;
 
-interface Kept {
+interface StoredRules {
   readonly document: AccessDocument;
   readonly revision: number;
 }
@@ -37,13 +37,13 @@ type Edit = (document: AccessDocument) => AccessDocument | Failure;
 export const accessHandlers = {
   WhoAmI: async (_request, { client }) => client.standing(),
   RoleList: async (_request, context) => {
-    const kept = await readAccess(context, context.timeoutMs);
-    if ('code' in kept) return kept;
-    return { roles: kept.document.roles, access_revision: kept.revision };
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return { roles: stored.document.roles, access_revision: stored.revision };
   },
   RoleSet: async ({ role: name, permissions }, context) =>
-    replace(context, ({ roles, ...more }) => ({
-      ...more,
+    replace(context, ({ roles, ...rest }) => ({
+      ...rest,
       roles: [...roles.filter((role) => role.name !== name), { name, permissions }],
     })),
   RoleDelete: async ({ role: name }, context) =>
@@ -58,17 +58,20 @@ export const accessHandlers = {
       return refused(`users have the role ${name}: ${names.join(', ')}`);
     }),
   UserList: async (_request, context) => {
-    const kept = await readAccess(context, context.timeoutMs);
-    if ('code' in kept) return kept;
-    return { users: kept.document.users.map(shown), access_revision: kept.revision };
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return {
+      users: stored.document.users.map(withoutPasswordHash),
+      access_revision: stored.revision,
+    };
   },
   UserSet: async (request, context) => {
     const password_hash = await hashOf(request.password);
-    return replace(context, ({ users, ...more }) => {
+    return replace(context, ({ users, ...rest }) => {
       const { username } = request;
       const before = users.find((user) => user.username === username);
       const user = userOf(request, password_hash ?? before?.password_hash);
-      return { ...more, users: [...users.filter((each) => each !== before), user] };
+      return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
   },
   UserDelete: async ({ username }, context) =>
@@ -78,12 +81,12 @@ export const accessHandlers = {
       return others.length === users.length ? document : { ...document, users: others };
     }),
   LimitList: async (_request, context) => {
-    const kept = await readAccess(context, context.timeoutMs);
-    if ('code' in kept) return kept;
-    return { limits: kept.document.limits ?? [], access_revision: kept.revision };
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return { limits: stored.document.limits ?? [], access_revision: stored.revision };
   },
   LimitSet: async ({ namespace, ...given }, context) =>
-    replace(context, ({ limits = [], ...more }) => {
+    replace(context, ({ limits = [], ...rest }) => {
       const { requests_per_second: requests, bytes_per_second: bytes } = given;
       const limit = {
         namespace,
@@ -91,22 +94,22 @@ export const accessHandlers = {
         ...(bytes > 0 && { bytes_per_second: bytes }),
       };
       const others = limits.filter((each) => each.namespace !== namespace);
-      return { ...more, limits: requests + bytes === 0 ? others : [...others, limit] };
+      return { ...rest, limits: requests + bytes === 0 ? others : [...others, limit] };
     }),
 } satisfies Partial<Handlers>;
 
 async function replace(context: OperationContext, edit: Edit) {
   const done = await change(context, edit);
-  return 'code' in done ? done : { access_revision: done.access_revision };
+  return isFailure(done) ? done : { access_revision: done.access_revision };
 }
 
 /** Needs the permission cluster:access. */
 export async function readAccess(
   { client }: Pick<OperationContext, 'client'>,
   timeoutMs: number,
-): Promise<Kept | Failure> {
+): Promise<StoredRules | Failure> {
   const answer = await client.query({ kind: 'access' }, LINEARIZABLE, timeoutMs);
-  if (answer.kind === 'failure') return answer;
+  if (isFailure(answer)) return answer;
   const { revision, document: bytes } = answer.result;
   const document = revision === 0 ? NO_DOCUMENT : decodeDocument(bytes);
   if (document !== undefined) return { document, revision };
@@ -119,54 +122,54 @@ async function change(
 ): Promise<{ readonly access_revision: number; readonly existed: boolean } | Failure> {
   const time = new TimeLeft(context.timeoutMs);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const kept = await readAccess(context, Math.max(time.ms, 1));
-    if ('code' in kept) return kept;
-    const next = edit(kept.document);
-    if ('code' in next) return next;
-    if (next === kept.document) return { access_revision: kept.revision, existed: false };
+    const stored = await readAccess(context, Math.max(time.ms, 1));
+    if (isFailure(stored)) return stored;
+    const next = edit(stored.document);
+    if (isFailure(next)) return next;
+    if (next === stored.document) return { access_revision: stored.revision, existed: false };
     const fault = documentFault(next);
     if (fault !== undefined) return failure('INVALID_ARGUMENT', fault);
     const document = encodeDocument(next);
-    const refusal = tooLarge(document) ?? lockedOut(context, kept.document, next);
+    const refusal = checkSize(document) ?? checkLockout(context, stored.document, next);
     if (refusal !== undefined) return refusal;
     const command = {
       kind: 'set-access',
       namespace: DEFAULT_NAMESPACE,
       principal: context.principal,
       idempotencyKey: undefined,
-      replaces: kept.revision,
+      replaces: stored.revision,
       document,
     } as const;
     const done = await context.client.write(command, Math.max(time.ms, 1));
-    if (done.kind === 'failure') return done;
+    if (isFailure(done)) return done;
     const { outcome } = done;
     if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
     if (outcome.kind === 'rejected' && outcome.code === RejectCode.notPrimary) {
       return rejection(outcome);
     }
-    const isTaken = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
-    if (!isTaken) return refused('the store did not take the rules');
+    const hasLostRace = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
+    if (!hasLostRace) return refused('the store did not take the rules');
   }
   const detail = 'Others change the access rules all the time. Nothing was changed.';
   return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
 }
 
-function tooLarge({ length }: Uint8Array): Failure | undefined {
+function checkSize({ length }: Uint8Array): Failure | undefined {
   if (length <= ACCESS_DOCUMENT_BYTES_MAX) return undefined;
   const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give one user to several programs, or name them by a token of their own.`;
   return failure('VALUE_TOO_LARGE', detail);
 }
 
-/** A store that nothing can administer could only be opened with its token. */
-function lockedOut(
+/** Refuses a change after which only the token of `auth_token_file` could administer the store. */
+function checkLockout(
   { caller, logins = ALL_LOGINS }: OperationContext,
   before: AccessDocument,
   next: AccessDocument,
 ): Failure | undefined {
   const lockout = caller.isOwner === true ? undefined : lockoutOf(next, logins);
   if (lockout === undefined) return undefined;
-  // It is open, and stays so.
-  if (before.users.length === 0 && next.users.length === 0 && !mapsGroups(logins)) return undefined;
+  const staysOpen = before.users.length === 0 && next.users.length === 0 && !mapsGroups(logins);
+  if (staysOpen) return undefined;
   if (lockout.kind === 'no-login') {
     return refused(
       `no administrator could log in, because this gateway has no ${lockout.options}. Set that first, or keep an administrator with a password`,
@@ -183,13 +186,13 @@ function refused(why: string): Failure {
 
 async function hashOf(password: string): Promise<string | undefined> {
   if (password === '') return undefined;
-  // Why here: few requests need it.
+  // Loaded on demand: few requests need it.
   const { hashPassword, invalidPassword } = await import('@kvstore/identity');
   const fault = invalidPassword(password);
   return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
 }
 
-/** Fields that are not given have no place in the document. */
+/** Fields that the request does not set are left out of the document. */
 function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
   const { username, roles, auth_method: method, namespace_prefix: prefix, namespaces } = request;
   const { requests_per_second: requests, bytes_per_second: bytes, watches } = request;
@@ -207,6 +210,6 @@ function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
   };
 }
 
-function shown({ password_hash: _, ...user }: User): Draft<ShownUser> {
+function withoutPasswordHash({ password_hash: _, ...user }: User): Draft<ShownUser> {
   return user;
 }

@@ -1,6 +1,15 @@
-/** The backup methods. The backup service begins long work, and answers at once with what it has and does. */
+/**
+ * The backup operations. The backup service starts long jobs in the background, and answers at once
+ * with its backups and its current job.
+ */
 import type { Backups, Draft } from '@kvstore/api';
-import type { BackupHealth, BackupReport, BackupRequest, Failure } from '@kvstore/contract';
+import {
+  type BackupHealth,
+  type BackupReport,
+  type BackupRequest,
+  type Failure,
+  isFailure,
+} from '@kvstore/contract';
 import type { Handlers, OperationContext } from './operation.ts';
 import { backupIdOf, restore, restoreDocument } from './restore.ts';
 
@@ -9,7 +18,7 @@ async function ask(
   { client, timeoutMs, restoreAccess }: OperationContext,
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
   const report = await client.backups(request, timeoutMs);
-  if (report.kind === 'failure') return report;
+  if (isFailure(report)) return report;
   const last = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   return { backups: documentOf({ ...report, restore: last }) };
 }
@@ -19,7 +28,7 @@ export const backupHandlers = {
     // Invariant: with a ticket the caller is not authenticated, and gets nothing but this restore.
     if (!ticket) return ask({ kind: 'list' }, context);
     const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
-    return 'kind' in state ? state : { backups: { restore: restoreDocument(state) } };
+    return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
   },
   Backup: (_request, context) => ask({ kind: 'make' }, context),
   BackupVerify: async ({ id }, context) =>

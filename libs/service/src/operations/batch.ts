@@ -4,7 +4,7 @@
  */
 import type { BatchPutEntry } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
-import { errorRow, type Failure, FailureException, Limits, refuse } from '@kvstore/contract';
+import { errorRow, type Failure, isFailure, Limits, orThrow, refuse } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { checkIdempotencyKey } from '../kv/kv-input.ts';
 import { entryOf } from './entry.ts';
@@ -20,16 +20,16 @@ export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, ti
   const { entries, idempotency_key: idempotencyKey } = request;
   checkBatch(entries, idempotencyKey);
   const namespace = knownNamespace(request);
-  const together = new Together();
-  // Why all first: an entry may make the whole request invalid, and then nothing is written.
+  const summary = new BatchSummary();
+  // Convert all entries before the first write: one of them may make the whole request invalid.
   const puts = entries.map((entry, n) =>
     putOf(entry, namespace, principal, partKey(idempotencyKey, n)),
   );
   const results = await Promise.all(
     entries.map(async (entry, n) => {
       const done = await kv.put(puts[n] as PutRequest, timeoutMs);
-      if (done.kind === 'failure') return together.refused(entry.key, done);
-      together.done(done.revision);
+      if (isFailure(done)) return summary.refused(entry.key, done);
+      summary.done(done.revision);
       return {
         key: entry.key,
         version: done.version,
@@ -42,7 +42,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, ti
       };
     }),
   );
-  return together.reply(results);
+  return summary.reply(results);
 };
 
 /** Why field by field: spreads cost several times as much, for each of up to a thousand entries. */
@@ -80,7 +80,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const { keys, idempotency_key: idempotencyKey } = request;
   checkBatch(keys, idempotencyKey);
   const namespace = knownNamespace(request);
-  const together = new Together();
+  const summary = new BatchSummary();
   const results = await Promise.all(
     keys.map(async (key, n) => {
       const command = {
@@ -92,12 +92,12 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
         idempotencyKey: partKey(idempotencyKey, n),
       };
       const done = await kv.delete(command, timeoutMs);
-      if (done.kind === 'failure') return together.refused(key, done);
-      together.done(done.revision);
+      if (isFailure(done)) return summary.refused(key, done);
+      summary.done(done.revision);
       return { key, status: 'ok', existed: done.existed };
     }),
   );
-  return together.reply(results);
+  return summary.reply(results);
 };
 
 export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) => {
@@ -105,15 +105,15 @@ export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) 
   checkBatch(keys, '');
   const namespace = knownNamespace(request);
   const time = new TimeLeft(timeoutMs);
-  const together = new Together();
+  const summary = new BatchSummary();
   let options = readOptionsOf(request);
   let bytes = 0;
   const read = async (key: string) => {
     const { consistency, minRevision } = options;
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await kv.get(get, Math.max(time.ms, 1));
-    if (found.kind === 'failure') return together.refused(key, found);
-    together.done(found.revision);
+    if (isFailure(found)) return summary.refused(key, found);
+    summary.done(found.revision);
     bytes += found.entry.value.length;
     return { ...entryOf(namespace, key, found.entry), status: 'ok' };
   };
@@ -122,12 +122,12 @@ export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) 
     results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(read))));
     if (bytes > Limits.answerBytesMax)
       refuse('The values of these keys pass 3.5 MiB: ask for fewer.');
-    const { revision: minRevision } = together;
-    // Why no further round: this revision includes everything that was written before the request
-    // came.
+    const { revision: minRevision } = summary;
+    // Later reads need no ReadIndex round: this revision includes every write that completed before
+    // the request arrived.
     options = { consistency: { kind: 'session', minRevision }, minRevision };
   }
-  return together.reply(results);
+  return summary.reply(results);
 };
 
 function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
@@ -135,12 +135,11 @@ function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
   if (items.length === 0 || items.length > max) {
     refuse(`The batch has ${items.length} items: it may have 1 to ${max}.`);
   }
-  const refusal = checkIdempotencyKey(idempotencyKey || undefined);
-  if (refusal !== undefined) throw new FailureException(refusal);
+  orThrow(checkIdempotencyKey(idempotencyKey || undefined));
 }
 
-/** Collects what the results have in common. */
-class Together {
+/** Tracks the newest revision of a batch, and whether it has failed as a whole. */
+class BatchSummary {
   /** The newest revision in any result. */
   revision = 0 as Revision;
   #isAnyDone = false;
@@ -149,10 +148,10 @@ class Together {
 
   done(revision: Revision): void {
     this.#isAnyDone = true;
-    this.#saw(revision);
+    this.#noteRevision(revision);
   }
 
-  #saw(revision: unknown): void {
+  #noteRevision(revision: unknown): void {
     if (typeof revision === 'number' && revision > this.revision) {
       this.revision = revision as Revision;
     }
@@ -161,15 +160,15 @@ class Together {
   /** Records the result of an item that failed. */
   refused(key: string, failed: Failure) {
     const { code, detail, extra } = failed;
-    this.#saw(extra?.['revision']);
+    this.#noteRevision(extra?.['revision']);
     if (errorRow(code).retryable) this.#outage ??= failed;
     const index = extra?.['index'];
     return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };
   }
 
   /**
-   * Why a failure if the cluster accepted no item: clients and proxies decide by the status whether
-   * to retry.
+   * Fails the whole batch if an outage let no item succeed, because clients and proxies decide by
+   * the status whether to retry.
    */
   reply<Result>(results: readonly Result[]) {
     if (!this.#isAnyDone && this.#outage !== undefined) return this.#outage;

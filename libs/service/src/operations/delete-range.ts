@@ -3,7 +3,7 @@
  * keys. Each command is one revision. Later ones spare keys that were written after the first one.
  */
 import type { DeleteRangeRequest, ReplyOf } from '@kvstore/api';
-import { type Failure, failure, refuse } from '@kvstore/contract';
+import { type Failure, failure, isFailure, refuse } from '@kvstore/contract';
 import type { DeleteRangeCommand } from '@kvstore/state-machine';
 import { compareBytes, prefixEnd, type Revision } from '@kvstore/std';
 import { checkIdempotencyKey } from '../kv/kv-input.ts';
@@ -32,7 +32,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
       notAfter,
     };
     const outcome = await kv.write(step, Math.max(time.ms, 1));
-    if (outcome.kind === 'failure') return done.steps === 0 ? outcome : brokenOff(outcome, done);
+    if (isFailure(outcome)) return done.steps === 0 ? outcome : partlyDeleted(outcome, done);
     notAfter ??= outcome.before;
     done.deleted += outcome.deleted;
     done.revision = outcome.revision;
@@ -42,8 +42,8 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
   return done;
 };
 
-/** Why not the original failure: it would say that nothing was written. */
-function brokenOff({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
+/** Reports a partial deletion. The original failure would claim that nothing was written. */
+function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
   const deleted = done.deleted ?? 0;
   const message = `${deleted} keys are deleted, and others may be left: ask again. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
@@ -56,15 +56,19 @@ function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
   if (prefix === '' && start === '' && end === '') {
     return refuseField('prefix is empty: name what to delete by prefix, start or end');
   }
-  const [from, first] = [bytesOf(prefix), bytesOf(start)];
-  const last = end === '' ? undefined : bytesOf(end);
-  const behind = prefixEnd(from, from.length);
-  const bounds = {
-    from: compareBytes(from, first) < 0 ? first : from,
-    to: behind && last ? (compareBytes(behind, last) < 0 ? behind : last) : (behind ?? last),
-  };
-  if (bounds.to !== undefined && compareBytes(bounds.from, bounds.to) >= 0) {
+  const prefixBytes = bytesOf(prefix);
+  const startBytes = bytesOf(start);
+  const endBytes = end === '' ? undefined : bytesOf(end);
+  const from = compareBytes(prefixBytes, startBytes) < 0 ? startBytes : prefixBytes;
+  const to = earlierEnd(prefixEnd(prefixBytes, prefixBytes.length), endBytes);
+  if (to !== undefined && compareBytes(from, to) >= 0) {
     refuse('The range is empty: its first key would not be before its end.');
   }
-  return bounds;
+  return { from, to };
+}
+
+/** An undefined end is unbounded. */
+function earlierEnd(a: Uint8Array | undefined, b: Uint8Array | undefined): Uint8Array | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return compareBytes(a, b) < 0 ? a : b;
 }

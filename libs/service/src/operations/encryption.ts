@@ -1,5 +1,5 @@
 /** Encryption at rest. A reseal goes on after the answer, and the status shows how far it is. */
-import { failure } from '@kvstore/contract';
+import { failure, isFailure } from '@kvstore/contract';
 import { encryptionStatus, keyMismatch } from '../status/encryption-status.ts';
 import type { Handlers } from './operation.ts';
 
@@ -9,12 +9,12 @@ const ANSWER_MS = 2_000;
 export const encryptionHandlers = {
   EncryptionStatus: async (_request, { client, timeoutMs }) => {
     const nodes = await client.encryption('status', Math.min(timeoutMs, ANSWER_MS));
-    return 'code' in nodes ? nodes : { encryption: encryptionStatus(nodes) };
+    return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
   EncryptionReseal: async (_request, { client, timeoutMs }) => {
     const answerMs = Math.min(timeoutMs / 2, ANSWER_MS);
     const before = await client.encryption('check', answerMs);
-    if ('code' in before) return before;
+    if (isFailure(before)) return before;
     const mismatch = keyMismatch(before);
     if (mismatch !== undefined) {
       return failure('CONDITION_FAILED', `${mismatch}. Restart them with the same key first.`);
@@ -26,6 +26,6 @@ export const encryptionHandlers = {
       );
     }
     const nodes = await client.encryption('reseal', answerMs);
-    return 'code' in nodes ? nodes : { encryption: encryptionStatus(nodes) };
+    return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
 } satisfies Partial<Handlers>;

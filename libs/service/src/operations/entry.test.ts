@@ -15,7 +15,7 @@ import fc from 'fast-check';
 import { randomRecord, randomText } from './entry.test-support.ts';
 import { checksumOf, entryOf, textOf, textsOf } from './entry.ts';
 
-test('an entry that is written from its record has the bytes of its message', async () => {
+test('encoding an entry from its record gives the same bytes as the general codecs', async () => {
   const schema = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
   const [json, protobuf] = [new JsonWriter(), new ProtoWriter()];
   await forSeeds(500, (dice) => {
@@ -42,7 +42,7 @@ test('a checksum is shown in eight digits', () => {
   expect(checksumOf(new Uint8Array())).toBe('crc32c:00000000');
 });
 
-test('keys that are converted together are the same as one by one', () => {
+test('decoding keys together gives the same strings as decoding each', () => {
   const key = fc.oneof(fc.string(), fc.string({ unit: 'binary' }));
   fc.assert(
     fc.property(fc.array(key), fc.array(fc.string()), (any, ascii) => {

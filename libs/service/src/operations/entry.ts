@@ -7,7 +7,7 @@ const DIGITS = Buffer.from('0123456789abcdef');
 const NO_TAGS: Readonly<Record<string, string>> = Object.freeze({});
 
 /**
- * Without the value if that is large: answers with several entries could not hold it.
+ * Omits a large value, because an answer with several entries could not hold it.
  *
  * Entries have the same properties in the same order, set or not, because a codec reads those faster.
  */
@@ -34,15 +34,15 @@ export function entryOf(namespace: string, key: string, entry: KvEntry): Draft<E
 
 /** Needs none of the chunks of a large value: its record has the checksum. */
 export function storedChecksumOf({ value, chunks, checksum = 0 }: KvEntry): string {
-  return chunks === undefined ? checksumOf(value) : shownChecksum(checksum);
+  return chunks === undefined ? checksumOf(value) : formatChecksum(checksum);
 }
 
 export function checksumOf(value: Uint8Array): string {
-  return shownChecksum(crc32c(value));
+  return formatChecksum(crc32c(value));
 }
 
-/** `crc32c:` and eight digits, made in one piece: codecs take longer for a text of several. */
-function shownChecksum(sum: number): string {
+/** `crc32c:` and eight hex digits, as a flat string: codecs read a concatenated one more slowly. */
+function formatChecksum(sum: number): string {
   const high = sum >>> 16;
   // prettier-ignore
   return String.fromCharCode(

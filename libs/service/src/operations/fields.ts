@@ -1,7 +1,7 @@
 /** Converts request fields that several operations share. Throws `FailureException`. */
 import { type Conditions, type Consistency as ConsistencyName, hasNames } from '@kvstore/api';
 import type { Consistency, DeleteRequest, QueryOptions } from '@kvstore/cluster-client';
-import { FailureException, refuse } from '@kvstore/contract';
+import { orThrow, refuse } from '@kvstore/contract';
 import type { Condition, Content, Tag } from '@kvstore/state-machine';
 import { isCount, revision, type Revision } from '@kvstore/std';
 import {
@@ -39,8 +39,7 @@ export function namespaceOf({ namespace }: { readonly namespace: string }): stri
 /** Also checks that the namespace is valid. */
 export function knownNamespace(request: { readonly namespace: string }): string {
   const namespace = namespaceOf(request);
-  const refusal = checkNamespace(namespace);
-  if (refusal !== undefined) throw new FailureException(refusal);
+  orThrow(checkNamespace(namespace));
   return namespace;
 }
 

@@ -1,6 +1,6 @@
 import { partKey } from './idempotency.ts';
 
-test('each part has a key of its own, which lives as long as that of the request', () => {
+test('each write of a request gets its own idempotency key, with the same TTL', () => {
   const parts = ['x', 'x;ttl=10m', 'x;ttl=10d'].flatMap((key) => [
     partKey(key, 0),
     partKey(key, 1),

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { idempotencyLife } from '@kvstore/state-machine';
 
 /**
- * The key for the n-th write, from 0, of a request with this idempotency key. Undefined if it has
- * none. It is remembered for as long.
+ * Derives the idempotency key of the n-th write of a request, counted from 0. It has the same TTL
+ * as the request's key. Undefined if the request has none.
  */
 export function partKey(idempotencyKey: string, n: number): string | undefined {
   if (idempotencyKey === '') return undefined;

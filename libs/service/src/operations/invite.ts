@@ -1,30 +1,33 @@
 /** Lets a new node into a cluster whose nodes are joined directly. */
 import type { RequestOf } from '@kvstore/api';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { sealSecret } from '@kvstore/process';
 import { readAccess } from './access.ts';
 import { refuseField } from './fields.ts';
 import type { OperationContext } from './operation.ts';
 
-/** Why the question about access: with the secret of the cluster a process can do everything. */
+/**
+ * Reads the access rules only to require `cluster:access`: the invitation contains the cluster
+ * secret, with which a process can do everything.
+ */
 export async function invite(
   { public_key: publicKey }: RequestOf<'Invite'>,
   { client, identity, timeoutMs }: OperationContext,
 ) {
   const allowed = await readAccess({ client }, timeoutMs);
-  if ('code' in allowed) return allowed;
-  // Why before the invitation: to be asked for one makes a node alone start anew.
+  if (isFailure(allowed)) return allowed;
+  // Validate the key first, because an invitation makes a single node restart.
   if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
     return refuseField('public_key is no key of X25519, as SubjectPublicKeyInfo in base64');
   }
-  const invitation = (await identity.invite?.()) ?? notHere();
-  if ('code' in invitation) return invitation;
+  const invitation = (await identity.invite?.()) ?? cannotInvite();
+  if (isFailure(invitation)) return invitation;
   const { node, inviter, peers, secret } = invitation;
   const sealed = sealSecret(publicKey, secret) ?? '';
   return { node, inviter, peers, cluster: identity.cluster, sealed_secret: sealed };
 }
 
-function notHere(): Failure {
+function cannotInvite(): Failure {
   const detail =
     'Only nodes that `kvstore start` runs let others in. `kvstore cluster add` adds a node on the machine of a local cluster, `kvstore configure` on others.';
   return failure('CONDITION_FAILED', detail);

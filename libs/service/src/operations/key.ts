@@ -3,6 +3,7 @@
  * declared messages, so that the fast codecs of REST and gRPC convert nothing twice.
  */
 import type { PutRequest } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import type { Handler, PutInput } from './operation.ts';
 
 export const put: Handler<'Put'> = (input, { kv, timeoutMs }) => {
@@ -13,7 +14,9 @@ export const put: Handler<'Put'> = (input, { kv, timeoutMs }) => {
 
 export const get: Handler<'Get'> = async ({ read, wait }, { kv, timeoutMs }) => {
   const found = await kv.get(read, timeoutMs);
-  if (found.kind === 'failure' || wait?.isKnown(found.entry.modRevision) !== true) return found;
+  if (isFailure(found)) return found;
+  const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
+  if (!shouldWait) return found;
   const changed = await kv.hasChanged(read, found.revision, wait.ms);
   if (typeof changed === 'object') return changed;
   return changed ? kv.get({ ...read, isFollowUp: true }, timeoutMs) : found;

@@ -1,6 +1,6 @@
-/** The lease methods: keys that end together when their client no longer extends the lease. */
+/** The lease operations. The keys of a lease expire together unless a client keeps it alive. */
 import { followUp, type KvClient } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
 import { leaseNotFound } from '../kv/rejection.ts';
@@ -20,7 +20,7 @@ export const leaseHandlers = {
       ttlMs: seconds * 1_000,
     };
     const done = await kv.write(grant, timeoutMs);
-    return done.kind === 'failure' ? done : leasedReply(done);
+    return isFailure(done) ? done : leasedReply(done);
   },
   LeaseKeepAlive: async (request, { kv, principal, timeoutMs }) => {
     const keepAlive = {
@@ -31,7 +31,7 @@ export const leaseHandlers = {
       lease: leaseIdOf(request),
     };
     const done = await kv.write(keepAlive, timeoutMs);
-    return done.kind === 'failure' ? done : leasedReply(done);
+    return isFailure(done) ? done : leasedReply(done);
   },
   LeaseGet: async (request, { client, timeoutMs }) => {
     const namespace = knownNamespace(request);
@@ -64,7 +64,7 @@ export const leaseHandlers = {
       lease: leaseIdOf(request),
     };
     const done = await kv.write(revoke, timeoutMs);
-    return done.kind === 'failure' ? done : { deleted: done.deleted, revision: done.revision };
+    return isFailure(done) ? done : { deleted: done.deleted, revision: done.revision };
   },
 } satisfies Partial<Handlers>;
 

@@ -34,8 +34,7 @@ async function* partsOf(
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
-    // Why also an empty part: many deleted keys may follow each other, and this lets the reader stop
-    // meanwhile.
+    // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
     yield* linesOf(query.namespace, part, left);
     left -= part.count;
     if (resumeAt === undefined || left <= 0) return;

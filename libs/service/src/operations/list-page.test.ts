@@ -41,7 +41,7 @@ function entriesOf(items: readonly Item[], keysOnly: boolean) {
   });
 }
 
-test('a page has the same bytes as its message, also while others are written', async () => {
+test('a page encodes to the same bytes as its message, even concurrently with other pages', async () => {
   await forSeeds(40, async (dice) => {
     const keysOnly = dice.below(4) === 0;
     const item = (): Item => ({
@@ -81,7 +81,7 @@ test('a page that was written has released its parts, and cannot be written agai
   });
 });
 
-test('other work goes on while a long document is written', async () => {
+test('encoding a long page yields to the event loop', async () => {
   await forSeeds(1, async (dice) => {
     const record = { ...randomRecord(dice), chunks: undefined, value: new Uint8Array(50_000) };
     const items = Array.from({ length: 4 }, () => ({ key: 'k', record }) as unknown as Item);

@@ -1,10 +1,10 @@
 /**
- * The answer to `List`. Its entries stay in the bytes that the storages sent, and are written from
- * there as JSON or protobuf, once: that releases them.
+ * The answer to `List`. Its entries stay in the buffers that the storages sent, and are encoded
+ * from there as JSON or protobuf. Encoding releases the buffers, so it can be done only once.
  *
- * Invariant: both are what the general codecs make of `message()`.
+ * Invariant: both encodings equal those of `message()` by the general codecs.
  */
-import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
   type Draft,
   encodeJson,
@@ -28,13 +28,13 @@ type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
 
 const REPLY = operationOf('List').reply;
 const ENTRIES_FIELD = 1;
-/** JSON that is written without a pause, in which other requests are served. */
+/** After this much JSON, encoding pauses so that other requests are served. */
 const PIECE_BYTES = 96 * 1024;
 const BEGIN = literal('{"entries":[');
 const COMMA = literal(',');
 const NEWLINE = literal('\n');
 
-/** Shared: it is finished before each pause. */
+/** All pages share this writer, so it must be finished before each pause. */
 const json = new JsonWriter();
 
 export class ListPage {
@@ -92,7 +92,7 @@ export class ListPage {
       for (const items = new RangeItems(part.items); items.nextEntry();) {
         if (json.length >= PIECE_BYTES) {
           pieces.push(json.finish());
-          await othersHadTheirTurn();
+          await yieldToEventLoop();
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);

@@ -38,7 +38,7 @@ export const list: Handler<'List'> = async (request, { client, timeoutMs }) => {
   try {
     return await pageOf(run, { ...query, at, resumeAt }, room, listing);
   } catch (error) {
-    throw query.at === undefined ? withWayOn(error, listing, resumeAt) : error;
+    throw query.at === undefined ? withResumeCursor(error, listing, resumeAt) : error;
   }
 };
 
@@ -46,17 +46,20 @@ export const list: Handler<'List'> = async (request, { client, timeoutMs }) => {
  * If the revision of a listing was compacted between two pages, adds a cursor with which it can
  * continue at the present revision.
  */
-function withWayOn(error: unknown, listing: Listing, resumeAt: Uint8Array): unknown {
+function withResumeCursor(error: unknown, listing: Listing, resumeAt: Uint8Array): unknown {
   if (!(error instanceof FailureException)) return error;
   const { code, detail, extra } = error.failure;
   if (code !== 'REVISION_COMPACTED') return error;
   const next_cursor = encodeCursor(listing, writePosition(undefined, resumeAt));
-  const how = `${detail}; next_cursor goes on at the present revision`;
-  return new FailureException(failure(code, how, { extra: { ...extra, next_cursor } }));
+  const detailWithRemedy = `${detail}; next_cursor goes on at the present revision`;
+  return new FailureException(
+    failure(code, detailWithRemedy, { extra: { ...extra, next_cursor } }),
+  );
 }
 
 async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
-  let [count, revision] = [0, 0];
+  let count = 0;
+  let revision = 0;
   for await (const page of rangePages(run, { ...query, limit: COUNTED_MAX })) {
     count += page.count;
     ({ revision } = page.at);
@@ -117,12 +120,17 @@ export function rangeOf(request: ListRequest): RangeQuery {
     to: request.end === '' ? undefined : boundOf(request, 'end'),
     delimiter: request.delimiter === '' ? undefined : boundOf(request, 'delimiter'),
     reverse,
-    give: countOnly ? 'count' : keysOnly ? 'keys' : 'entries',
+    give: projectionOf(request),
     limit: PART_MAX,
     bytesMax: PART_BYTES_MAX,
     at: at && { revision: at, logTime: undefined },
     resumeAt: undefined,
   };
+}
+
+function projectionOf(request: ListRequest): RangeQuery['give'] {
+  if (request.count_only) return 'count';
+  return request.keys_only ? 'keys' : 'entries';
 }
 
 /** A field that is a part of a key. Throws `FailureException`. */

@@ -1,5 +1,5 @@
 /** The lock methods, which use the steps in `lock-steps.ts`. */
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import { isRemoval, keyChange } from '../kv/key-change.ts';
 import { checkKey, checkValue } from '../kv/kv-input.ts';
@@ -22,27 +22,28 @@ export const lockHandlers = {
     const refusal = checkKey(lock.key) ?? checkValue(value);
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
-    const lateMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
+    const reservedMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
     for (;;) {
       const found = await takeLock({ ...context, time }, lock, { lease, value });
-      if ('code' in found) return found;
+      if (isFailure(found)) return found;
       if (found.isDone) return { name, revision: found.revision };
       const { holder, revision } = found;
-      assert(holder !== undefined, 'a key that exists and does not');
+      assert(holder !== undefined, 'a lock that could not be taken has no holder');
       if (holder.lease === lease) return { name, revision: holder.createRevision };
-      // Why before waiting: otherwise the client would learn only when the lock is free that its lease
-      // has ended, and would leave the lock free.
+      // Check the lease before waiting. Otherwise the client would learn that it has expired only
+      // when the lock becomes free.
       const ended = await leaseEnded(lock.namespace, lease, context.client, revision, time.ms);
       if (ended !== undefined) return ended;
-      const mayWait = request.wait && time.ms > lateMs;
-      const freed =
-        mayWait && (await keyChange(context.client, lock, revision, time.ms - lateMs, isRemoval));
-      if (freed === false || freed === 'late') {
-        return { ...isHeld('Nothing was changed', holder), http: CONFLICT };
+      const mayWait = request.wait && time.ms > reservedMs;
+      const freed = mayWait
+        ? await keyChange(context.client, lock, revision, time.ms - reservedMs, isRemoval)
+        : 'late';
+      if (freed === 'late') {
+        return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
       }
       if (freed !== 'changed') return freed;
-      // Why not taken then: the client would hold the lock without knowing it, as long as it extends
-      // its lease.
+      // A client that has disconnected must not get the lock: it would hold it without knowing, for
+      // as long as it keeps its lease alive.
       if (context.call.hasLeft()) return failure('DEADLINE_EXCEEDED', 'The client has gone.');
     }
   },
@@ -53,7 +54,7 @@ export const lockHandlers = {
       { ...lockOf(request), ...options, atRevision: undefined },
       timeoutMs,
     );
-    if (found.kind === 'failure') {
+    if (isFailure(found)) {
       return found.code === 'KEY_NOT_FOUND' ? { ...found, detail: 'The lock is free.' } : found;
     }
     const { value, createRevision: revision, lease } = found.entry;
@@ -67,8 +68,8 @@ export const lockHandlers = {
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
     const found = await releaseLock({ ...context, time }, lock, lease);
-    if ('code' in found) return found;
-    if (found.holder !== undefined) return isHeld('The lock is not released', found.holder);
+    if (isFailure(found)) return found;
+    if (found.holder !== undefined) return lockHeld('The lock is not released', found.holder);
     return { revision: found.revision, existed: found.isDone };
   },
 } satisfies Partial<Handlers>;
@@ -77,7 +78,7 @@ function lockOf(request: { readonly namespace: string; readonly name: string }):
   return { namespace: knownNamespace(request), key: bytesOf(request.name) };
 }
 
-function isHeld(what: string, { lease, createRevision }: LockHolder): Failure {
+function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {
   const why =
     lease === undefined ? NO_LOCK : `another lease holds the lock since revision ${createRevision}`;
   const extra = { create_revision: createRevision };

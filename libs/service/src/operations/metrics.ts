@@ -1,6 +1,7 @@
-/** The figures of the last minute: the requests of this gateway, and what each node tells of itself. */
+/** `Metrics`: the requests of this gateway in the last minute, and what each node reports. */
 import type { ReplyOf } from '@kvstore/api';
 import type { NodeStatus } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import { Durations, MINUTE_SECONDS, type MinuteHistogram, secondOf } from '@kvstore/metrics';
 import { ADMINISTRATIVE, WAITING } from '../monitoring/operation-kinds.ts';
 import { isFromConsole } from '../monitoring/request-monitor.ts';
@@ -11,7 +12,7 @@ type Reply = ReplyOf<'Metrics'>;
 
 export const metrics: Handler<'Metrics'> = async (_request, context) => {
   const nodes = await context.kv.status(context.timeoutMs);
-  if ('code' in nodes) return nodes;
+  if (isFailure(nodes)) return nodes;
   return {
     gateway: context.identity.gateway,
     ...requestFigures(histogramsFor(context), performance.now(), Date.now()),
@@ -80,19 +81,21 @@ function figuresOf(durations: Durations) {
 
 function nodeFigures({ node, consensus, storage }: NodeStatus, all: readonly NodeStatus[]) {
   const committed = Math.max(...all.map((each) => each.consensus?.commitIndex ?? 0));
-  const behind = (index: number | undefined): number | undefined =>
+  const lagOf = (index: number | undefined): number | undefined =>
     index === undefined ? undefined : Math.max(0, committed - index);
-  const told = [consensus?.usage?.process, storage?.usage?.process].flatMap((each) => each ?? []);
-  const processes = [...new Map(told.map((each) => [each.id, each])).values()];
+  const reported = [consensus?.usage?.process, storage?.usage?.process].flatMap(
+    (each) => each ?? [],
+  );
+  const processes = [...new Map(reported.map((each) => [each.id, each])).values()];
   const sum = (of: 'cpuPercent' | 'memoryBytes'): number | undefined =>
-    told.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[of], 0);
+    reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[of], 0);
   return {
     node,
     elections: consensus?.usage?.electionsWon,
-    log_lag: behind(consensus?.durableIndex),
+    log_lag: lagOf(consensus?.durableIndex),
     commit_p99_us: consensus?.usage?.commitP99Us,
     fsync_p99_us: consensus?.usage?.syncP99Us,
-    apply_lag: behind(storage?.appliedIndex),
+    apply_lag: lagOf(storage?.appliedIndex),
     writes: storage?.usage?.writes,
     reads: storage?.usage?.reads,
     cache_hit_percent: storage?.usage?.cacheHitPercent,

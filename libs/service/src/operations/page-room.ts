@@ -29,7 +29,7 @@ export class PageRoom {
     this.bytesMax -= ENTRY_BYTES + key.length;
     if (entry === undefined) return;
     this.bytesMax -= entry.value.length + entry.contentType.length;
-    // Why 3: one unit of a text has at most three bytes in UTF-8.
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
     for (const { name, value } of entry.tags) this.bytesMax -= name.length + 3 * value.length;
   }
 }

@@ -1,4 +1,5 @@
 /** `Patch`: changes members of a JSON value. */
+import { isFailure } from '@kvstore/contract';
 import { bytesOf, keyWriteOf, ttlOf } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { writtenReply } from './written.ts';
@@ -12,5 +13,5 @@ export const patch: Handler<'Patch'> = async (request, { kv, principal, timeoutM
     ttlMs: ttl_seconds === undefined ? ('keep' as const) : ttlOf({ ttl_seconds }),
   };
   const done = await kv.write(write, timeoutMs);
-  return done.kind === 'failure' ? done : writtenReply(write.namespace, request.key, done);
+  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
 };

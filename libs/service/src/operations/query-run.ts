@@ -4,11 +4,11 @@
  * thrown, because a part of an answer is useless.
  */
 import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
-import { failure, FailureException } from '@kvstore/contract';
+import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 
-/** After this part of the time, an answer should end. The rest is for sending it. */
+/** An answer should end after this fraction of the timeout. The rest is for sending it. */
 const LATE_AFTER = 0.75;
 
 export class QueryRun {
@@ -42,8 +42,7 @@ export class QueryRun {
     if (leftMs < 1) {
       throw new FailureException(failure('DEADLINE_EXCEEDED', 'There was no time for all of it.'));
     }
-    const answer = await this.#client.query(query, this.#options, leftMs);
-    if (answer.kind === 'failure') throw new FailureException(answer);
+    const answer = orThrow(await this.#client.query(query, this.#options, leftMs));
     this.revision = answer.revision;
     this.#options = followUp(answer.revision);
     return answer.result;

@@ -1,11 +1,12 @@
 /** `Restore`: checks what is asked for, and has the backup service begin it. */
-import type { Draft, RequestOf, RestoreState as Shown } from '@kvstore/api';
+import type { Draft, RequestOf, RestoreState as RestoreMessage } from '@kvstore/api';
 import {
   BACKUP_ID,
   type BackupTrouble,
   type ErrorCode,
   failure,
   type Failure,
+  isFailure,
   type RestoreRequest,
   type RestoreState,
 } from '@kvstore/contract';
@@ -21,12 +22,12 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
   const asked = { ...requestOf(request), isProtected: restoreAccess.isProtected, ticketHash: hash };
   const report = await client.backups(asked, timeoutMs);
-  if (report.kind === 'failure') return report;
+  if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   // An older backup service knows no tickets.
-  const valid = state?.ticketHash === hash ? ticket : undefined;
-  return { restore: state && { ...restoreDocument(state), ticket: valid } };
+  const acceptedTicket = state?.ticketHash === hash ? ticket : undefined;
+  return { restore: state && { ...restoreDocument(state), ticket: acceptedTicket } };
 };
 
 function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
@@ -53,7 +54,7 @@ export function backupIdOf(id: string, field: string): string {
   return BACKUP_ID.test(id) ? id : refuseField(`${field} is "${id}", and not the id of a backup`);
 }
 
-/** Everything else is a state of the cluster or of the backups that does not allow it. */
+/** Any other reason is a conflict with the state of the cluster or of the backups. */
 const CODES: Readonly<Record<string, ErrorCode>> = {
   OUT_OF_RANGE: 'INVALID_ARGUMENT',
   NOT_FOUND: 'INVALID_ARGUMENT',
@@ -70,7 +71,7 @@ function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
   return failure(code, detail, code === 'CONDITION_FAILED' ? { ...more, http: CONFLICT } : more);
 }
 
-export function restoreDocument(state: RestoreState): Draft<Shown> {
+export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
   const { since, phase, done, of, source, keys, expiredKeys, leasedKeys, newRevision, trouble } =
     state;
   const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';

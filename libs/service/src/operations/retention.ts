@@ -4,6 +4,7 @@
  */
 import type { Draft, RetentionResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import { HISTORY_AGE_MS_MIN, type Retained } from '@kvstore/state-machine';
 import { isCount } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
@@ -29,13 +30,13 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
   if (!isCount(revisions)) refuseField('revisions is above 2^53-1');
   const command = { kind: 'set-retention', ...write, principal, ageMs, revisions } as const;
   const done = await kv.write(command, timeoutMs);
-  return done.kind === 'failure' ? done : retentionReply(done);
+  return isFailure(done) ? done : retentionReply(done);
 };
 
 export const compact: Handler<'Compact'> = async (request, { kv, principal, timeoutMs }) => {
   const revision = revisionOf(request.revision, 'revision') ?? refuseField('revision is 0');
   const done = await kv.write({ kind: 'compact', ...write, principal, revision }, timeoutMs);
-  if (done.kind === 'failure') return done;
+  if (isFailure(done)) return done;
   const { age_seconds: _, revisions: __, ...reply } = retentionReply(done);
   return reply;
 };

@@ -1,6 +1,6 @@
 /**
- * What operations share that visit many keys for one answer. A scan asks for one slice at a time, so
- * other requests run in between. It ends at its deadline, or when its client has gone.
+ * Shared by the operations that visit many keys for one answer. A scan reads one slice at a time,
+ * so other requests run in between. It ends at its deadline, or when its client disconnects.
  */
 import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
@@ -73,7 +73,8 @@ export function readPoint(reader: ByteReader): ReadPoint {
   return { revision, logTime: (reader.u64() || undefined) as LogTimeMs | undefined };
 }
 
-/** A limit of 0 is `otherwise`. */
-export function limitOf(limit: number, otherwise: number, max: number): number {
-  return limit <= max ? limit || otherwise : refuseField(`limit is ${limit}, the most is ${max}`);
+/** Validates the limit of a request. 0 selects the default. */
+export function limitOf(limit: number, defaultLimit: number, max: number): number {
+  if (limit > max) refuseField(`limit is ${limit}, the most is ${max}`);
+  return limit || defaultLimit;
 }

@@ -1,3 +1,4 @@
+import { isFailure } from '@kvstore/contract';
 import { keyWriteOf, ttlOf } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { writtenReply } from './written.ts';
@@ -9,5 +10,5 @@ export const setTtl: Handler<'SetTtl'> = async (request, { kv, principal, timeou
     ttlMs: ttlOf(request),
   };
   const done = await kv.write(write, timeoutMs);
-  return done.kind === 'failure' ? done : writtenReply(write.namespace, request.key, done);
+  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
 };

@@ -8,8 +8,8 @@ export class Statistics {
   min = Infinity;
   max = -Infinity;
   #sum = 0;
-  /** What rounding has taken from the sum (Neumaier's summation). */
-  #lost = 0;
+  /** The accumulated rounding error of the sum (Neumaier's summation). */
+  #compensation = 0;
   /** The sum times `SCALE`, which cannot overflow. */
   #scaled = 0;
 
@@ -19,21 +19,22 @@ export class Statistics {
     if (value > this.max) this.max = value;
     const before = this.#sum;
     const sum = before + value;
-    this.#lost += Math.abs(before) >= Math.abs(value) ? before - sum + value : value - sum + before;
+    this.#compensation +=
+      Math.abs(before) >= Math.abs(value) ? before - sum + value : value - sum + before;
     this.#sum = sum;
     this.#scaled += value * SCALE;
   }
 
   /** Never outside the extremes, which rounding could otherwise cause. */
   get mean(): number {
-    const sum = this.#sum + this.#lost;
+    const sum = this.#sum + this.#compensation;
     const mean = Number.isFinite(sum) ? sum / this.count : this.#scaled / this.count / SCALE;
     return Math.min(Math.max(mean, this.min), this.max);
   }
 
   /** Throws `FailureException` after an overflow. */
   get sum(): number {
-    const sum = this.#sum + this.#lost;
+    const sum = this.#sum + this.#compensation;
     if (Number.isFinite(sum)) return sum;
     const detail = 'The sum is beyond the range of a 64-bit float: ask for fewer values.';
     throw new FailureException(failure('CONDITION_FAILED', detail));

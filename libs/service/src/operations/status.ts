@@ -1,3 +1,4 @@
+import { isFailure } from '@kvstore/contract';
 import { clusterStatus } from '../status/cluster-status.ts';
 import { tuningStatus } from '../status/tuning-status.ts';
 import type { Handler } from './operation.ts';
@@ -10,7 +11,7 @@ export const status: Handler<'Status'> = async (_request, context) => {
     identity.addresses?.(),
     identity.backups?.(),
   ]);
-  if ('code' in nodes) return nodes;
+  if (isFailure(nodes)) return nodes;
   const backups = duties && {
     running: duties.isRunning,
     node: duties.node,

@@ -1,4 +1,4 @@
-/** Times that people write, in requests. */
+/** Parses the timestamps in requests. */
 import { parseTime } from '@kvstore/options';
 import { refuseField } from './fields.ts';
 

@@ -7,7 +7,7 @@ import { type DoneOperation, TransactionAnswer } from './transaction-answer.ts';
 
 const REPLY = operationOf('Transaction').reply;
 
-test('an answer has the same bytes as its message, also while others are written', async () => {
+test('an answer encodes to the same bytes as its message, even concurrently with others', async () => {
   await forSeeds(60, async (dice) => {
     const operation = (): DoneOperation => {
       const [key, record] = [`k${randomText(dice, 30)}`, randomRecord(dice)];

@@ -2,9 +2,9 @@
  * The answer to `Transaction`. It is written as JSON or protobuf from the results that the storage
  * sent, without a message for each of them.
  *
- * Invariant: both are what the general codecs make of `message()`.
+ * Invariant: both encodings equal those of `message()` by the general codecs.
  */
-import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
   type Draft,
   JsonWriter,
@@ -28,7 +28,7 @@ export interface DoneOperation {
 }
 
 const TYPES = { put: 'put', added: 'add', deleted: 'delete', got: 'get' } as const;
-/** JSON that is written without a pause, in which other requests are served. */
+/** After this much JSON, encoding pauses so that other requests are served. */
 const PIECE_BYTES = 96 * 1024;
 const SUCCEEDED = literal('{"succeeded":true,"revision":');
 const FAILED = literal('{"succeeded":false,"revision":');
@@ -44,7 +44,7 @@ const ENTRY = literal(',"entry":');
 const RESULT_END = literal('}');
 const END = literal(']}');
 
-/** Shared: they are finished before each pause. */
+/** All answers share these writers, so they must be finished before each pause. */
 const json = new JsonWriter();
 const proto = new ProtoWriter();
 
@@ -88,7 +88,7 @@ export class TransactionAnswer {
     for (const { key, result, entry } of this.#operations) {
       if (json.length >= PIECE_BYTES) {
         pieces.push(json.finish());
-        await othersHadTheirTurn();
+        await yieldToEventLoop();
         json.clear();
       }
       json.literal(begin).text(TYPES[result.kind]).literal(KEY).text(key);

@@ -7,7 +7,7 @@ import { hasNames, type TransactionOperation, type TransactionRequest } from '@k
 import { refuse } from '@kvstore/contract';
 
 /** The fields that each type has besides its key. A missing type is reported elsewhere. */
-const TAKEN = {
+const ALLOWED_FIELDS = {
   PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease, keep_ttl',
   DELETE: 'no more than a key',
   GET: 'no more than a key',
@@ -17,7 +17,9 @@ const TAKEN = {
 export function checkForm(request: TransactionRequest): void {
   const { operations, compare, success, failure: otherwise } = request;
   const isBranching = compare.length + success.length + otherwise.length > 0;
-  if (operations.length > 0 === isBranching) {
+  const isPlain = operations.length > 0;
+  const hasExactlyOneForm = isPlain !== isBranching;
+  if (!hasExactlyOneForm) {
     refuse('A transaction has either operations, or compare with success and failure.');
   }
   checkList(operations, 'operations');
@@ -36,8 +38,9 @@ function unusedField(operation: TransactionOperation): string | undefined {
   const { type, by } = operation;
   if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
   const content = type === 'PUT' ? undefined : firstContent(operation);
-  const field = content ?? (type === 'ADD' || by === 0 ? undefined : 'by');
-  return field && `${field}, which ${type} does not take: it has ${TAKEN[type]}`;
+  const hasUnusedBy = type !== 'ADD' && by !== 0;
+  const field = content ?? (hasUnusedBy ? 'by' : undefined);
+  return field && `${field}, which ${type} does not take: it has ${ALLOWED_FIELDS[type]}`;
 }
 
 /** The first field that is set, of those that only a put takes. */
@@ -57,10 +60,10 @@ function firstContent(operation: TransactionOperation): string | undefined {
  */
 function conditionFault(
   { conditions }: TransactionOperation,
-  mayHave: boolean,
+  allowsConditions: boolean,
 ): string | undefined {
   if (conditions.length === 0) return undefined;
-  if (!mayHave) return 'conditions: with compare, what must hold stands there';
+  if (!allowsConditions) return 'conditions: with compare, what must hold stands there';
   return conditions.some(isEmpty) ? 'an empty condition: say what must hold' : undefined;
 }
 

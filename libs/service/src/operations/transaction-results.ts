@@ -4,7 +4,7 @@
  */
 import type { TransactionOperation } from '@kvstore/api';
 import { followUp } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import { decodeRecord, type TransactionOutcome } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KvApi } from '../kv/kv-api.ts';
@@ -15,7 +15,7 @@ import type { DoneOperation } from './transaction-answer.ts';
 /** Number of values that are read at a time. */
 const READS_AT_ONCE = 64;
 
-/** With the small values. */
+/** Pairs each operation with its result, including the small values that the outcome contains. */
 export function doneOperations(
   operations: readonly TransactionOperation[],
   { results }: TransactionOutcome,
@@ -52,7 +52,7 @@ export async function readLargeValues(
     const [key, atRevision] = [bytesOf(operation.key), unreadAt(operation)];
     const get = { namespace, key, atRevision, ...followUp(revision) };
     const found = await kv.get(get, Math.max(time.ms, 1));
-    if (found.kind === 'failure') throw unread(found);
+    if (isFailure(found)) throw unread(found);
     operation.entry = found.entry;
   };
   let bytes = 0;
@@ -67,7 +67,7 @@ export async function readLargeValues(
   }
 }
 
-/** Why not the original failure: it would say that nothing was written. */
+/** Reports a failed read after the commit. Its own failure would claim that nothing was written. */
 export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
   const detail = `The transaction is applied at revision ${revision}, but not everything that it read can be told. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });

@@ -4,7 +4,7 @@
  * answers.
  */
 import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import {
   type Compare,
   type Operation,
@@ -36,7 +36,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     failure: request.failure.map(operationOf),
   };
   const outcome = await kv.transact(command, timeoutMs);
-  if (outcome.kind === 'failure') {
+  if (isFailure(outcome)) {
     return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: CONFLICT } : outcome;
   }
   const { succeeded, revision } = outcome;
@@ -86,20 +86,22 @@ function conflict(
   { failed, revision }: TransactionOutcome,
   conditions: readonly Condition[],
 ): Failure {
-  const told = failed.flatMap(({ place, version, modRevision }) => {
+  const violations = failed.flatMap(({ place, version, modRevision }) => {
     const condition = conditions[place];
     if (condition === undefined) return [];
     const { name, key } = condition;
     const actual = actualOf(name, version, modRevision);
-    const has = { version, mod_revision: modRevision };
-    return [{ operation: condition.place, key, condition: name, actual, ...has }];
+    const current = { version, mod_revision: modRevision };
+    return [{ operation: condition.place, key, condition: name, actual, ...current }];
   });
-  const places = told.map(({ operation }) => operation).join(', ');
-  const [only, ...others] = told;
-  const state =
-    only === undefined || others.length > 0 ? '' : `: ${keyState(only.version, only.mod_revision)}`;
+  const places = violations.map(({ operation }) => operation).join(', ');
+  const only = violations.length === 1 ? violations[0] : undefined;
+  const state = only === undefined ? '' : `: ${keyState(only.version, only.mod_revision)}`;
   const detail = `Nothing was changed: a condition of operation ${places} does not hold${state}.`;
-  return failure('CONDITION_FAILED', detail, { extra: { failed: told, revision }, http: CONFLICT });
+  return failure('CONDITION_FAILED', detail, {
+    extra: { failed: violations, revision },
+    http: CONFLICT,
+  });
 }
 
 function actualOf(name: string, version: number, modRevision: number): number | boolean {

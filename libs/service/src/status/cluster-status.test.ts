@@ -44,7 +44,7 @@ const storage: NonNullable<NodeStatus['storage']> = {
   flushError: undefined,
 };
 
-test('one node that leads is told as it measures itself', () => {
+test('the status of a single leader shows the figures that it reports', () => {
   const status = clusterStatus(
     identity,
     [{ node: 'node-1', consensus: consensus({ role: 'leader' }), storage }],
@@ -92,7 +92,7 @@ test('one node that leads is told as it measures itself', () => {
   });
 });
 
-test('what the leader knows of its followers counts, not what they say', () => {
+test('the role, match index and health of a follower come from the leader', () => {
   const leader = consensus({
     role: 'leader',
     progress: [{ node: 'node-2', votes: false, matchIndex: 39, healthy: false }],
@@ -126,7 +126,7 @@ test('the leader is the one of the highest term', () => {
   });
 });
 
-test('a node that does not answer is told as unknown, not as healthy', () => {
+test('a node that does not answer is shown as unknown and unhealthy', () => {
   const status = clusterStatus(
     identity,
     [{ node: 'node-1', consensus: undefined, storage: undefined }],
@@ -154,7 +154,7 @@ test('a log that lacks disk space is not healthy', () => {
   expect(status.groups[0]?.members[0]?.healthy).toBe(false);
 });
 
-test('the feature level is that of the state, and what is too old for more is named', () => {
+test('the status shows the highest feature level, and the processes that need an upgrade', () => {
   const levelOf = (featureLevels: readonly (number | undefined)[]): unknown => {
     const nodes = featureLevels.map((featureLevel) => ({
       node: 'node-1',
@@ -171,7 +171,7 @@ test('the feature level is that of the state, and what is too old for more is na
   expect(levelOf([])).toBeNull();
 });
 
-test('history is as the storage has it that has applied most', () => {
+test('the history comes from the storage with the highest applied index', () => {
   const nodes = [
     { node: 'node-1', consensus: undefined, storage: { ...storage, appliedIndex: 41, history } },
     {

@@ -41,7 +41,7 @@ export interface BackupDuties {
   readonly standby: readonly string[];
 }
 
-/** Where each node takes the links of the others, as `host:port`. */
+/** The address on which each node accepts links from the others, as `host:port`. */
 export type NodeAddresses = ReadonlyMap<string, string>;
 
 /** What a new node needs to be joined with the others. */
@@ -114,16 +114,17 @@ function groupStatus(
   };
 }
 
-/** The leader knows the match index and health of a follower, not the follower itself. */
+/** The match index and health of a follower come from the leader. */
 function memberStatus(node: NodeStatus, leading: Consensus | undefined): MemberStatus {
   const { consensus, storage } = node;
   const progress = leading?.progress.find((candidate) => candidate.node === node.node);
-  const own = consensus !== undefined && consensus === leading ? consensus.durableIndex : null;
+  const leaderMatchIndex =
+    consensus !== undefined && consensus === leading ? consensus.durableIndex : null;
   return {
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',
     raft_state: consensus?.role ?? null,
-    match_index: progress?.matchIndex ?? own,
+    match_index: progress?.matchIndex ?? leaderMatchIndex,
     healthy:
       consensus !== undefined && consensus.spaceError === undefined && (progress?.healthy ?? true),
     log: consensus

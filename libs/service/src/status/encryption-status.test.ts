@@ -4,7 +4,7 @@ import { encryptionStatus } from './encryption-status.ts';
 
 const UNDER_A = { masterKey: 'file:a', opens: ['file:a'], bytesByMasterKey: { 'file:a': 5 } };
 
-/** `changed`: of the storage of node-2. Undefined: it does not answer. */
+/** `changed` overrides the state of the storage of node-2. Undefined: it does not answer. */
 function statusWith(changed: Partial<EncryptionState> | undefined) {
   const encryption = { ...UNDER_A, plaintextBytes: 0, plainLeftovers: [], isResealing: false };
   const storage = changed && { encryption: { ...encryption, ...changed } };
@@ -14,7 +14,7 @@ function statusWith(changed: Partial<EncryptionState> | undefined) {
   ] as unknown as NodeStatus[]);
 }
 
-test('it is complete when every byte is under the current master key', () => {
+test('encryption is complete when every byte is under the current master key', () => {
   expect(statusWith({})).toMatchObject({ enabled: true, complete: true, warnings: [] });
 });
 
@@ -30,7 +30,7 @@ test.each([
     { masterKey: 'file:b', opens: ['file:b', 'file:a'], bytesByMasterKey: {} },
     ['file:a on consensus node-1, storage node-1, consensus node-2; file:b on storage node-2'],
   ],
-])('it is incomplete with %s', (_, changed, warnings) => {
+])('encryption is incomplete with %s', (_, changed, warnings) => {
   expect(statusWith(changed)).toMatchObject({
     complete: false,
     warnings: warnings.map((text) => expect.stringContaining(text) as unknown),

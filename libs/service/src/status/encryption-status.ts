@@ -34,7 +34,7 @@ export function encryptionStatus(nodes: readonly NodeStatus[]): Draft<Encryption
   };
 }
 
-/** One line, if some process could not read what another one encrypts: a snapshot, or the archive. */
+/** Returns a warning if some process cannot decrypt the snapshots or the archive of another. */
 export function keyMismatch(nodes: readonly NodeStatus[]): string | undefined {
   const processes = processesOf(nodes).filter(({ state }) => state !== undefined);
   const byKey = new Map<string | undefined, string[]>();

@@ -1,15 +1,16 @@
 /** Logs when the members have different master keys. It stops nothing: keys are changed one member at a time. */
 import type { KvClient } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Backoff } from '@kvstore/std';
 import { keyMismatch } from './encryption-status.ts';
 
 const ANSWER_MS = 1_000;
-/** Between two checks. It doubles, because the first ones may find no member yet. */
+/** The pause between checks starts short, because the first ones may reach no member yet. */
 const CHECKS = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
-/** Returns what stops it. */
+/** Returns a function that stops the monitor. */
 export function monitorMasterKeys(
   client: Pick<KvClient, 'encryption'>,
   { gateway, log, metrics }: { gateway: string; log: EventLog; metrics: MetricRegistry },
@@ -20,7 +21,7 @@ export function monitorMasterKeys(
   const check = async (): Promise<void> => {
     const nodes = await client.encryption('status', ANSWER_MS);
     if (timer === undefined) return;
-    const found = 'code' in nodes ? mismatch : keyMismatch(nodes);
+    const found = isFailure(nodes) ? mismatch : keyMismatch(nodes);
     if (found !== undefined && found !== mismatch) {
       log.event('warn', found, {
         consequence: 'a member that falls behind cannot read the snapshots of the others',

@@ -4,15 +4,15 @@ import { Slots } from './slots.ts';
 
 const SMALL_MS = 5;
 
-/** A cluster that does one thing at a time, in the order in which it came. */
-class Way {
+/** A cluster that serves one request at a time, in order of arrival. */
+class SerialCluster {
   readonly time = new VirtualTime();
   readonly share = new ChunkShare(4);
   readonly slots = new Slots(4, { share: this.share, clock: this.time, timers: this.time });
   readonly smallMs: number[] = [];
   chunks = 0;
-  /** If set, chunks only take time, and wait for nothing. */
-  isWide = false;
+  /** If set, chunks take their time without queueing. */
+  isParallel = false;
   #freeMs = 0;
 
   /** Lets time pass, with a small write every 20 ms if there are any. */
@@ -33,15 +33,15 @@ class Way {
     }
   }
 
-  /** Chunk after chunk, without an end. */
+  /** Uploads chunks forever. */
   async upload(chunkMs: number): Promise<never> {
     for (;;) {
-      await this.slots.run(() => (this.isWide ? this.#sleep(chunkMs) : this.#take(chunkMs)));
+      await this.slots.run(() => (this.isParallel ? this.#sleep(chunkMs) : this.#take(chunkMs)));
       this.chunks += 1;
     }
   }
 
-  /** What the last small writes took on average. */
+  /** The mean latency of the last small writes. */
   meanOf(last: number): number {
     return this.smallMs.slice(-last).reduce((sum, ms) => sum + ms, 0) / last;
   }
@@ -65,27 +65,27 @@ class Way {
 }
 
 test('small writes take about twice their usual time at most, beside any number of uploads', async () => {
-  const way = new Way();
-  await way.pass(2_000, true);
-  expect(way.meanOf(50)).toBe(SMALL_MS);
-  for (let uploads = 0; uploads < 50; uploads++) void way.upload(20);
-  await way.pass(5_000, true);
-  const before = way.chunks;
-  await way.pass(10_000, true);
-  expect(way.meanOf(500)).toBeLessThan(2.5 * SMALL_MS);
-  expect(way.chunks - before).toBeGreaterThan(10_000 / 20 / 4);
+  const cluster = new SerialCluster();
+  await cluster.pass(2_000, true);
+  expect(cluster.meanOf(50)).toBe(SMALL_MS);
+  for (let uploads = 0; uploads < 50; uploads++) void cluster.upload(20);
+  await cluster.pass(5_000, true);
+  const before = cluster.chunks;
+  await cluster.pass(10_000, true);
+  expect(cluster.meanOf(500)).toBeLessThan(2.5 * SMALL_MS);
+  expect(cluster.chunks - before).toBeGreaterThan(10_000 / 20 / 4);
 });
 
 test('chunks that fit between two small writes delay none of them', async () => {
-  const way = new Way();
-  await way.pass(1_000, true);
-  for (let uploads = 0; uploads < 20; uploads++) void way.upload(12);
-  await way.passSlowly(4_000);
-  await way.pass(200, true);
-  const before = way.chunks;
-  await way.pass(2_000, true);
-  expect(new Set(way.smallMs.slice(-90))).toEqual(new Set([SMALL_MS]));
-  expect(way.chunks - before).toBeGreaterThan(2_000 / 12 / 5);
+  const cluster = new SerialCluster();
+  await cluster.pass(1_000, true);
+  for (let uploads = 0; uploads < 20; uploads++) void cluster.upload(12);
+  await cluster.passSlowly(4_000);
+  await cluster.pass(200, true);
+  const before = cluster.chunks;
+  await cluster.pass(2_000, true);
+  expect(new Set(cluster.smallMs.slice(-90))).toEqual(new Set([SMALL_MS]));
+  expect(cluster.chunks - before).toBeGreaterThan(2_000 / 12 / 5);
 });
 
 test('a few slow writes narrow the share, although the mean is as usual', () => {
@@ -103,40 +103,40 @@ test('a few slow writes narrow the share, although the mean is as usual', () => 
 });
 
 test('an upload has a quarter of the time, however slow small writes are', async () => {
-  const way = new Way();
-  await way.pass(1_000, true);
-  for (let uploads = 0; uploads < 3; uploads++) void way.upload(100);
-  await way.passSlowly(5_000);
-  const before = way.chunks;
-  await way.passSlowly(10_000);
-  expect(way.chunks - before).toBeGreaterThanOrEqual(23);
-  expect(way.chunks - before).toBeLessThanOrEqual(26);
+  const cluster = new SerialCluster();
+  await cluster.pass(1_000, true);
+  for (let uploads = 0; uploads < 3; uploads++) void cluster.upload(100);
+  await cluster.passSlowly(5_000);
+  const before = cluster.chunks;
+  await cluster.passSlowly(10_000);
+  expect(cluster.chunks - before).toBeGreaterThanOrEqual(23);
+  expect(cluster.chunks - before).toBeLessThanOrEqual(26);
 });
 
 test('an upload without small writes never pauses, also after there were some', async () => {
-  const way = new Way();
-  await way.pass(1_000, true);
-  void way.upload(10);
-  await way.passSlowly(5_000);
-  await way.pass(1_100, false);
-  const before = way.chunks;
-  await way.pass(1_000, false);
-  expect(way.chunks - before).toBeGreaterThanOrEqual(99);
+  const cluster = new SerialCluster();
+  await cluster.pass(1_000, true);
+  void cluster.upload(10);
+  await cluster.passSlowly(5_000);
+  await cluster.pass(1_100, false);
+  const before = cluster.chunks;
+  await cluster.pass(1_000, false);
+  expect(cluster.chunks - before).toBeGreaterThanOrEqual(99);
 });
 
 test.each([
   ['shorter pauses', 20],
   ['several chunks at a time', 60],
 ])('many uploads get %s, so each ends within five minutes', async (_name, chunkMs) => {
-  const way = new Way();
-  way.isWide = true;
-  await way.pass(1_000, true);
+  const cluster = new SerialCluster();
+  cluster.isParallel = true;
+  await cluster.pass(1_000, true);
   const uploads = 100;
-  for (let i = 0; i < uploads; i++) void way.upload(chunkMs);
-  await way.passSlowly(5_000);
-  const before = way.chunks;
-  await way.passSlowly(5_000);
-  expect(way.share.widthAt(way.time.nowMs)).toBeLessThan(1);
-  const turnMs = (5_000 * uploads) / (way.chunks - before);
+  for (let i = 0; i < uploads; i++) void cluster.upload(chunkMs);
+  await cluster.passSlowly(5_000);
+  const before = cluster.chunks;
+  await cluster.passSlowly(5_000);
+  expect(cluster.share.widthAt(cluster.time.nowMs)).toBeLessThan(1);
+  const turnMs = (5_000 * uploads) / (cluster.chunks - before);
   expect(64 * turnMs).toBeLessThan(250_000);
 });

@@ -1,7 +1,7 @@
 /**
- * How many chunks of large values may be on their way while small writes go on: as many as leave these
- * about as fast as without chunks, on average and at their slowest. The number grows slowly and shrinks
- * quickly, so it settles where one window in ten is too slow.
+ * Decides how many chunks of large values may be in flight beside small writes. The aim is to keep
+ * the mean and the worst latency of small writes close to what they are without chunks. The limit
+ * grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
  *
  * Why the small writes are measured, and not the chunks: in every process and on every disk of the
  * cluster a small write waits behind the chunk before it, and only its own time shows how long.
@@ -16,18 +16,18 @@ import type { KvClient } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 
-/** Small writes are judged together, because single ones differ much. */
+/** Small writes are measured in windows, because single latencies vary widely. */
 const WINDOW_MS = 250;
-/** What chunks may make of the usual mean time. */
+/** Chunks may raise the mean latency of small writes by this factor. */
 const MEAN_FACTOR_MAX = 2;
-/** … and of the usual time of a window's slowest write. */
+/** Chunks may raise the latency of a window's slowest write by this factor. */
 const SLOWEST_FACTOR_MAX = 3;
 const GROWTH = 1.04;
 const BACK_OFF = 0.7;
 const WIDTH_MIN = 0.25;
-/** Weight of a window without chunks in the usual time. */
-const NEWS = 1 / 8;
-/** After so long without small writes there are none. */
+/** Weight of the latest window without chunks in the baseline, which is a moving average. */
+const SMOOTHING = 1 / 8;
+/** The limit is lifted after this time without small writes. */
 const SILENCE_MS = 1_000;
 
 interface Latency {
@@ -40,13 +40,13 @@ export class ChunkShare {
   onWrite: (() => void) | undefined;
   readonly #max: number;
   #width: number;
-  #underWay = 0;
-  /** The most chunks that were under way at a time in this window. */
-  #most = 0;
+  #inFlight = 0;
+  /** The most chunks that were in flight at once during this window. */
+  #peakInFlight = 0;
   #window = { fromMs: -Infinity, writes: 0, sumMs: 0, slowestMs: 0 };
-  /** Of small writes without chunks. */
-  #usual: Latency | undefined;
-  #heardMs = -Infinity;
+  /** The latency of small writes while no chunks are in flight. */
+  #baseline: Latency | undefined;
+  #lastWriteMs = -Infinity;
 
   constructor(max: number) {
     assert(max >= 1, 'an upload goes on');
@@ -54,59 +54,64 @@ export class ChunkShare {
     this.#width = max;
   }
 
-  /** Average number of chunks that may be under way. Below 1: one at a time, with pauses. */
+  /** Average number of chunks that may be in flight. Below 1: one at a time, with pauses. */
   widthAt(nowMs: number): number {
-    return nowMs - this.#heardMs > SILENCE_MS ? this.#max : this.#width;
+    return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#max : this.#width;
   }
 
   began(): void {
-    this.#underWay += 1;
-    this.#most = Math.max(this.#most, this.#underWay);
+    this.#inFlight += 1;
+    this.#peakInFlight = Math.max(this.#peakInFlight, this.#inFlight);
   }
 
   ended(): void {
-    this.#underWay -= 1;
+    this.#inFlight -= 1;
   }
 
   /** A small write was sent and answered at these times. */
   wrote(sentMs: number, answeredMs: number): void {
-    if (answeredMs - this.#heardMs > SILENCE_MS) this.#begin(answeredMs);
-    this.#heardMs = answeredMs;
+    if (answeredMs - this.#lastWriteMs > SILENCE_MS) this.#beginWindow(answeredMs);
+    this.#lastWriteMs = answeredMs;
     const window = this.#window;
     window.writes += 1;
     window.sumMs += answeredMs - sentMs;
     window.slowestMs = Math.max(window.slowestMs, answeredMs - sentMs);
     if (answeredMs - window.fromMs >= WINDOW_MS) {
-      this.#judge({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
-      this.#begin(answeredMs);
+      this.#adjustWidth({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
+      this.#beginWindow(answeredMs);
     }
     this.onWrite?.();
   }
 
-  #begin(fromMs: number): void {
+  #beginWindow(fromMs: number): void {
     this.#window = { fromMs, writes: 0, sumMs: 0, slowestMs: 0 };
-    this.#most = this.#underWay;
+    this.#peakInFlight = this.#inFlight;
   }
 
-  #judge({ meanMs, slowestMs }: Latency): void {
-    const usual = this.#usual;
-    if (usual === undefined) this.#usual = { meanMs, slowestMs };
-    else if (this.#most === 0) {
-      usual.meanMs += (meanMs - usual.meanMs) * NEWS;
-      usual.slowestMs += (slowestMs - usual.slowestMs) * NEWS;
-    } else if (
-      meanMs <= MEAN_FACTOR_MAX * usual.meanMs &&
-      slowestMs <= SLOWEST_FACTOR_MAX * usual.slowestMs
-    ) {
+  #adjustWidth({ meanMs, slowestMs }: Latency): void {
+    const baseline = this.#baseline;
+    if (baseline === undefined) {
+      this.#baseline = { meanMs, slowestMs };
+      return;
+    }
+    if (this.#peakInFlight === 0) {
+      baseline.meanMs += (meanMs - baseline.meanMs) * SMOOTHING;
+      baseline.slowestMs += (slowestMs - baseline.slowestMs) * SMOOTHING;
+      return;
+    }
+    const isFastEnough =
+      meanMs <= MEAN_FACTOR_MAX * baseline.meanMs &&
+      slowestMs <= SLOWEST_FACTOR_MAX * baseline.slowestMs;
+    if (isFastEnough) {
       this.#width = Math.min(this.#max, this.#width * GROWTH);
     } else {
-      // Why not of the width alone: it may be more than the uploads have used.
-      this.#width = Math.max(WIDTH_MIN, BACK_OFF * Math.min(this.#width, this.#most));
+      // Back off from what the uploads have really used, which may be less than the width.
+      this.#width = Math.max(WIDTH_MIN, BACK_OFF * Math.min(this.#width, this.#peakInFlight));
     }
   }
 }
 
-/** A share that hears of the small writes of a client. */
+/** Creates a share that measures the small writes of `client`. */
 export function shareBeside(client: Pick<KvClient, 'onDecided'>, max: number): ChunkShare {
   const share = new ChunkShare(max);
   client.onDecided = (request, sentMs, answeredMs) => {
@@ -116,8 +121,8 @@ export function shareBeside(client: Pick<KvClient, 'onDecided'>, max: number): C
 }
 
 const SMALL_BYTES_MAX = 16 * 1024;
-/** They wait for the chunks of their own upload. */
-const OF_UPLOADS: ReadonlySet<WriteRequest['kind']> = new Set([
+/** These commands wait for the chunks of their own upload, so they are not measured. */
+const UPLOAD_COMMANDS: ReadonlySet<WriteRequest['kind']> = new Set([
   'upload-begin',
   'upload-chunk',
   'put-upload',
@@ -126,5 +131,5 @@ const OF_UPLOADS: ReadonlySet<WriteRequest['kind']> = new Set([
 
 function isSmall(request: WriteRequest): boolean {
   if (request.kind === 'put') return request.value.length <= SMALL_BYTES_MAX;
-  return !OF_UPLOADS.has(request.kind);
+  return !UPLOAD_COMMANDS.has(request.kind);
 }

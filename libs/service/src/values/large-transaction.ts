@@ -2,7 +2,7 @@
  * A transaction whose values do not fit one command. The largest ones are uploaded first, and its puts name
  * the uploads. Nothing of them is visible before the transaction is applied.
  */
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
   JOINED_BYTES_MAX,
   type NestedOperation,
@@ -22,29 +22,30 @@ type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
 
 const UPLOADS_MAX = 512;
 /** Values that are uploaded at a time. */
-const LANES = 4;
-/** The number of uploads, which a transaction without any lacks. */
+const PARALLEL_UPLOADS = 4;
+/** The size of the count of uploads, which is encoded only if a transaction has some. */
 const HEADER_BYTES = 2;
 const NOTHING = new Uint8Array(0);
 
-/** The puts whose values are to be uploaded, or why the transaction is invalid all the same. */
+/** Chooses the puts whose values to upload. Fails if the transaction is invalid even then. */
 export function putsToUpload(request: TransactionRequest): readonly Put[] | Failure {
   const puts = putsOf(request).toSorted((a, b) => b.value.length - a.value.length);
   const largest = puts[0]?.value.length ?? 0;
   if (largest > Limits.valueBytesMax) return valueTooLarge(largest);
   const chosen = puts.filter(({ value }) => value.length > Limits.inlineBytesMax);
-  // Why before the size: it may have a field that cannot be encoded.
+  // Validate before measuring: an invalid field may be impossible to encode.
   const invalid = checkWrite(draftOf(request, chosen));
   if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
-  let excess = storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
-  let joined = 0;
+  let excessBytes =
+    storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
+  let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
-    if (excess <= 0 || put.value.length <= UPLOADED_BYTES) break;
+    if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
     chosen.push(put);
-    excess -= put.value.length - UPLOADED_BYTES;
-    joined += put.value.length;
+    excessBytes -= put.value.length - UPLOADED_BYTES;
+    joinedBytes += put.value.length;
   }
-  if (joined > JOINED_BYTES_MAX) {
+  if (joinedBytes > JOINED_BYTES_MAX) {
     const detail = `The values of up to 320 KiB in the transaction have more than ${JOINED_BYTES_MAX} bytes, which is the limit.`;
     return failure('VALUE_TOO_LARGE', detail);
   }
@@ -60,29 +61,31 @@ export async function transactWith<Request extends TransactionRequest, Done exte
 ): Promise<Done | Failure> {
   const { namespace, principal, idempotencyKey } = request;
   const staged = new Map<Put, Staged>();
-  const left = [...puts];
+  const remaining = [...puts];
   let refusal: Failure | undefined;
   const stageNext = async (): Promise<boolean> => {
-    const put = left.shift();
+    const put = remaining.shift();
     if (put === undefined || refusal !== undefined) return false;
     const { key, value } = put;
-    const at = { namespace, principal, key, conditions: [], isFollowUp: staged.size > 0 };
-    const result = await stage(uploading, at, inOnePart(value), value.length).catch(failureOf);
-    if (result.kind === 'failure') refusal ??= result;
+    const target = { namespace, principal, key, conditions: [], isFollowUp: staged.size > 0 };
+    const result = await stage(uploading, target, inOnePart(value), value.length).catch(failureOf);
+    if (isFailure(result)) refusal ??= result;
     else staged.set(put, result);
     return true;
   };
-  const lane = async (): Promise<void> => {
+  const stageRemaining = async (): Promise<void> => {
     while (await stageNext());
   };
-  // Why alone: the rate limits admit the transaction by its first upload.
+  // The first upload runs alone, because the rate limits admit the whole transaction by it.
   const isFollowUp = await stageNext();
-  await Promise.all(Array.from({ length: LANES }, lane));
+  await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, stageRemaining));
   const done =
     refusal === undefined
       ? await send({ ...withUploads(request, staged), isFollowUp })
-      : unwritten(refusal);
-  if (mayBeUnused(done, idempotencyKey)) for (const { discard } of staged.values()) discard();
+      : asNotWritten(refusal);
+  if (mayBeUnused(done, idempotencyKey)) {
+    for (const { discard } of staged.values()) discard();
+  }
   return done;
 }
 
@@ -91,8 +94,8 @@ function failureOf(error: unknown): Failure {
   throw error;
 }
 
-/** An upload may have begun, but the transaction was not sent. */
-function unwritten(refusal: Failure): Failure {
+/** The transaction was never sent, so its outcome is known even if that of an upload is not. */
+function asNotWritten(refusal: Failure): Failure {
   if (refusal.code !== 'COMMIT_UNKNOWN') return refusal;
   return failure('DEADLINE_EXCEEDED', 'A value was not stored in time. Nothing was changed.');
 }
@@ -103,7 +106,7 @@ function putsOf(request: TransactionRequest): readonly Put[] {
   return [...request.success, ...request.failure].filter((each) => each.kind === 'put');
 }
 
-/** As large and as valid as the transaction will be once these values are uploaded. */
+/** The transaction with placeholders for these uploads, to validate and measure it in advance. */
 function draftOf(request: TransactionRequest, puts: readonly Put[]): TransactionRequest {
   const uploads = puts.map(
     (put, upload) =>

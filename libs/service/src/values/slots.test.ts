@@ -1,7 +1,9 @@
 import { Slots } from './slots.ts';
 
-/** A way that lets `width` chunks through at a time, each in 10 ms. */
-async function most(width: number): Promise<number> {
+/**
+ * Returns the peak of slots in use on a link that carries `width` chunks at once, in 10 ms each.
+ */
+async function peakSlots(width: number): Promise<number> {
   let nowMs = 0;
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
   const slots = new Slots(4);
@@ -31,12 +33,12 @@ async function most(width: number): Promise<number> {
   return taken;
 }
 
-test('there are as many on their way as the way has room for, and hardly more', async () => {
-  expect(await most(1)).toBeLessThanOrEqual(2);
-  expect(await most(4)).toBe(4);
+test('the number of chunks in flight adapts to the capacity of the link', async () => {
+  expect(await peakSlots(1)).toBeLessThanOrEqual(2);
+  expect(await peakSlots(4)).toBe(4);
 });
 
-test('one that fails gives its place to the next, and they run in their order', async () => {
+test('chunks run in order, and one that fails frees its slot', async () => {
   const slots = new Slots(1);
   const order: number[] = [];
   const runs = [1, 2, 3].map((n) =>

@@ -1,11 +1,11 @@
 /**
- * Limits how many chunks are on their way to the store. Others wait, in the order in which they came.
+ * Limits how many chunks are in flight to the store. The others wait in order of arrival.
  *
- * Small writes wait behind the chunks on the same way. So there is more than one chunk only while that
- * makes none of them slower: the way has room then, and otherwise they would only queue (as in TCP
- * Vegas, Brakmo and Peterson 1995). A `ChunkShare` limits them further, down to one with pauses.
- * After a pause, the next chunk starts when a small write has just been answered: it then competes with
- * none that is under way, and a client that writes at intervals is furthest from its next one.
+ * Small writes queue behind chunks. So several chunks are sent at once only while that makes none
+ * of them slower, which shows that the path has spare capacity (as in TCP Vegas, Brakmo and
+ * Peterson 1995). A `ChunkShare` limits them further, down to one chunk with pauses. After a pause,
+ * the next chunk starts when a small write has just been answered: it then competes with no write
+ * in flight, and a client that writes at intervals is furthest from its next one.
  *
  * Invariant: the share delays no upload beyond one chunk in `TURN_MS`, on average.
  */
@@ -25,13 +25,13 @@ export class Slots {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
   readonly #waiting: (() => void)[] = [];
-  /** Also by those that pause after their end. */
+  /** Slots in use, including those that are held during a pause. */
   #taken = 0;
   /** How many may run now, from 1 to `max`. */
   #width = 1;
-  /** Time of a chunk that waits for no other. */
-  #aloneMs = Infinity;
-  /** Time of recent chunks. */
+  /** The latency of a chunk that does not queue. */
+  #baseLatencyMs = Infinity;
+  /** The moving average of the latency of chunks. */
   #meanMs = 0;
 
   constructor(max: number, { share, clock, timers }: SlotsOptions = {}) {
@@ -46,8 +46,8 @@ export class Slots {
   }
 
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#taken < this.#room) this.#taken += 1;
-    // The one that lets it go on has taken its place.
+    if (this.#taken < this.#limit) this.#taken += 1;
+    // `#release` takes the slot on behalf of the waiter that it wakes.
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const startMs = this.#clock.monotonicMs();
     this.#share?.began();
@@ -56,38 +56,39 @@ export class Slots {
     } finally {
       this.#share?.ended();
       const tookMs = this.#clock.monotonicMs() - startMs;
-      this.#learn(tookMs);
-      this.#giveWay(tookMs);
+      this.#adjustWidth(tookMs);
+      this.#releaseAfterPause(tookMs);
     }
   }
 
-  get #room(): number {
+  get #limit(): number {
     const needed = Math.ceil((this.#waiting.length * this.#meanMs) / TURN_MS);
-    return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shared)));
+    return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shareWidth)));
   }
 
-  get #shared(): number {
+  get #shareWidth(): number {
     return this.#share?.widthAt(this.#clock.monotonicMs()) ?? Infinity;
   }
 
-  /** Keeps the place free for a while, if less than one chunk at a time may be under way. */
-  #giveWay(tookMs: number): void {
+  /** Releases a slot. If the share is less than one chunk, it pauses first. */
+  #releaseAfterPause(tookMs: number): void {
     const share = this.#share;
-    const shared = this.#shared;
+    const shareWidth = this.#shareWidth;
     const spareMs = TURN_MS / (this.#waiting.length + 1) - this.#meanMs;
-    if (share === undefined || shared >= 1 || spareMs <= 0 || this.#taken > 1) {
-      this.#leave();
+    const shouldPause = shareWidth < 1 && spareMs > 0 && this.#taken <= 1;
+    if (share === undefined || !shouldPause) {
+      this.#release();
       return;
     }
-    const pauseMs = Math.min(tookMs / shared - tookMs, spareMs);
-    // The pause ends with the first small write of this period around its end.
-    const periodMs = Math.min(pauseMs, FOLLOW_MS);
+    const pauseMs = Math.min(tookMs / shareWidth - tookMs, spareMs);
+    // The first small write within this period around the planned end stops the pause.
+    const periodMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestMs = Math.min(pauseMs + periodMs / 2, spareMs);
     const end = (): void => {
       share.onWrite = undefined;
       for (const timer of timers) timer.cancel();
-      // Why not at once: the answers to the small writes are sent first.
-      this.#timers.endOfTurn(() => this.#leave());
+      // Wait for the end of the turn, so that the small writes are answered first.
+      this.#timers.endOfTurn(() => this.#release());
     };
     const timers = [
       this.#timers.after(latestMs - periodMs, () => (share.onWrite = end)),
@@ -95,9 +96,9 @@ export class Slots {
     ];
   }
 
-  #leave(): void {
+  #release(): void {
     this.#taken -= 1;
-    while (this.#taken < this.#room) {
+    while (this.#taken < this.#limit) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
       this.#taken += 1;
@@ -105,23 +106,23 @@ export class Slots {
     }
   }
 
-  #learn(tookMs: number): void {
-    this.#meanMs += (tookMs - this.#meanMs) * NEWS;
-    // Why it grows: the way may have become slower for good.
-    this.#aloneMs = Math.min(tookMs, this.#aloneMs * FORGETTING);
-    const queued = this.#taken * (1 - this.#aloneMs / tookMs);
-    if (queued > QUEUED_MAX) this.#width = Math.max(1, this.#width - STEP);
-    else if (queued < QUEUED_MAX / 2) this.#width = Math.min(this.#max, this.#width + STEP);
+  #adjustWidth(tookMs: number): void {
+    this.#meanMs += (tookMs - this.#meanMs) * SMOOTHING;
+    // The estimate drifts upward, because the path may have become permanently slower.
+    this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * BASE_LATENCY_DRIFT);
+    const queued = this.#taken * (1 - this.#baseLatencyMs / tookMs);
+    if (queued > QUEUED_MAX) this.#width = Math.max(1, this.#width - WIDTH_STEP);
+    else if (queued < QUEUED_MAX / 2) this.#width = Math.min(this.#max, this.#width + WIDTH_STEP);
   }
 }
 
-const FORGETTING = 1.02;
+const BASE_LATENCY_DRIFT = 1.02;
 /** Weight of a chunk in the mean. */
-const NEWS = 1 / 16;
-/** Of the chunks on their way, how many wait for others. */
+const SMOOTHING = 1 / 16;
+/** The width shrinks when more than this many chunks in flight are estimated to be queueing. */
 const QUEUED_MAX = 0.6;
-const STEP = 0.25;
-const FOLLOW_MS = 25;
+const WIDTH_STEP = 0.25;
+const ALIGNMENT_MS_MAX = 25;
 /**
  * An upload has its turn at least this often. 64 chunks, as many as a value can have, are then
  * sent within the five minutes that the body of a request may take.

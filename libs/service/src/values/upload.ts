@@ -1,11 +1,20 @@
 /**
- * Writes a value that is too large for one command: begin, chunk after chunk, and a last command that
- * makes them the value of the key. Only that one carries the attributes and decides the conditions.
+ * Writes a value that is too large for one command. One command begins the upload, one stores each
+ * chunk, and a final one makes the chunks the value of the key. Only the final command carries the
+ * attributes and decides the conditions.
  *
- * The chunks of all uploads take turns (`Slots`). A single upload has several on their way, so that it
- * does not wait for each. Of many uploads, each has one, and holds another one that it is reading.
+ * The chunks of all uploads take turns (`Slots`). A lone upload keeps several chunks in flight.
+ * When there are many uploads, each has one chunk in flight while it reads the next from its
+ * client.
  */
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  type Failure,
+  failure,
+  FailureException,
+  isFailure,
+  Limits,
+  orThrow,
+} from '@kvstore/contract';
 import type { PutRequest, RequestStep } from '@kvstore/cluster-client';
 import {
   CHUNK_BYTES_MAX,
@@ -21,20 +30,20 @@ import type { Slots } from './slots.ts';
 
 export type PutAttributes = Omit<PutRequest, 'value'>;
 
-/** Failures after which the same chunk is sent again: it can be there already. */
-const PASSING: ReadonlySet<Failure['code']> = new Set([
+/** A chunk is sent again after these failures. That is safe even if it was stored. */
+const TRANSIENT_CODES: ReadonlySet<Failure['code']> = new Set([
   'COMMIT_UNKNOWN',
   'DEADLINE_EXCEEDED',
   'NO_LEADER',
   'OVERLOADED',
   'UNAVAILABLE',
 ]);
-const PAUSE_MS = 20;
+const RETRY_MS = 20;
 const NOTHING = new Uint8Array(0);
 
 type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }> & RequestStep;
 
-/** Writes a command that was checked. */
+/** Sends the commands of a request that has been validated. */
 export interface Steps {
   readonly stage: (
     command: Write<'upload-begin' | 'upload-chunk' | 'upload-discard'>,
@@ -49,11 +58,14 @@ export interface Steps {
 export interface Uploading {
   readonly steps: Steps;
   readonly slots: Slots;
-  /** How many chunks of this upload may be on their way now, at least 1. */
+  /** How many chunks of this upload may be in flight now, at least 1. */
   readonly window: () => number;
-  /** For each step: a chunk, and the last command. */
+  /** Applies to each command separately. */
   readonly timeoutMs: number;
 }
+
+type UploadTarget = Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'conditions'> &
+  RequestStep;
 
 /** A value whose chunks are stored. */
 export interface Staged extends Uploaded {
@@ -61,127 +73,132 @@ export interface Staged extends Uploaded {
   readonly discard: () => void;
 }
 
-/** `parts` may have any size. `announced` is the size of the value, if it is known. */
+/** `parts` may have any size. `announcedBytes` is the size of the value, if it is known. */
 export async function upload(
   uploading: Uploading,
   put: PutAttributes,
   parts: AsyncIterable<Uint8Array>,
-  announced: number | undefined,
+  announcedBytes: number | undefined,
 ): Promise<PutOutcome | Failure> {
   const { idempotencyKey } = put;
-  // Why none with an idempotency key: the request may be applied already, and then succeeds again.
+  // Conditions are checked early, so that a value is not uploaded in vain. A request with an
+  // idempotency key skips that: it may have been applied already, and must then succeed again.
   const conditions = idempotencyKey === undefined ? put.conditions : [];
-  const staged = await stage(uploading, { ...put, conditions }, parts, announced);
-  if (staged.kind === 'failure') return staged;
+  const staged = await stage(uploading, { ...put, conditions }, parts, announcedBytes);
+  if (isFailure(staged)) return staged;
   const { chunks, checksum, discard } = staged;
   const last = { ...put, kind: 'put-upload', value: NOTHING, chunks, checksum } as const;
-  const done = await uploading.steps.put({ ...last, isFollowUp: true }, uploading.timeoutMs);
-  if (mayBeUnused(done, idempotencyKey)) discard();
-  return done;
+  const result = await uploading.steps.put({ ...last, isFollowUp: true }, uploading.timeoutMs);
+  if (mayBeUnused(result, idempotencyKey)) discard();
+  return result;
 }
 
-/** Whether the uploads of a command that has ended so are to be discarded. */
-export function mayBeUnused(done: Outcome | Failure, idempotencyKey: string | undefined): boolean {
-  // Why also after a success with an idempotency key: it can be that of an earlier upload.
-  return done.kind === 'failure' ? done.code !== 'COMMIT_UNKNOWN' : idempotencyKey !== undefined;
+/** Whether to discard the uploads of a command, given its result. */
+export function mayBeUnused(
+  result: Outcome | Failure,
+  idempotencyKey: string | undefined,
+): boolean {
+  // A command whose outcome is unknown may still be applied, and then needs its chunks.
+  if (isFailure(result)) return result.code !== 'COMMIT_UNKNOWN';
+  // The success may be the remembered outcome of an earlier request, which had its own upload.
+  return idempotencyKey !== undefined;
 }
 
 /** Stores the chunks of a value. Throws `FailureException` if that fails after it has begun. */
 export async function stage(
   { steps, slots, window, timeoutMs }: Uploading,
-  {
-    namespace,
-    principal,
-    key,
-    conditions,
-    isFollowUp,
-  }: Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'conditions'> & RequestStep,
+  { namespace, principal, key, conditions, isFollowUp }: UploadTarget,
   parts: AsyncIterable<Uint8Array>,
-  announced: number | undefined,
+  announcedBytes: number | undefined,
 ): Promise<Staged | Failure> {
   const write = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
-  const begin = { kind: 'upload-begin', ...write, key, conditions, bytes: announced ?? 0 } as const;
+  const begin = {
+    kind: 'upload-begin',
+    ...write,
+    key,
+    conditions,
+    bytes: announcedBytes ?? 0,
+  } as const;
   const begun = await steps.stage({ ...begin, isFollowUp }, timeoutMs);
-  if (begun.kind === 'failure') return begun;
+  if (isFailure(begun)) return begun;
   const { upload: id } = begun;
   const discard = (): void => {
-    // Nothing waits for it. Without it the chunks end after an hour.
+    // Best effort: if this fails, the chunks expire after an hour.
     void steps.stage({ kind: 'upload-discard', ...write, upload: id }, timeoutMs);
   };
 
-  /** In their order. None of these promises rejects. */
-  const sent: Promise<UploadOutcome | Failure>[] = [];
-  const settle = async (leave: number): Promise<void> => {
-    while (sent.length > leave) {
-      const done = await sent.shift();
-      if (done?.kind === 'failure') throw new FailureException(done);
-    }
+  /** The results of the chunks in flight, oldest first. None of these promises rejects. */
+  const inFlight: Promise<UploadOutcome | Failure>[] = [];
+  const drainTo = async (inFlightMax: number): Promise<void> => {
+    while (inFlight.length > inFlightMax) orThrow(await inFlight.shift());
   };
-  /** Of a chunk. Those after it can never be stored, and end with it too. */
-  let refusal: Failure | undefined;
-  /** Why reused: a chunk lives long enough that only a full garbage collection would free it. */
-  const spare: Uint8Array[] = [];
+  /** Once a chunk has failed for good, later ones cannot be stored, and fail without being sent. */
+  let permanentFailure: Failure | undefined;
+  /** Buffers are reused: they live so long that only a full garbage collection would free them. */
+  const freeBuffers: Uint8Array[] = [];
   let checksum = 0;
-  let [count, bytes] = [0, 0];
+  let count = 0;
+  let bytes = 0;
   try {
-    for await (const chunk of inChunks(parts, spare)) {
+    for await (const chunk of inChunks(parts, freeBuffers)) {
       bytes += chunk.length;
       if (bytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
       checksum = crc32c(chunk, checksum);
-      await settle(window() - 1);
+      await drainTo(window() - 1);
       const n = count;
       const command = { kind: 'upload-chunk', ...write, upload: id, n, bytes: chunk } as const;
-      const isThere = ({ chunks }: UploadOutcome): boolean => chunks > n;
+      const isStored = ({ chunks }: UploadOutcome): boolean => chunks > n;
       const send = async (leftMs: number): Promise<UploadOutcome | Failure> => {
-        const done = refusal ?? (await steps.stage(command, leftMs));
-        if (done.kind === 'failure' && !PASSING.has(done.code)) refusal = done;
-        return done;
+        const result = permanentFailure ?? (await steps.stage(command, leftMs));
+        if (isFailure(result) && !TRANSIENT_CODES.has(result.code)) permanentFailure = result;
+        return result;
       };
-      const stored = slots.run(() => insist(send, isThere, timeoutMs));
-      sent.push(stored.finally(() => spare.push(chunk)));
+      const stored = slots.run(() => sendWithRetries(send, isStored, timeoutMs));
+      inFlight.push(stored.finally(() => freeBuffers.push(chunk)));
       count += 1;
     }
-    await settle(0);
+    await drainTo(0);
   } catch (error) {
-    await Promise.all(sent);
+    await Promise.all(inFlight);
     discard();
     throw error;
   }
   return { kind: 'staged', chunks: { upload: id, count, bytes }, checksum, discard };
 }
 
-/** Repeats a chunk until it is there, or the time is over. */
-async function insist(
+/** Sends a chunk until it is stored, fails permanently, or runs out of time. */
+async function sendWithRetries(
   send: (leftMs: number) => Promise<UploadOutcome | Failure>,
-  isThere: (outcome: UploadOutcome) => boolean,
+  isStored: (outcome: UploadOutcome) => boolean,
   timeoutMs: number,
 ): Promise<UploadOutcome | Failure> {
   const endMs = performance.now() + timeoutMs;
   for (;;) {
-    const done = await send(Math.max(1, Math.ceil(endMs - performance.now())));
-    const isFailure = done.kind === 'failure';
-    if (isFailure ? !PASSING.has(done.code) : isThere(done)) return done;
-    const pauseMs = (isFailure ? done.retryAfterMs : undefined) ?? PAUSE_MS;
+    const result = await send(Math.max(1, Math.ceil(endMs - performance.now())));
+    if (!isFailure(result) && isStored(result)) return result;
+    const failed = isFailure(result) ? result : undefined;
+    if (failed !== undefined && !TRANSIENT_CODES.has(failed.code)) return failed;
+    const pauseMs = failed?.retryAfterMs ?? RETRY_MS;
     if (performance.now() + pauseMs >= endMs) {
-      // Why not COMMIT_UNKNOWN: a chunk may be stored, but nothing of the value is visible.
-      return isFailure && done.code !== 'COMMIT_UNKNOWN' ? done : TOO_LATE;
+      // The outcome of the put is known: even if this chunk was stored, the value is not visible.
+      return failed === undefined || failed.code === 'COMMIT_UNKNOWN' ? TIMED_OUT : failed;
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-const TOO_LATE = failure(
+const TIMED_OUT = failure(
   'DEADLINE_EXCEEDED',
   'A part of the value was not stored in time. Nothing was changed.',
 );
 
 /**
- * Joins and cuts parts to chunks of the largest size. The last one may be shorter. `spare` has earlier
- * chunks that may be overwritten.
+ * Regroups `parts` into chunks of the maximum size. The last one may be shorter. `freeBuffers` holds the
+ * buffers of earlier chunks, which may be overwritten.
  */
 async function* inChunks(
   parts: AsyncIterable<Uint8Array>,
-  spare: Uint8Array[],
+  freeBuffers: Uint8Array[],
 ): AsyncGenerator<Uint8Array> {
   let chunk: Uint8Array = new Uint8Array(CHUNK_BYTES_MAX);
   let used = 0;
@@ -193,7 +210,7 @@ async function* inChunks(
       at += piece.length;
       if (used < CHUNK_BYTES_MAX) continue;
       yield chunk;
-      chunk = spare.pop() ?? new Uint8Array(CHUNK_BYTES_MAX);
+      chunk = freeBuffers.pop() ?? new Uint8Array(CHUNK_BYTES_MAX);
       used = 0;
     }
   }

@@ -34,7 +34,7 @@ export interface WholeValue {
 
 export type WholeResult = WholeValue | Failure;
 
-/** Whether the value is not in the entry, and is read by `KvApi.valueOf`. */
+/** Whether the value is stored in chunks outside the entry. `KvApi.valueOf` reads those. */
 export function isApart({ chunks }: KvEntry): boolean {
   return chunks !== undefined;
 }

@@ -2,12 +2,19 @@
  * Values of any size. Up to 320 KiB, a value is one command and one record. A larger one is written
  * and read in chunks, so a gateway never needs the whole of it.
  *
- * Bounded: at most four chunks are on their way to the store, or fewer beside small writes, and four
- * from it. 128 uploads and 256 reads of large values are under way, and 64 MiB are in memory as whole
- * values. What is beyond is refused.
+ * Bounds: four chunks in flight to the store (fewer beside small writes) and four from it, 128
+ * uploads, 256 reads of large values, and 64 MiB of whole values in memory. Further chunks wait,
+ * and further requests are refused.
  */
 import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  type Failure,
+  failure,
+  FailureException,
+  isFailure,
+  Limits,
+  orThrow,
+} from '@kvstore/contract';
 import { ETCD_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
 import type { TransactionRequest } from '../kv/check-write.ts';
@@ -24,13 +31,13 @@ import {
   type WholeResult,
 } from './value-parts.ts';
 
-/** More of them would let the writes of others wait longer. */
+/** More chunks in flight would delay other writes. */
 const CHUNKS_AT_ONCE = 4;
 const UPLOADS_MAX = 128;
 const READS_MAX = 256;
 const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
 const RETRY_AFTER_MS = 1_000;
-/** The feature level from which on values may consist of chunks. */
+/** The first feature level at which values may consist of chunks. */
 const CHUNKS_LEVEL = 5;
 
 export class Values {
@@ -66,14 +73,14 @@ export class Values {
     try {
       const rest = parts[Symbol.asyncIterator]();
       const first: Uint8Array[] = [];
-      // Why not all of a large one: it would be in memory before the store can refuse it.
+      // A value that is announced as large is not read ahead, so the store can refuse it first.
       const isLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
       if (!isLarge && (await readSmall(rest, first))) {
         const [only = new Uint8Array(0), ...more] = first;
         const value = more.length === 0 ? only : Buffer.concat(first);
         return await steps.put({ ...put, value }, timeoutMs);
       }
-      return await this.#upload(put, { bytes, parts: continued(first, rest) }, steps, timeoutMs);
+      return await this.#upload(put, { bytes, parts: prepended(first, rest) }, steps, timeoutMs);
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;
@@ -86,11 +93,13 @@ export class Values {
     steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
-    const done = await this.#counted(steps, timeoutMs, (uploading) =>
+    const done = await this.#runUpload(steps, timeoutMs, (uploading) =>
       upload(uploading, put, parts, bytes),
     );
-    if (done.kind !== 'failure' || done.code !== 'UNAVAILABLE') return done;
-    return this.#heldBack(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? done;
+    if (!isFailure(done) || done.code !== 'UNAVAILABLE') return done;
+    return (
+      this.#refuseBelowLevel(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? done
+    );
   }
 
   /** For a transaction that is `tooLarge` for one command. `send` gets the one that names its uploads. */
@@ -102,14 +111,14 @@ export class Values {
     timeoutMs: number,
   ): Promise<Done | Failure> {
     const puts = putsToUpload(request);
-    if ('code' in puts) return puts;
+    if (isFailure(puts)) return puts;
     return (
-      this.#heldBack(tooLarge, ETCD_LEVEL) ??
-      this.#counted(steps, timeoutMs, (uploading) => transactWith(uploading, request, puts, send))
+      this.#refuseBelowLevel(tooLarge, ETCD_LEVEL) ??
+      this.#runUpload(steps, timeoutMs, (uploading) => transactWith(uploading, request, puts, send))
     );
   }
 
-  async #counted<Done>(
+  async #runUpload<Done>(
     steps: Steps,
     timeoutMs: number,
     work: (uploading: Uploading) => Promise<Done>,
@@ -117,7 +126,7 @@ export class Values {
     if (this.#uploads >= UPLOADS_MAX) return tooMany('large values are being written');
     this.#uploads += 1;
     try {
-      // Why by their number: more on their way would only hold more memory.
+      // The uploads divide the slots among them. A larger window would only hold more memory.
       const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.#uploads));
       return await work({ steps, slots: this.#slots, window, timeoutMs });
     } finally {
@@ -125,12 +134,12 @@ export class Values {
     }
   }
 
-  /** While the cluster has processes below `level`, a request is only too large. */
-  #heldBack({ detail }: Failure, level: number): Failure | undefined {
+  /** Refuses a request as too large while processes below `level` hold back the upgrade. */
+  #refuseBelowLevel({ detail }: Failure, level: number): Failure | undefined {
     const { upgradePending: pending, featureLevel } = this.#client;
     if (featureLevel >= level || pending.length === 0) return undefined;
-    const until = `Larger ones need ${levelRequirement(pending)}.`;
-    return failure('VALUE_TOO_LARGE', `${detail} ${until}`);
+    const requirement = `Larger ones need ${levelRequirement(pending)}.`;
+    return failure('VALUE_TOO_LARGE', `${detail} ${requirement}`);
   }
 
   /**
@@ -144,7 +153,7 @@ export class Values {
       return {
         kind: 'value',
         bytes: sizeOf(entry),
-        parts: continued(first.done === true ? [] : [first.value], parts),
+        parts: prepended(first.done === true ? [] : [first.value], parts),
       };
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
@@ -166,14 +175,13 @@ export class Values {
       let sum = 0;
       for (let n = 0; n < chunks.count; n++) {
         const query = { kind: 'chunk', upload: chunks.upload, n } as const;
-        const answer = await this.#readSlots.run(() =>
-          this.#client.query(query, options, timeoutMs),
+        const answer = orThrow(
+          await this.#readSlots.run(() => this.#client.query(query, options, timeoutMs)),
         );
-        if (answer.kind === 'failure') throw new FailureException(answer);
         const { chunk } = answer.result;
-        if (chunk === undefined) throw new FailureException(gone());
+        if (chunk === undefined) throw new FailureException(compacted());
         sum = crc32c(chunk, sum);
-        // Why before the last one is given away: the client must not take the value for whole.
+        // Verify before yielding the last chunk, so that no client receives a whole damaged value.
         if (n === chunks.count - 1 && sum !== checksum) throw new FailureException(damaged());
         yield chunk;
       }
@@ -209,7 +217,7 @@ export class Values {
   }
 }
 
-/** Reads a value as long as it is small. Returns whether that was all of it. */
+/** Reads parts until they exceed the inline limit. Returns whether the value ended before that. */
 async function readSmall(parts: AsyncIterator<Uint8Array>, into: Uint8Array[]): Promise<boolean> {
   let bytes = 0;
   for (let next = await parts.next(); next.done !== true; next = await parts.next()) {
@@ -220,7 +228,7 @@ async function readSmall(parts: AsyncIterator<Uint8Array>, into: Uint8Array[]): 
   return true;
 }
 
-async function* continued(
+async function* prepended(
   first: Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -237,7 +245,7 @@ function tooMany(what: string): Failure {
   return failure('OVERLOADED', `Too many ${what}.`, { retryAfterMs: RETRY_AFTER_MS });
 }
 
-function gone(): Failure {
+function compacted(): Failure {
   return failure('REVISION_COMPACTED', 'The value was replaced, and its history was dropped.');
 }
 

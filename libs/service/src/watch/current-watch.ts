@@ -20,7 +20,7 @@ import {
   type WatchRequest,
   type WatchSink,
 } from '@kvstore/cluster-client';
-import { errorRow, type Failure } from '@kvstore/contract';
+import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { readSnapshotPage } from './snapshot-page.ts';
 
@@ -33,7 +33,7 @@ export class CurrentWatch implements Watch {
   readonly #sink: WatchSink;
   /** Undefined once it is closed. A snapshot is abandoned when this is replaced. */
   #watch: Watch | undefined;
-  /** The changes above it follow. `INCOMPLETE` until the last page of a snapshot. */
+  /** Changes after this revision come next. `INCOMPLETE` until the last page of a snapshot. */
   #after = INCOMPLETE;
   #isFollowing = false;
   #isOpen = false;
@@ -91,7 +91,7 @@ export class CurrentWatch implements Watch {
   }
 
   #replaceWatch(after: Revision | undefined, sink: WatchSink): void {
-    // To its client this is one open watch, and those wait through an outage.
+    // The client sees a single watch, and a watch that is open waits through an outage.
     const waitsForStore = this.#isOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#watch?.close();
@@ -107,11 +107,11 @@ export class CurrentWatch implements Watch {
   async #sendSnapshot(revision: Revision): Promise<void> {
     const watch = this.#watch;
     let resumeAt: Uint8Array | undefined;
-    await this.#room();
+    await this.#waitForRoom();
     while (this.#watch === watch) {
       const page = await readSnapshotPage(this.#client, this.#request.range, revision, resumeAt);
       if (this.#watch !== watch) return;
-      if (page.kind === 'failure') {
+      if (isFailure(page)) {
         if (!errorRow(page.code).retryable) return this.#failed(page);
         await sleep(RETRY_MS);
         continue;
@@ -120,7 +120,7 @@ export class CurrentWatch implements Watch {
       resumeAt = page.resumeAt;
       if (marks.last) this.#after = revision;
       this.#deliver(new WatchedRevision(this.#after, page.changes, marks));
-      await this.#room();
+      await this.#waitForRoom();
       if (marks.last && this.#watch === watch) return this.#follow(revision);
     }
   }
@@ -132,7 +132,7 @@ export class CurrentWatch implements Watch {
   }
 
   /** Never resolves for a snapshot that is abandoned while it waits. */
-  async #room(): Promise<void> {
+  async #waitForRoom(): Promise<void> {
     if (this.#stallTimer === undefined) return;
     await new Promise<void>((resolve) => (this.#onRoom = resolve));
   }

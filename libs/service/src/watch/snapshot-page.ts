@@ -1,6 +1,6 @@
 /** Reads the keys of a watched range at one revision. It needs the same permissions as the watch. */
 import { boundsOf, followUp, type KvClient, type WatchRange } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { Change, RangeQuery } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 
@@ -40,7 +40,7 @@ export async function readSnapshotPage(
     resumeAt,
   };
   const answer = await client.query(query, followUp(revision), TIMEOUT_MS);
-  if (answer.kind === 'failure') return answer;
+  if (isFailure(answer)) return answer;
   const changes = answer.result.entries.map(({ key, record }) => {
     assert(record !== undefined, 'a listing of entries lacks a record');
     return { namespace, key, record };
@@ -59,7 +59,7 @@ async function readKey(
     { namespace, key, atRevision, ...followUp(atRevision) },
     TIMEOUT_MS,
   );
-  if (found.kind === 'failure') return found;
+  if (isFailure(found)) return found;
   if (found.kind === 'not-found') return EMPTY;
   return {
     kind: 'page',

@@ -1,7 +1,7 @@
 /** Checks what a `Watch` request asks for. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
 import type { WatchRange } from '@kvstore/cluster-client';
-import { FailureException, Limits, refuse } from '@kvstore/contract';
+import { Limits, orThrow, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
@@ -34,8 +34,8 @@ export interface WatchTarget {
 export function watchTargetOf(request: WatchCall): WatchTarget {
   const { from_revision: after, progress_ms: progressMs, previous, current } = request;
   if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
-  const isRare = progressMs === 0 || progressMs >= PROGRESS_MS_MIN;
-  if (!isRare || progressMs > PROGRESS_MS_MAX) {
+  const isTooFrequent = progressMs !== 0 && progressMs < PROGRESS_MS_MIN;
+  if (isTooFrequent || progressMs > PROGRESS_MS_MAX) {
     refuseField(`progress_ms is not between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
   return {
@@ -55,17 +55,15 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const namespace = knownNamespace(request);
   const { key, prefix, start, end } = request;
   const isRange = start !== '' || end !== '';
-  if ([key !== '', prefix !== '', isRange].filter(Boolean).length > 1) {
-    refuse(ONE_RANGE);
-  }
+  const selectors = [key !== '', prefix !== '', isRange].filter(Boolean);
+  if (selectors.length > 1) refuse(ONE_RANGE);
   if (isRange) {
     const to = end === '' ? undefined : boundOf('end', end);
     return { namespace, kind: 'range', from: boundOf('start', start), to };
   }
   if (key === '') return { namespace, kind: 'prefix', prefix: boundOf('prefix', prefix) };
   const bytes = bytesOf(key);
-  const refusal = checkKey(bytes);
-  if (refusal !== undefined) throw new FailureException(refusal);
+  orThrow(checkKey(bytes));
   return { namespace, kind: 'key', key: bytes };
 }
 

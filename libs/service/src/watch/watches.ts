@@ -3,7 +3,14 @@
  *
  * Invariant: a watch ends at most `VERIFY_MS` after its credentials are not valid any more.
  */
-import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  type Failure,
+  failure,
+  FailureException,
+  isFailure,
+  Limits,
+  orThrow,
+} from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Stores } from '../access/stores.ts';
 import type { RequestAudit, Sender } from '../audit/request-audit.ts';
@@ -19,7 +26,7 @@ import { Watching } from './watching.ts';
 
 export type WatchProtocol = 'sse' | 'websocket' | 'grpc' | 'graphql' | 'etcd';
 
-/** Their requests have the credentials looked at again. A watch is one request for as long as it is open. */
+/** A watch is a single long request, so its credentials are verified again at this interval. */
 const VERIFY_MS = 60_000;
 
 interface Opener {
@@ -76,18 +83,24 @@ export class Watches {
     try {
       const caller = this.#authenticator.admit(credentials);
       audited?.authenticated(caller);
-      if (caller.kind === 'failure') throw new FailureException(caller);
+      if (isFailure(caller)) throw new FailureException(caller);
       const { client } = this.#stores.of(caller);
       audited?.decoded(request, client);
       // GraphQL clients take every error of a subscription as final.
       const waitsForStore = protocol === 'graphql';
       const target = { ...watchTargetOf(request), waitsForStore, store: this.#identity };
-      const refusal = checkTimeout(timeoutMs);
-      if (refusal !== undefined) throw new FailureException(refusal);
+      orThrow(checkTimeout(timeoutMs));
       const open = this.#open[protocol];
-      const to = audited?.watching(output) ?? output;
-      const onOver = (): void => void open.delete(watching);
-      const watching = new Watching(client, target, timeoutMs, to, onOver, this.#expiryLimit);
+      const auditedOutput = audited?.watching(output) ?? output;
+      const onClosed = (): void => void open.delete(watching);
+      const watching = new Watching(
+        client,
+        target,
+        timeoutMs,
+        auditedOutput,
+        onClosed,
+        this.#expiryLimit,
+      );
       open.set(watching, { caller, credentials });
       return watching;
     } catch (error) {
@@ -96,7 +109,7 @@ export class Watches {
     }
   }
 
-  /** One of the watches of a stream of etcd's API, whose call has authenticated the caller. */
+  /** Opens a watch within a stream of etcd's API. The stream has authenticated the caller. */
   watchInStream(
     { call, client, timeoutMs }: OperationContext,
     target: WatchTarget,
@@ -106,9 +119,16 @@ export class Watches {
     const audited = this.#audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
     audited?.decoded(target, client);
     const open = this.#open.etcd;
-    const to = audited?.watching(output) ?? output;
-    const onOver = (): void => void open.delete(watching);
-    const watching = new Watching(client, target, timeoutMs, to, onOver, this.#expiryLimit);
+    const auditedOutput = audited?.watching(output) ?? output;
+    const onClosed = (): void => void open.delete(watching);
+    const watching = new Watching(
+      client,
+      target,
+      timeoutMs,
+      auditedOutput,
+      onClosed,
+      this.#expiryLimit,
+    );
     open.set(watching, { caller: client.caller, credentials: call.credentials });
     return watching;
   }
@@ -121,7 +141,10 @@ export class Watches {
       for (const watching of open.keys()) watching.stop(why);
   }
 
-  /** One after another: there may be thousands. The authenticator revokes callers that are refused. */
+  /**
+   * Verifies the credentials of all watches, one at a time because there may be thousands. The
+   * authenticator revokes the callers that it refuses.
+   */
   async verifyAgain(): Promise<void> {
     const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
     const all = new Set(openers.map(({ credentials }) => credentials));

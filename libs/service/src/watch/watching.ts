@@ -20,23 +20,23 @@ export class Watching implements WatchSink {
   readonly #target: WatchTarget;
   readonly #watchAfter: (after: Revision | undefined) => Watch;
   #watch: Watch;
-  #store: string | undefined;
+  #storeId: string | undefined;
   /** The last revision that was passed on. */
-  #passed: Revision | undefined;
+  #lastSent: Revision | undefined;
   readonly #previous: WithPrevious | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  readonly #onOver: () => void;
+  readonly #onClosed: () => void;
 
-  /** `onOver` is called after the end or after `close`, perhaps twice. */
+  /** `onClosed` is called after the end or after `close`, perhaps twice. */
   constructor(
     client: KvClient,
     target: WatchTarget,
     timeoutMs: number,
     output: WatchOutput,
-    onOver: () => void,
+    onClosed: () => void,
     expiryLimit?: WatchExpiryLimit,
   ) {
-    this.#onOver = onOver;
+    this.#onClosed = onClosed;
     const { range, previous, current = false, waitsForStore = false } = target;
     this.#output = output;
     this.#target = target;
@@ -52,7 +52,9 @@ export class Watching implements WatchSink {
     this.#watch = this.#watchAfter(target.after);
   }
 
-  /** By the store. With `previous`, some of that may not have reached the output yet. */
+  /**
+   * What the store has delivered. With `previous`, some of it may not have reached the output yet.
+   */
   get delivered(): Revision | undefined {
     return this.#watch.delivered;
   }
@@ -68,7 +70,7 @@ export class Watching implements WatchSink {
     clearInterval(this.#ticker);
     this.#previous?.close();
     this.#watch.close();
-    this.#onOver();
+    this.#onClosed();
   }
 
   stop(why: Failure): void {
@@ -78,27 +80,27 @@ export class Watching implements WatchSink {
   }
 
   open(revision: Revision): void {
-    this.#store = this.#target.store?.id;
-    const { after, afterStore = this.#store } = this.#target;
+    this.#storeId = this.#target.store?.id;
+    const { after, afterStore = this.#storeId } = this.#target;
     const hasResumed = revision > 0 && revision === after;
-    if (hasResumed && afterStore !== this.#store) return this.#discardPosition();
-    this.#passed = revision;
+    if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
+    this.#lastSent = revision;
     this.#previous?.open(revision);
-    this.#output.open(revision, this.#store);
+    this.#output.open(revision, this.#storeId);
     this.#ticker = setInterval(() => this.#tick(), this.#target.progressMs);
     this.#ticker.unref();
   }
 
   deliver(revision: WatchedRevision): boolean {
     if (this.#endIfReplaced()) return false;
-    this.#passed = revision.revision;
+    this.#lastSent = revision.revision;
     this.#ticker?.refresh();
     return (this.#previous ?? this.#output).changes(revision);
   }
 
   end(why: Failure, delivered: Revision | undefined): void {
     clearInterval(this.#ticker);
-    this.#onOver();
+    this.#onClosed();
     if (this.#previous === undefined) this.#output.end(why, delivered);
     else this.#previous.end(why, delivered);
   }
@@ -110,15 +112,15 @@ export class Watching implements WatchSink {
       this.#watch = this.#watchAfter(undefined);
       return;
     }
-    const detail = `The revision is of the store ${afterStore}, and this is the store ${this.#store}. List the keys, and watch from the revision of the listing.`;
+    const detail = `The revision is of the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;
     this.end(failure('REVISION_COMPACTED', detail), undefined);
   }
 
   /** The client then reconnects, and learns the id of the new store. */
   #endIfReplaced(): boolean {
-    if (this.#target.store?.id === this.#store) return false;
+    if (this.#target.store?.id === this.#storeId) return false;
     this.#watch.close();
-    this.end(failure('UNAVAILABLE', 'This gateway serves another store now.'), this.#passed);
+    this.end(failure('UNAVAILABLE', 'This gateway serves another store now.'), this.#lastSent);
     return true;
   }
 
@@ -127,7 +129,7 @@ export class Watching implements WatchSink {
     if (this.#endIfReplaced()) return;
     const { delivered } = this.#watch;
     if (this.#previous?.isBusy === true || delivered === undefined) return;
-    this.#passed = delivered;
+    this.#lastSent = delivered;
     this.#output.progress(delivered);
   }
 }

@@ -2,7 +2,7 @@
  * Reads the entry before each change, for watchers that want it. The changes are passed on in
  * order.
  */
-import { setTimeout as passed } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorRow, type Failure } from '@kvstore/contract';
 import {
   followUp,
@@ -18,16 +18,16 @@ import type { WatchOutput } from './watch-output.ts';
 /** Number of revisions that may wait for their reads. */
 const WAITING_MAX = 16;
 const TIMEOUT_MS = 5_000;
-const PAUSE_MS = 200;
+const RETRY_MS = 200;
 
 export class WithPrevious {
   readonly #client: KvClient;
   readonly #output: WatchOutput;
   readonly #resumeWatch: () => void;
   readonly #waiting: WatchedRevision[] = [];
-  #given: Revision | undefined;
+  #lastSent: Revision | undefined;
   #isReading = false;
-  #isFull = false;
+  #isOutputFull = false;
   #isClosed = false;
 
   constructor(client: KvClient, output: WatchOutput, resumeWatch: () => void) {
@@ -38,22 +38,22 @@ export class WithPrevious {
 
   /** Whether some changes were not passed on to the client yet. */
   get isBusy(): boolean {
-    return this.#waiting.length > 0 || this.#isFull;
+    return this.#waiting.length > 0 || this.#isOutputFull;
   }
 
   open(revision: Revision): void {
-    this.#given = revision;
+    this.#lastSent = revision;
   }
 
   changes(revision: WatchedRevision): boolean {
     this.#waiting.push(revision);
-    this.#readOn();
+    this.#sendNext();
     return this.#waiting.length < WAITING_MAX;
   }
 
   resume(): void {
-    this.#isFull = false;
-    this.#readOn();
+    this.#isOutputFull = false;
+    this.#sendNext();
   }
 
   close(): void {
@@ -66,44 +66,46 @@ export class WithPrevious {
    */
   end(why: Failure, delivered: Revision | undefined): void {
     this.#isClosed = true;
-    this.#output.end(why, this.#waiting.length > 0 ? this.#given : delivered);
+    this.#output.end(why, this.#waiting.length > 0 ? this.#lastSent : delivered);
   }
 
-  #readOn(): void {
+  #sendNext(): void {
     const [next] = this.#waiting;
-    if (next === undefined || this.#isReading || this.#isFull || this.#isClosed) return;
+    const isBlocked = this.#isReading || this.#isOutputFull || this.#isClosed;
+    if (next === undefined || isBlocked) return;
     this.#isReading = true;
-    void this.#give(next);
+    void this.#send(next);
   }
 
-  async #give(revision: WatchedRevision): Promise<void> {
-    const before = await this.#allBefore(revision);
+  async #send(revision: WatchedRevision): Promise<void> {
+    const before = await this.#readAllPrevious(revision);
     this.#isReading = false;
     if (this.#isClosed) return;
     const wasFull = this.#waiting.length >= WAITING_MAX;
     this.#waiting.shift();
-    this.#given = revision.revision;
-    this.#isFull = !this.#output.changes(revision, before);
+    this.#lastSent = revision.revision;
+    this.#isOutputFull = !this.#output.changes(revision, before);
     if (wasFull) this.#resumeWatch();
-    this.#readOn();
+    this.#sendNext();
   }
 
   /** The keys of a snapshot are not changes, and have no previous entry. */
-  async #allBefore({ changes, snapshot }: WatchedRevision): Promise<Before | undefined> {
+  async #readAllPrevious({ changes, snapshot }: WatchedRevision): Promise<Before | undefined> {
     if (snapshot !== undefined) return undefined;
-    return Promise.all(changes.map((change) => this.#before(change)));
+    return Promise.all(changes.map((change) => this.#readPrevious(change)));
   }
 
-  /** Also undefined if the history does not reach back so far. */
-  async #before({ namespace, key, record }: Change): Promise<KvEntry | undefined> {
+  /** Undefined if the key did not exist before, or if that revision has been compacted. */
+  async #readPrevious({ namespace, key, record }: Change): Promise<KvEntry | undefined> {
     const atRevision = (record.modRevision - 1) as Revision;
-    if (atRevision < 1 || (record.kind === 'value' && record.version === 1)) return undefined;
+    const isNewKey = record.kind === 'value' && record.version === 1;
+    if (atRevision < 1 || isNewKey) return undefined;
     const request = { namespace, key, atRevision, ...followUp(record.modRevision) };
     while (!this.#isClosed) {
       const found = await this.#client.get(request, TIMEOUT_MS);
       if (found.kind === 'found') return found.entry;
       if (found.kind === 'not-found' || !errorRow(found.code).retryable) return undefined;
-      await passed(PAUSE_MS);
+      await sleep(RETRY_MS);
     }
     return undefined;
   }
