@@ -60,14 +60,14 @@ export function documentFault({ roles, users, limits = [] }: AccessDocument): st
   if (invalid !== undefined) return `${quoted(invalid.namespace)} cannot be a namespace.`;
   const names = new Set<string>();
   for (const role of roles) {
-    const fault = names.has(role.name) ? 'is there twice' : roleFault(role);
+    const fault = names.has(role.name) ? 'is defined twice' : roleFault(role);
     if (fault !== undefined) return `The role ${quoted(role.name)} ${fault}.`;
     names.add(role.name);
   }
   const usernames = new Set<string>();
   for (const user of users) {
     const { username } = user;
-    const fault = usernames.has(username) ? 'is there twice' : userFault(user, names);
+    const fault = usernames.has(username) ? 'is defined twice' : userFault(user, names);
     if (fault !== undefined) return `The user ${quoted(username)} ${fault}.`;
     usernames.add(username);
   }
@@ -80,7 +80,7 @@ export function isRoleName(name: unknown): name is string {
 
 function roleFault({ name, permissions }: Role): string | undefined {
   if (!isRoleName(name)) {
-    return 'has another name than letters, digits, ".", "_" and "-", 63 at most';
+    return 'has an invalid name: use up to 63 letters, digits, ".", "_" and "-", beginning with a letter or digit';
   }
   const faults = permissions.map(parsePermission).filter((each) => typeof each === 'string');
   return faults[0] && `has a wrong permission: ${faults[0]}`;
@@ -96,7 +96,8 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   const missing = user.roles.find((role) => !roles.has(role));
   if (missing !== undefined) return `has the role ${quoted(missing)}, which does not exist`;
   const invalid = namespaces.find((each) => checkNamespace(each) !== undefined);
-  if (invalid !== undefined) return `has ${quoted(invalid)} in namespaces, which cannot be one`;
+  if (invalid !== undefined)
+    return `has ${quoted(invalid)} in namespaces, which is not a valid namespace`;
   if (method === 'password' && hash === undefined) return 'has no password';
   if (BY_PASSWORD.includes(method) && username.includes(':')) {
     return `has a colon in its name, which cannot be sent with auth_method ${method}`;
@@ -105,12 +106,12 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
     return `has a password, and auth_method ${method}`;
   }
   const limit = LIMITS.find((each) => user[each] !== undefined && !isLimit(user[each]));
-  return limit && `has ${limit} ${String(user[limit])}, which is no whole number above 0`;
+  return limit && `has ${limit} ${String(user[limit])}, which is not a whole number above 0`;
 }
 
 function usernameFault(username: string): string | undefined {
   if (RESERVED.has(username)) return 'has a name that the store uses itself';
-  return isUsername(username) ? undefined : `has another name than ${USERNAME_FORM}`;
+  return isUsername(username) ? undefined : `has an invalid name: use ${USERNAME_FORM}`;
 }
 
 function isLimit(value: number): boolean {

@@ -29,7 +29,7 @@ export function initialRules(config: Settings): AccessDocument | undefined {
   if (passwordUser !== undefined) {
     throw refused(
       `the user ${passwordUser.username} of the configuration has auth_method password, and a configuration has no passwords`,
-      'Begin with an administrator that has another one, and make this user by `kvstore user set`.',
+      'Begin with an administrator that has another auth_method, and create this user with `kvstore user set`.',
     );
   }
   const fault = documentFault(document);

@@ -258,7 +258,7 @@ export class Identities {
     }
     const user = this.#access.rules.userOf(username);
     if (user?.auth_method === 'ldap' && ldap === undefined) {
-      const detail = 'This gateway knows no directory: set ldap.url and ldap.user_dn.';
+      const detail = 'This gateway is not configured for LDAP: set ldap.url and ldap.user_dn.';
       return failure('UNAVAILABLE', detail);
     }
     const isRight =
@@ -287,7 +287,7 @@ export class Identities {
     const { jwt } = this.#verifiers;
     if (jwt === undefined) {
       const detail =
-        'The token is not one of this store, and this gateway takes no JWT: set jwt.issuer, jwt.audience and jwt.keys.';
+        'The token is not valid for this store, and this gateway is not configured for JWTs: set jwt.issuer, jwt.audience and jwt.keys.';
       return failure('UNAUTHENTICATED', detail);
     }
     const proven = await jwt(token);
@@ -325,7 +325,7 @@ export class Identities {
         : `the roles of its groups do not exist: ${user.roles.join(', ')}`;
     return failure(
       'UNAUTHENTICATED',
-      `${JSON.stringify(name)} is no user of the store, and ${why}.`,
+      `${JSON.stringify(name)} is not a user of the store, and ${why}.`,
     );
   }
 }

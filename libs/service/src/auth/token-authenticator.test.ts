@@ -13,16 +13,16 @@ test.each([`Bearer ${ONE}`, `bearer ${ONE}`, `BEARER   ${ONE}`])('%s is admitted
 
 test.each([
   [undefined, 'has no token'],
-  ['', 'is no bearer token'],
-  [ONE, 'is no bearer token'],
-  [`Basic ${ONE}`, 'is no bearer token'],
-  ['Bearer', 'is not one of this store'],
-  ['Bearer ', 'is not one of this store'],
-  [`Bearer ${TWO}`, 'is not one of this store'],
-  [`Bearer ${ONE}x`, 'is not one of this store'],
-  [`Bearer ${ONE.slice(1)}`, 'is not one of this store'],
-  [`Bearer ${ONE} `, 'is not one of this store'],
-  [`Bearer ${ONE}, Bearer ${ONE}`, 'is not one of this store'],
+  ['', 'is not a bearer token'],
+  [ONE, 'is not a bearer token'],
+  [`Basic ${ONE}`, 'is not a bearer token'],
+  ['Bearer', 'is not valid for this store'],
+  ['Bearer ', 'is not valid for this store'],
+  [`Bearer ${TWO}`, 'is not valid for this store'],
+  [`Bearer ${ONE}x`, 'is not valid for this store'],
+  [`Bearer ${ONE.slice(1)}`, 'is not valid for this store'],
+  [`Bearer ${ONE} `, 'is not valid for this store'],
+  [`Bearer ${ONE}, Bearer ${ONE}`, 'is not valid for this store'],
 ])('%s is refused, and the failure does not reveal the token', (given, why) => {
   const answer = new TokenAuthenticator([ONE]).admit(given);
   expect(answer).toMatchObject({ kind: 'failure', code: 'UNAUTHENTICATED' });

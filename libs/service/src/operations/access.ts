@@ -148,9 +148,9 @@ async function change(
       return rejection(outcome);
     }
     const hasLostRace = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
-    if (!hasLostRace) return refused('the store did not take the rules');
+    if (!hasLostRace) return refused('the store rejected the rules');
   }
-  const detail = 'Others change the access rules all the time. Nothing was changed.';
+  const detail = 'Other requests kept changing the access rules. Nothing was changed. Try again.';
   return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
 }
 
@@ -176,7 +176,7 @@ function checkLockout(
     );
   }
   return refused(
-    'no user would be left with the permission cluster:access, which allows to change this. Make one first, or send the token of auth_token_file',
+    'no user would be left with the permission cluster:access, which is needed to manage users and roles. Create such a user first, or send the token of auth_token_file',
   );
 }
 

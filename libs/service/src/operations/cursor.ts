@@ -43,6 +43,6 @@ function digestOf(listing: Listing, position: Uint8Array): Buffer {
 
 function invalid(): FailureException {
   const detail =
-    'This is no cursor of this listing: send next_cursor as it came, with the other parameters of the first page.';
+    'The cursor does not belong to this listing: send next_cursor unchanged, with the other parameters of the first page.';
   return new FailureException(failure('CURSOR_INVALID', detail));
 }

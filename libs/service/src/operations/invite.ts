@@ -18,7 +18,7 @@ export async function invite(
   if (isFailure(allowed)) return allowed;
   // Validate the key first, because an invitation makes a single node restart.
   if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
-    return refuseField('public_key is no key of X25519, as SubjectPublicKeyInfo in base64');
+    return refuseField('public_key must be an X25519 key, as SubjectPublicKeyInfo in base64');
   }
   const invitation = (await identity.invite?.()) ?? cannotInvite();
   if (isFailure(invitation)) return invitation;

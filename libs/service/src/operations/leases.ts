@@ -83,7 +83,7 @@ export async function leaseEnded(
 }
 
 export function leaseIdOf({ lease }: { readonly lease: number }): number {
-  if (lease === 0) return refuseField('lease is missing: it has the id of a lease');
+  if (lease === 0) return refuseField('lease is missing: set it to the id of a lease');
   return isCount(lease) ? lease : refuseField('lease is above 2^53-1');
 }
 

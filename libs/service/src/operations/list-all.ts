@@ -16,7 +16,8 @@ export async function listAll(
   { client, timeoutMs }: Pick<OperationContext, 'client' | 'timeoutMs'>,
 ): Promise<WholeListing> {
   for (const name of ['cursor', 'count_only', 'delimiter', 'every'] as const) {
-    if (request[name]) refuseField(`${name} is for pages: a stream has the whole listing`);
+    if (request[name])
+      refuseField(`${name} applies only to pages: a stream returns the whole listing`);
   }
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);

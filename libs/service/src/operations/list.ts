@@ -51,7 +51,7 @@ function withResumeCursor(error: unknown, listing: Listing, resumeAt: Uint8Array
   const { code, detail, extra } = error.failure;
   if (code !== 'REVISION_COMPACTED') return error;
   const next_cursor = encodeCursor(listing, writePosition(undefined, resumeAt));
-  const detailWithRemedy = `${detail}; next_cursor goes on at the present revision`;
+  const detailWithRemedy = `${detail}; next_cursor continues at the current revision`;
   return new FailureException(
     failure(code, detailWithRemedy, { extra: { ...extra, next_cursor } }),
   );
@@ -109,7 +109,7 @@ export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: 
 export function rangeOf(request: ListRequest): RangeQuery {
   const { reverse, keys_only: keysOnly, count_only: countOnly } = request;
   if (countOnly && (keysOnly || request.cursor !== '')) {
-    refuseField('count_only goes with neither keys_only nor cursor');
+    refuseField('count_only cannot be combined with keys_only or cursor');
   }
   const at = revisionOf(request.revision, 'revision');
   return {

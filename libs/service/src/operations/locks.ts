@@ -10,7 +10,7 @@ import type { Handlers } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
 
 const CONFLICT = 409;
-const NO_LOCK = 'there is a key of this name without a lease, which is no lock';
+const NO_LOCK = 'there is a key of this name without a lease, which is not a lock';
 /** The part of a request's time that may be spent waiting. The rest is for taking the lock. */
 const WAITING_SHARE = 0.75;
 

@@ -40,7 +40,9 @@ export class QueryRun {
   async ask<Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
     const leftMs = Math.floor(this.#endMs - performance.now());
     if (leftMs < 1) {
-      throw new FailureException(failure('DEADLINE_EXCEEDED', 'There was no time for all of it.'));
+      throw new FailureException(
+        failure('DEADLINE_EXCEEDED', 'The request timed out before everything was read.'),
+      );
     }
     const answer = orThrow(await this.#client.query(query, this.#options, leftMs));
     this.revision = answer.revision;

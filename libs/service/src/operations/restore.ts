@@ -34,7 +34,8 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   const { time, revision, backup, only_namespace: namespace, prefix, from, replace } = request;
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
   const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
-  if (given.length > 1) refuseField(`${given[1]} is set beside ${given[0]}: give one of them`);
+  if (given.length > 1)
+    refuseField(`${given[1]} cannot be combined with ${given[0]}: give one of them`);
   const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
   if (refusal !== undefined) refuseField('prefix is longer than a key can be');
   const isWhole = namespace === '' && prefix === '';

@@ -24,9 +24,9 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
   const ageMs = age * 1_000;
   if (ageMs !== 0 && ageMs < HISTORY_AGE_MS_MIN) {
     const min = HISTORY_AGE_MS_MIN / 1_000;
-    refuseField(`age_seconds is ${age}: at least ${min} are kept, or 0 for ever`);
+    refuseField(`age_seconds is ${age}: use at least ${min}, or 0 for no age limit`);
   }
-  if (!isCount(ageMs)) refuseField(`age_seconds is ${age}, which is too much`);
+  if (!isCount(ageMs)) refuseField(`age_seconds is ${age}, which is too large`);
   if (!isCount(revisions)) refuseField('revisions is above 2^53-1');
   const command = { kind: 'set-retention', ...write, principal, ageMs, revisions } as const;
   const done = await kv.write(command, timeoutMs);

@@ -75,6 +75,6 @@ export function readPoint(reader: ByteReader): ReadPoint {
 
 /** Validates the limit of a request. 0 selects the default. */
 export function limitOf(limit: number, defaultLimit: number, max: number): number {
-  if (limit > max) refuseField(`limit is ${limit}, the most is ${max}`);
+  if (limit > max) refuseField(`limit is ${limit}, the maximum is ${max}`);
   return limit || defaultLimit;
 }

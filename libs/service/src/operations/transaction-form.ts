@@ -63,7 +63,7 @@ function conditionFault(
   allowsConditions: boolean,
 ): string | undefined {
   if (conditions.length === 0) return undefined;
-  if (!allowsConditions) return 'conditions: with compare, what must hold stands there';
+  if (!allowsConditions) return 'conditions: move them to compare';
   return conditions.some(isEmpty) ? 'an empty condition: say what must hold' : undefined;
 }
 

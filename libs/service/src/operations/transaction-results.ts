@@ -69,6 +69,6 @@ export async function readLargeValues(
 
 /** Reports a failed read after the commit. Its own failure would claim that nothing was written. */
 export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
-  const detail = `The transaction is applied at revision ${revision}, but not everything that it read can be told. ${why}`;
+  const detail = `The transaction is applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });
 }

@@ -250,5 +250,5 @@ function compacted(): Failure {
 }
 
 function damaged(): Failure {
-  return failure('INTERNAL', 'The stored value does not have its checksum.');
+  return failure('INTERNAL', 'The stored value does not match its checksum.');
 }

@@ -49,7 +49,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
 }
 
 const ONE_RANGE =
-  'A watch is of a key, of a prefix, or from start to end: give one of the three. In a URL the prefix stands behind /watch/.';
+  'A watch covers a key, a prefix, or a range from start to end: give one of the three. In a URL the prefix follows /watch/.';
 
 function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const namespace = knownNamespace(request);

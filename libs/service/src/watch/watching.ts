@@ -112,7 +112,7 @@ export class Watching implements WatchSink {
       this.#watch = this.#watchAfter(undefined);
       return;
     }
-    const detail = `The revision is of the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;
+    const detail = `The revision belongs to the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;
     this.end(failure('REVISION_COMPACTED', detail), undefined);
   }
 
