@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
-import { observeFailover } from '../libs/failover/src/metrics.ts';
+import { observeFailover } from '../libs/features/src/regions/worker/failover/metrics.ts';
 import { ClusterProcess } from '../test/support/cluster-process.ts';
 import { optionalFeatures, useOptionalFeatures } from '../test/support/optional-features.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';

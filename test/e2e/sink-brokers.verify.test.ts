@@ -1,5 +1,5 @@
 /** Sinks of real clusters to JetStream and Kafka, while gateway, leader and broker are killed. */
-import { hasKcat } from '../../libs/sinks/src/destinations/kafka-mock.test-support.ts';
+import { hasKcat } from '../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
 import { jetstreamReceiver, kafkaReceiver } from '../support/broker-receivers.ts';
 import { EACH_LAYOUT } from '../support/cluster-process.ts';
 import { expectEveryChangeDespiteKills } from '../support/sink-under-kills.ts';

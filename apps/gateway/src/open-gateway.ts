@@ -93,7 +93,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     : undefined;
   const sinks =
     config.sinkDestinations &&
-    (await (await import('./open-sinks.ts')).openSinks(start, host.cluster, { client, metrics }));
+    (await (await import('../../../libs/features/src/sinks/worker/open-sinks.ts')).openSinks(start, host.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
   const plain = plainAtGateway(
     config,
@@ -107,7 +107,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
   const mirror =
     (config.follow ?? config.mirrorPeer) &&
-    (await import('./open-mirror.ts')).openMirror(start, {
+    (await import('../../../libs/features/src/regions/worker/open-region.ts')).openMirror(start, {
       client,
       gateway: name,
       metrics,

@@ -2,14 +2,14 @@
  * mirrors: a store that follows another one, as a standby or an edge. `readPage` is the source's side,
  * `Follower` the mirror's, and `roles.ts` switches between the two. See DESIGN.md.
  */
-export { addActive, removeActive } from './active/admin.ts';
-export { activeDocument } from './active/document.ts';
-export { readActivePage } from './active/source.ts';
-export { mirrorDocument } from './document.ts';
-export { Follower } from './follower.ts';
-export { knownPeer } from './known-peer.ts';
-export { type MirrorLink, openLink, openPeer } from './link.ts';
-export { Peer } from './peer.ts';
+export { addActive, removeActive } from '../../features/src/regions/worker/active/admin.ts';
+export { activeDocument } from '../../features/src/regions/worker/active/document.ts';
+export { readActivePage } from '../../features/src/regions/worker/active/source.ts';
+export { mirrorDocument } from '../../features/src/regions/worker/mirror/document.ts';
+export { Follower } from '../../features/src/regions/worker/mirror/follower.ts';
+export { knownPeer } from '../../features/src/regions/worker/mirror/known-peer.ts';
+export { type MirrorLink, openLink, openPeer } from '../../features/src/regions/worker/mirror/link.ts';
+export { Peer } from '../../features/src/regions/worker/mirror/peer.ts';
 export {
   advance,
   demote,
@@ -18,9 +18,9 @@ export {
   isIncomplete,
   mirrorState,
   promote,
-} from './roles.ts';
-export { heldCursor } from './source/hold.ts';
-export { readPage } from './source/read-page.ts';
-export { planForced, planSwitch } from './switch/plan.ts';
-export { switchOver } from './switch/switch-over.ts';
-export { differingSettings, type Setting } from './uncopied.ts';
+} from '../../features/src/regions/worker/mirror/roles.ts';
+export { heldCursor } from '../../features/src/regions/worker/source/hold.ts';
+export { readPage } from '../../features/src/regions/worker/source/read-page.ts';
+export { planForced, planSwitch } from '../../features/src/regions/worker/switch/plan.ts';
+export { switchOver } from '../../features/src/regions/worker/switch/switch-over.ts';
+export { differingSettings, type Setting } from '../../features/src/regions/worker/mirror/uncopied.ts';

@@ -2,6 +2,12 @@
  * service: the public API without a protocol. It authenticates, authorizes, traces, runs and records
  * every call (`call.ts`), with one handler for each operation. It knows neither Nest nor HTTP.
  */
+export { activeHandlers } from '../../features/src/regions/api/active.ts';
+export { expiryLimitOfSinks } from '../../features/src/regions/api/expiry-limit.ts';
+export { failoverStatus } from '../../features/src/regions/api/failover-status.ts';
+export { checkingRetries, mirrorHandlers } from '../../features/src/regions/api/handlers.ts';
+export { refusalOfOwner } from '../../features/src/sinks/api/feed-access.ts';
+export { sinkHandlers } from '../../features/src/sinks/api/handlers.ts';
 export { encodeDocument, type Role, type User } from './access/access-document.ts';
 export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
@@ -15,10 +21,6 @@ export type { ApiFeature, ApiHooks, GatewayParts, HandlingAll } from './api-feat
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
 export { KEYS_MAX, objectOf, type Subject } from './audit/subject.ts';
-export type { TransactionRequest } from './kv/check-write.ts';
-export { isRemoval } from './kv/key-change.ts';
-export { NOT_INDEXABLE, rejection } from './kv/rejection.ts';
-export { clientAddressOf } from './monitoring/request-log.ts';
 export {
   ANONYMOUS,
   type Authenticator,
@@ -43,19 +45,8 @@ export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
 export { Calls, type Codec, type TraceableCall } from './call.ts';
-export { activeHandlers } from './operations/active.ts';
-export { failoverStatus } from './operations/failover.ts';
-export { ListPage } from './operations/list-page.ts';
-export { checkingRetries, mirrorHandlers } from './operations/mirrors.ts';
-export { PageRoom } from './operations/page-room.ts';
-export { QueryRun, rangePages } from './operations/query-run.ts';
-export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';
-export { sinkHandlers } from './operations/sinks.ts';
-export { Statistics } from './operations/statistics.ts';
-export { timeOf } from './operations/time-field.ts';
-export { TimeLeft } from './operations/time-left.ts';
-export { appliedUnread } from './operations/transaction-results.ts';
-export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
+export type { TransactionRequest } from './kv/check-write.ts';
+export { isRemoval } from './kv/key-change.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {
   checkContentType,
@@ -69,6 +60,7 @@ export {
   inOrder,
   valueTooLarge,
 } from './kv/kv-input.ts';
+export { NOT_INDEXABLE, rejection } from './kv/rejection.ts';
 export {
   deleteInputOf,
   getInputOf,
@@ -79,7 +71,7 @@ export {
 export { observeClient } from './monitoring/client-metrics.ts';
 export { openRequestMonitor } from './monitoring/open-monitor.ts';
 export { WAIT } from './monitoring/operation-kinds.ts';
-export { RequestLog } from './monitoring/request-log.ts';
+export { clientAddressOf, RequestLog } from './monitoring/request-log.ts';
 export {
   type OperationMonitor,
   RequestMonitor,
@@ -97,6 +89,7 @@ export {
   revisionOf,
 } from './operations/fields.ts';
 export { historyCursor } from './operations/history.ts';
+export { ListPage } from './operations/list-page.ts';
 export { boundOf, cursorBehind } from './operations/list.ts';
 export type {
   Call,
@@ -112,10 +105,25 @@ export type {
   PutInput,
   WholeListing,
 } from './operations/operation.ts';
+export { PageRoom } from './operations/page-room.ts';
+export { QueryRun, rangePages } from './operations/query-run.ts';
+export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';
+export { Statistics } from './operations/statistics.ts';
+export { timeOf } from './operations/time-field.ts';
+export { TimeLeft } from './operations/time-left.ts';
+export { TransactionAnswer } from './operations/transaction-answer.ts';
+export { appliedUnread } from './operations/transaction-results.ts';
 export { Service, type ServiceParts } from './service.ts';
-export { refusalOfOwner } from './sinks/feed-access.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';
+export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
+export {
+  type Pointer,
+  pointerOf,
+  readStoredJson,
+  type Unreadable,
+  valueAt,
+} from './values/json-value.ts';
 export {
   type IncomingValue,
   isApart,
@@ -123,6 +131,7 @@ export {
   type OutgoingValue,
   sizeOf,
 } from './values/value-parts.ts';
+export { isOutage } from './watch/outage.ts';
 export {
   asJson,
   asMessage,
@@ -132,17 +141,7 @@ export {
   jsonOf,
   messageOf,
 } from './watch/shown-revision.ts';
-export { isOutage } from './watch/outage.ts';
 export type { WatchOutput } from './watch/watch-output.ts';
-export { TransactionAnswer } from './operations/transaction-answer.ts';
 export type { WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
-export {
-  type Pointer,
-  pointerOf,
-  readStoredJson,
-  type Unreadable,
-  valueAt,
-} from './values/json-value.ts';
-export { expiryLimitOfSinks } from './mirrors/expiry-limit.ts';

@@ -8,7 +8,7 @@ import type { ApiHooks } from './api-feature.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
-import { expiryLimitOfWatches } from './mirrors/expiry-limit.ts';
+import { expiryLimitOfWatches } from '../../features/src/regions/api/expiry-limit.ts';
 import { observeValues } from './monitoring/client-metrics.ts';
 import { clusterTracer } from './monitoring/cluster-spans.ts';
 import type { RequestMonitor } from './monitoring/request-monitor.ts';

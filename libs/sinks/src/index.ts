@@ -9,9 +9,9 @@ export {
   isAhead,
   isInSnapshot,
   parseCursor,
-} from './cursor.ts';
-export { configuredDestinations } from './destinations/configured.ts';
-export { Dispatcher } from './dispatcher.ts';
+} from '../../features/src/sinks/worker/cursor.ts';
+export { configuredDestinations } from '../../features/src/sinks/worker/destinations/configured.ts';
+export { Dispatcher } from '../../features/src/sinks/worker/dispatcher.ts';
 export {
   clusterOf,
   type ExpiryLimit,
@@ -20,7 +20,7 @@ export {
   type FeedRange,
   type Page,
   type Refusal,
-} from './feed.ts';
+} from '../../features/src/sinks/worker/feed.ts';
 export {
   decodeSink,
   encodeSink,
@@ -31,4 +31,4 @@ export {
   resynced,
   type Sink,
   sinkId,
-} from './sink.ts';
+} from '../../features/src/sinks/worker/sink.ts';

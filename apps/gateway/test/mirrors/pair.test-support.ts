@@ -7,7 +7,7 @@ import { type Caller, NO_AUTHENTICATION } from '@kvstore/service';
 import type { Change, Query, ResultOf, WriteRequest } from '@kvstore/state-machine';
 import { crc32c, decodeUtf8 } from '@kvstore/std';
 import { changes, TcpProxy } from '@kvstore/testing';
-import { addMirrorCheck } from '../../src/open-mirror.ts';
+import { addMirrorCheck } from '../../../../libs/features/src/regions/worker/open-region.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { Witness } from './witness.test-support.ts';
 

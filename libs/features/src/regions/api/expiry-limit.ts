@@ -1,0 +1,40 @@
+/**
+ * Up to which revision a region may report expiries. One that was replaced still expires its keys, although they may
+ * have got a longer time to live at its successor. `undefined` means that this is not known yet.
+ */
+import type { ExpiryLimit } from '@kvstore/sinks';
+import type { MirrorState } from '@kvstore/state-machine';
+import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
+import type { WatchExpiryLimit } from '../../../../service/src/watch/region-watch.ts';
+
+/** At a demoted store, sinks get the expiries that the other region has copied. */
+export function expiryLimitOfSinks({ mirror, failover }: GatewayIdentity): ExpiryLimit {
+  return async (state) => {
+    if (mirror === undefined) return Infinity;
+    if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
+    if (state.role !== 'primary') return Infinity;
+    const isCurrent = failover
+      ? failover.refusal === undefined
+      : mirror.follower.monitor.isConfirmed(state);
+    return isCurrent ? Infinity : undefined;
+  };
+}
+
+/** By the role as it was read less than a second ago. Undefined: there is no other region, or a witness fences watches. */
+export function expiryLimitOfWatches({
+  mirror,
+  failover,
+}: GatewayIdentity): WatchExpiryLimit | undefined {
+  if (mirror === undefined || mirror.link.edge !== undefined || failover !== undefined)
+    return undefined;
+  return () => {
+    const { state, monitor } = mirror.follower;
+    if (state === undefined) return undefined;
+    if (state.role === 'demoted') return lastRevisionAsPrimary(state);
+    return state.role !== 'primary' || monitor.isConfirmed(state) ? Infinity : undefined;
+  };
+}
+
+function lastRevisionAsPrimary({ cursor, changedRevision }: MirrorState): number {
+  return cursor === 0 ? changedRevision : Math.min(cursor, changedRevision);
+}

@@ -1,0 +1,53 @@
+/** Adds and removes active-active namespaces. Each function may be called again, and throws `FailureException`. */
+import { randomInt } from 'node:crypto';
+import type { ActiveReadResponse } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/sinks';
+import type { ActiveState } from '@kvstore/state-machine';
+import type { Peer } from '../mirror/peer.ts';
+import { ask, type MirrorClient, refuse } from '../mirror/store.ts';
+import { change } from './change.ts';
+import { JOIN_AGAIN, whyStopped } from './document.ts';
+import { emptyAt } from './source.ts';
+
+/** Keys whose writes may wait for the peer. */
+const BACKLOG_MAX = 10_000_000;
+
+export async function addActive(
+  client: MirrorClient,
+  peer: Peer,
+  namespace: string,
+  timeoutMs: number,
+): Promise<ActiveState> {
+  const present = await stateOf(client, namespace);
+  const why = present && whyStopped(present);
+  if (why !== undefined) refuse(`Nothing was changed. It has stopped: ${why}. ${JOIN_AGAIN}`);
+  if (present !== undefined) return present;
+  const own = clusterOf(client);
+  const fields = { namespace, cluster: own };
+  const { cluster = '', has_keys: hasKeys } = orThrow(
+    await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
+  );
+  if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not answer as a KVStore does.');
+  const empty = await emptyAt(client, namespace);
+  if (empty === undefined && hasKeys === true) {
+    refuse(
+      `Nothing was changed: the namespace ${namespace} has keys in both regions. Export those of one region and delete them there, add the namespace in both, and import them.`,
+    );
+  }
+  const settings = { peer: cluster, winsTies: own > cluster, backlogMax: BACKLOG_MAX };
+  const epoch = randomInt(1, 2 ** 48);
+  await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: empty });
+  return (await stateOf(client, namespace)) ?? refuse('Another request has removed it since.');
+}
+
+/** Its keys stay. Writes that the peer has not read are not sent any more. Returns whether it was there. */
+export async function removeActive(client: MirrorClient, namespace: string): Promise<boolean> {
+  const existed = (await stateOf(client, namespace)) !== undefined;
+  if (existed) await change(client, namespace, { kind: 'remove' });
+  return existed;
+}
+
+export async function stateOf(client: MirrorClient, namespace: string) {
+  return (await ask(client, { kind: 'active', namespace, after: undefined })).states[0];
+}

@@ -1,0 +1,194 @@
+/**
+ * A gateway's part in active-active: it pulls the peer's writes for each such namespace. The gateway that made the last
+ * step goes on, and another one takes over after a silence. If two try at once, apply refuses one of them.
+ *
+ * Invariant: a page is fetched after the step before it is applied, and the first step that fails ends the pull. So
+ * pages are applied in the order in which the peer has read them, which acknowledgements rely on.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
+import type { QueryOptions } from '@kvstore/cluster-client';
+import { FailureException, isFailure, orThrow } from '@kvstore/contract';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { clusterOf } from '@kvstore/sinks';
+import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
+import type { MirrorLink } from '../mirror/link.ts';
+import { refuse } from '../mirror/store.ts';
+import type { TurnParts } from '../mirror/turn.ts';
+import { stateOf } from './admin.ts';
+import { change } from './change.ts';
+import { ClockSkew } from './clock-skew.ts';
+import { activeDocument, JOIN_AGAIN, whyStopped } from './document.ts';
+import { positionText } from './source.ts';
+
+interface ExchangeParts extends Pick<TurnParts, 'client' | 'log'> {
+  readonly link: MirrorLink;
+  readonly gateway: string;
+  readonly metrics: MetricRegistry;
+}
+
+interface Seen {
+  readonly state: ActiveState;
+  /** Unix time at which this gateway first saw the namespace. */
+  readonly firstAt: number;
+  /** When it first saw the step. */
+  readonly stepMs: number;
+}
+
+const SILENT_MS = 5_000;
+const RETRY_MS = 500;
+/** The pause after a page that has emptied the peer's backlog. Each page costs more than what is in it. */
+const GATHER_MS = 25;
+const PROBLEM_LENGTH_MAX = 1_000;
+const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
+
+export class Exchange {
+  readonly skew: ClockSkew;
+  readonly #parts: ExchangeParts;
+  readonly #signal: AbortSignal;
+  readonly #conflicts: ReturnType<MetricRegistry['counter']>;
+  readonly #pulls = new Map<string, Promise<void>>();
+  #seen: readonly Seen[] = [];
+
+  constructor(parts: ExchangeParts, signal: AbortSignal) {
+    this.#parts = parts;
+    this.#signal = signal;
+    this.skew = new ClockSkew(parts.metrics, parts.log);
+    this.#conflicts = parts.metrics.counter(
+      'kvstore_gateway_active_conflicts_total',
+      'Writes of the other region that met an unacknowledged write of the same key. Every gateway counts all.',
+    );
+    parts.metrics.gauge(
+      'kvstore_gateway_active_backlog_keys',
+      'Keys of active-active namespaces whose last write the other region has not acknowledged.',
+      () => this.#seen.reduce((sum, { state }) => sum + state.backlog, 0),
+    );
+  }
+
+  /** As of the last `poll`. */
+  get documents(): readonly Draft<ActiveNamespace>[] {
+    return this.#seen.map(({ state }) => activeDocument(state, this.skew.warning));
+  }
+
+  /** The ids of the other regions. */
+  get peers(): readonly string[] {
+    return this.#seen.map(({ state }) => state.peer);
+  }
+
+  /** Of the namespace that is most behind. 0: there is none. */
+  get ageMs(): number {
+    const ages = this.#seen.map(({ state, firstAt }) => Date.now() - (state.syncedAt || firstAt));
+    return Math.max(0, ...ages);
+  }
+
+  /** Reads the states, and starts the pulls that are due. */
+  async poll(isPrimary: boolean): Promise<void> {
+    const { client, link, gateway, log } = this.#parts;
+    if (link.edge !== undefined || (client.featureLevel ?? 0) < ACTIVE_LEVEL) return;
+    const all = { kind: 'active', namespace: '', after: undefined } as const;
+    const found = await client.query(all, EVENTUAL, RETRY_MS);
+    if (isFailure(found) || this.#signal.aborted) return;
+    this.#seen = found.result.states.map((state) => this.#see(state));
+    for (const { state, stepMs } of isPrimary ? this.#seen : []) {
+      const { namespace, phase, holder } = state;
+      const isFree = holder === '' || holder === gateway || performance.now() - stepMs > SILENT_MS;
+      if (phase !== 'running' || !isFree || this.#pulls.has(namespace)) continue;
+      const pull = this.#pull(namespace)
+        .catch((error: unknown) => {
+          // The next pull begins at the stored cursor.
+          if (error instanceof FailureException) return;
+          log.event('error', `the exchange of ${namespace} has failed`, { err: error });
+        })
+        .then(() => this.#pause(RETRY_MS))
+        .finally(() => this.#pulls.delete(namespace));
+      this.#pulls.set(namespace, pull);
+    }
+  }
+
+  /** After the signal. */
+  async stopped(): Promise<void> {
+    await Promise.all(this.#pulls.values());
+  }
+
+  #see(state: ActiveState): Seen {
+    const { namespace } = state;
+    const before = this.#seen.find((each) => each.state.epoch === state.epoch);
+    const [was, is] = [before && problemOf(before.state), problemOf(state)];
+    if (is && !was)
+      this.#parts.log.event(
+        'warn',
+        `the active-active namespace ${namespace} is not copied: ${is}`,
+      );
+    if (was && !is)
+      this.#parts.log.event('info', `the active-active namespace ${namespace} is copied again`);
+    if (before === undefined) return { state, firstAt: Date.now(), stepMs: performance.now() };
+    // Another storage may be behind the last one.
+    if (state.step < before.state.step) return before;
+    this.#conflicts.add(state.conflicts - before.state.conflicts);
+    const stepMs = state.step === before.state.step ? before.stepMs : performance.now();
+    return { ...before, state, stepMs };
+  }
+
+  async #pull(namespace: string): Promise<void> {
+    const { client, gateway: holder } = this.#parts;
+    const state = await stateOf(client, namespace);
+    if (state?.phase !== 'running') return;
+    let { step, problem: reported } = state;
+    const report = async (why: string): Promise<void> => {
+      const problem = why.slice(0, PROBLEM_LENGTH_MAX);
+      if (problem === reported || this.#signal.aborted) return;
+      await change(client, namespace, { kind: 'report', step, holder, problem });
+    };
+    for (let position = positionText(state.cursor); !this.#signal.aborted;) {
+      const askedAt = Date.now();
+      const page = await this.#fetch(state, position).catch(failureOf);
+      if (isFailure(page)) return report(page.detail);
+      if (page.time !== undefined) this.skew.measure(askedAt, page.time);
+      for (const [n, text] of page.parts.entries()) {
+        const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
+        const part = Buffer.from(text, 'base64');
+        const action = { kind: 'merge', step, holder, isFirst: n === 0, syncedAt, part } as const;
+        const why = await change(client, namespace, action).catch(failureOf);
+        if (why?.code === 'CONDITION_FAILED') return report(`${why.detail} ${JOIN_AGAIN}`);
+        if (why !== undefined) return;
+        [step, reported] = [step + 1, ''];
+      }
+      position = page.next;
+      if (!page.more) await this.#pause(GATHER_MS);
+    }
+  }
+
+  async #fetch({ namespace, peer }: ActiveState, position: string) {
+    const { client, link } = this.#parts;
+    const fields = { namespace, cluster: clusterOf(client), if_cluster: peer, position };
+    const {
+      parts,
+      next,
+      more,
+      time_ms: time,
+    } = orThrow(
+      await link.peer.call<Partial<ActiveReadResponse>>(
+        'GET',
+        '/active/page',
+        fields,
+        SILENT_MS,
+        this.#signal,
+      ),
+    );
+    if (!parts?.length || !next) refuse('The peer does not answer as a KVStore does.');
+    return { parts, next, more, time };
+  }
+
+  #pause(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.#signal }).catch(() => undefined);
+  }
+}
+
+function problemOf(state: ActiveState): string {
+  return whyStopped(state) ?? state.problem;
+}
+
+function failureOf(error: unknown) {
+  if (error instanceof FailureException) return error.failure;
+  throw error;
+}

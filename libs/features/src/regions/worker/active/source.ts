@@ -1,0 +1,165 @@
+/** `ActiveRead`: what a region answers its peer. It records how far it has sent, and the caller checks permissions. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
+import { failure, FailureException } from '@kvstore/contract';
+import { encodeActiveParts } from '@kvstore/features/regions/apply';
+import { clusterOf } from '@kvstore/sinks';
+import {
+  type ActivePosition,
+  type ActiveState,
+  type RangeQuery,
+  REGION_CHECKS_LEVEL,
+  type ResultOf,
+  type StoredRecord,
+} from '@kvstore/state-machine';
+import { isCount, type Revision } from '@kvstore/std';
+import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
+import { change } from './change.ts';
+import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';
+
+type Page = Draft<ActiveReadResponse>;
+
+/** A page ends at the first part beyond either. A large value is never split between pages. */
+const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
+/** While there is nothing to send. A delete of a missing key makes no change that could be awaited. */
+const POLL_MS = 100;
+const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
+
+/** Throws `FailureException`. */
+export async function readActivePage(
+  client: MirrorClient,
+  { namespace, cluster: asker, if_cluster: meant, position }: RequestOf<'ActiveRead'>,
+): Promise<Page> {
+  const cluster = clusterOf(client);
+  if (asker === cluster)
+    refuse('A store cannot be its own peer: give it the address of the other one.');
+  if (meant !== '' && meant !== cluster) {
+    refuse(
+      `This is the cluster ${cluster}, not ${meant}: it was set up again, or the address is wrong. ${JOIN_AGAIN}`,
+    );
+  }
+  const { role } = await ask(client, { kind: 'mirror' });
+  if (role === 'standby' || role === 'edge') {
+    refuse(`This store is a mirror (${role}), and active-active needs two primaries.`);
+  }
+  if (position === '')
+    return {
+      cluster,
+      parts: [],
+      next: '',
+      more: false,
+      has_keys: await hasKeysForNewPeer(client, namespace, asker),
+    };
+  const endMs = performance.now() + PAGE.ms;
+  const parts: Uint8Array[] = [];
+  const from = parsePosition(position);
+  for (let after = from, bytes = 0; ;) {
+    const result = await ask(client, { kind: 'active', namespace, after });
+    const [state] = result.states;
+    expectRunning(state, asker, from);
+    const { writes, next, more } = result;
+    const isLate = performance.now() >= endMs;
+    if (parts.length === 0 && writes.length === 0 && !more && !isLate) {
+      await delay(POLL_MS);
+      continue;
+    }
+    const chunks = await chunksOf(client, writes.at(-1)?.record);
+    for (const part of encodeActiveParts(after, result, chunks)) {
+      parts.push(part);
+      bytes += part.length;
+    }
+    after = next;
+    if (more && !isLate && bytes < PAGE.bytes) continue;
+    const { offered } = state;
+    const needsOffer =
+      offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
+    if (needsOffer) await change(client, namespace, { kind: 'offer' });
+    const texts = parts.map((part) => Buffer.from(part).toString('base64'));
+    return {
+      cluster,
+      has_keys: false,
+      parts: texts,
+      next: positionText(next),
+      more,
+      time_ms: Date.now(),
+    };
+  }
+}
+
+/** A revision at which the namespace has no keys. Undefined: it has some. Throws `FailureException`. */
+export async function emptyAt(
+  client: MirrorClient,
+  namespace: string,
+): Promise<Revision | undefined> {
+  const all = { kind: 'range', namespace, prefix: NOTHING, from: NOTHING, to: undefined } as const;
+  const first = {
+    give: 'keys',
+    reverse: false,
+    delimiter: undefined,
+    limit: 1,
+    bytesMax: 1,
+  } as const;
+  for (let page: ResultOf<RangeQuery> | undefined; ;) {
+    page = await ask(client, { ...all, ...first, at: page?.at, resumeAt: page?.resumeAt });
+    if (page.entries.length > 0) return undefined;
+    if (page.resumeAt === undefined) return page.at.revision;
+  }
+}
+
+export function positionText({ stamp, key }: ActivePosition): string {
+  return key === undefined ? String(stamp) : `${stamp}.${Buffer.from(key).toString('base64url')}`;
+}
+
+function parsePosition(text: string): ActivePosition {
+  const [, stamp, key] = POSITION.exec(text) ?? [];
+  if (!isCount(Number(stamp))) {
+    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page as it came.'));
+  }
+  return { stamp: Number(stamp), key: key === undefined ? key : Buffer.from(key, 'base64url') };
+}
+
+/** Deletes that wait to be sent count, too: they would remove keys of the peer. */
+async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker: string) {
+  const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
+  if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== asker)) {
+    refuse(`The namespace is still active-active here, from an earlier time. ${JOIN_AGAIN}`);
+  }
+  if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
+  return (await emptyAt(client, namespace)) === undefined;
+}
+
+function expectRunning(
+  state: ActiveState | undefined,
+  asker: string,
+  after: ActivePosition,
+): asserts state {
+  if (state === undefined) {
+    refuse('The namespace is not active-active here: add it with `kvstore active add`.');
+  }
+  const why = whyStopped(state);
+  if (why !== undefined) refuse(`The namespace has stopped here: ${why}. ${JOIN_AGAIN}`);
+  if (state.peer !== asker) {
+    refuse(
+      `The namespace is shared with the cluster ${state.peer}, not with ${asker}. ${JOIN_AGAIN}`,
+    );
+  }
+  if (after.stamp > (state.offered ?? state.clock)) {
+    refuse(`The namespace is not sent: ${ROLLED_BACK}. ${JOIN_AGAIN}`);
+  }
+  if (after.stamp < state.acknowledged) {
+    refuse(`The asking region has lost writes that it had acknowledged. ${JOIN_AGAIN}`);
+  }
+}
+
+async function chunksOf(client: MirrorClient, record: StoredRecord | undefined) {
+  const { upload = 0, count = 0 } = (record?.kind === 'value' && record.chunks) || {};
+  const chunks: Uint8Array[] = [];
+  for (let n = 0; n < count; n++) {
+    const { chunk } = await ask(client, { kind: 'chunk', upload, n });
+    if (chunk === undefined) {
+      throw new FailureException(failure('UNAVAILABLE', 'A large value was replaced meanwhile.'));
+    }
+    chunks.push(chunk);
+  }
+  return chunks;
+}

@@ -1,0 +1,299 @@
+/**
+ * What a gateway does for the role of its store, once a second. For a mirror it claims the copying, and
+ * the store decides between gateways that claim at once. For any other role it runs the `PeerMonitor`.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Draft, Mirror } from '@kvstore/api';
+import type { QueryOptions } from '@kvstore/cluster-client';
+import { type Failure, isFailure } from '@kvstore/contract';
+import { StartError } from '@kvstore/lifecycle';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { clusterOf } from '@kvstore/sinks';
+import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { Exchange } from '../active/exchange.ts';
+import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
+import type { MirrorLink } from './link.ts';
+import { moveEdge } from './move-edge.ts';
+import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
+import { control, follow, isIncomplete, mirrorState } from './roles.ts';
+import { heldCursor } from '../source/hold.ts';
+import { ask, TIMEOUT_MS } from './store.ts';
+import { Turn, type TurnParts } from './turn.ts';
+
+export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
+  readonly link: MirrorLink;
+  readonly gateway: string;
+  readonly metrics: MetricRegistry;
+  readonly hasWitness?: boolean;
+}
+
+const POLL_MS = 500;
+/** A holder writes every two seconds. A claim that may still be valid is tried only after this silence. */
+const SILENT_MS = 3_000;
+/** It does not wake an idle leader. */
+const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
+
+export class Follower {
+  /** Of the active-active namespaces. */
+  readonly active: Exchange;
+  readonly monitor: PeerMonitor;
+  readonly #parts: FollowerParts;
+  readonly #stop = new AbortController();
+  #state: MirrorState | undefined;
+  /** When the turn or the step of the state was first seen. */
+  #sinceMs = 0;
+  /** When this gateway saw the role change. */
+  #changedMs: number | undefined;
+  #turn: Turn | undefined;
+  #work: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
+  /** Why this gateway cannot copy, where that cannot be stored. */
+  #problem = '';
+  #hasPolled = false;
+
+  constructor(parts: FollowerParts) {
+    this.#parts = parts;
+    this.active = new Exchange(parts, this.#stop.signal);
+    this.monitor = new PeerMonitor(
+      parts,
+      this.#stop.signal,
+      () => this.active.documents.length > 0,
+    );
+    const { metrics } = parts;
+    metrics.gauge(
+      'kvstore_gateway_mirror_two_primaries',
+      '1 if this store is a primary, and the other region last answered as one, too. 0 with active-active.',
+      () => this.#state && Number(this.monitor.hasRival(this.#state)),
+    );
+    metrics.observe(
+      'gauge',
+      'kvstore_gateway_mirror_role',
+      '1 for the role that the store has.',
+      () =>
+        MIRROR_ROLES.map((role) => ({
+          value: Number(this.#state?.role === role),
+          labels: { role },
+        })),
+    );
+    const gauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
+      metrics.gauge(
+        `kvstore_gateway_mirror_${name}`,
+        `${help} 0 unless the store is a mirror.`,
+        () => {
+          const state = this.#state;
+          return state && (isMirror(state) ? read(this.withProblem(state)) : 0);
+        },
+      );
+    gauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
+    metrics.gauge(
+      'kvstore_gateway_mirror_age_seconds',
+      'Time since a mirror last had all writes of its source, or took its role. Otherwise the highest age of an active-active namespace, or 0.',
+      () => {
+        const state = this.#state;
+        if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
+        return (ageMsOf(state) ?? Math.max(Date.now() - state.changedAt, 0)) / 1_000;
+      },
+    );
+    gauge('failing', '1 while it cannot copy.', ({ problem }) => Number(problem !== ''));
+  }
+
+  /** As last read from a storage, less than a second ago. */
+  get state(): MirrorState | undefined {
+    return this.#state;
+  }
+
+  get document(): Draft<Mirror> | undefined {
+    const { client } = this.#parts;
+    if (this.#state === undefined || client.clusterTag === undefined) return undefined;
+    return mirrorDocument(this.withProblem(this.#state), clusterOf(client));
+  }
+
+  /** The ids of the store that this one copies or has copied, and of its active-active peer. Undefined: not read yet. */
+  get relatedStores(): readonly string[] | undefined {
+    if (this.#state === undefined || !this.#hasPolled) return undefined;
+    return [...new Set([this.#state.source, ...this.active.peers])].filter((id) => id !== '');
+  }
+
+  get ageMs(): number | undefined {
+    return this.#state && ageMsOf(this.#state);
+  }
+
+  /** An edge without its first copy would answer that keys do not exist. */
+  get notReady(): string | undefined {
+    if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
+    return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
+  }
+
+  /** Why the keys of this region cannot be relied on. Undefined: they can, or the role is not read yet. */
+  get notUsable(): string | undefined {
+    return this.#state && this.whyUnusable(this.#state);
+  }
+
+  whyUnusable(state: MirrorState): string | undefined {
+    if (state.role === 'demoted')
+      return 'this store was demoted, and lacks the writes of the other region';
+    return state.role === 'standby' && isIncomplete(state)
+      ? 'this standby has no complete copy yet'
+      : undefined;
+  }
+
+  /** Undefined: this store is not one of two primaries. */
+  get twoPrimaries(): string | undefined {
+    return this.#state && this.monitor.hasRival(this.#state) ? TWO_PRIMARIES : undefined;
+  }
+
+  /** Whether it is demoted, and knows how far a successor has copied it. Throws `FailureException`. */
+  async isReplaced(): Promise<boolean> {
+    if (this.#state?.role !== 'demoted') return false;
+    const { role, cursor } = await ask(this.#parts.client, { kind: 'mirror' });
+    return role === 'demoted' && cursor > 0;
+  }
+
+  /** Of a demoted store: the other region is known to have its revisions up to this one. Throws `FailureException`. */
+  async copiedRevision({ cursor }: MirrorState): Promise<number> {
+    return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
+  }
+
+  /** For how long the store has had its role. The wall clock counts only for a change before this gateway started. */
+  msInRole({ changedAt }: MirrorState): number {
+    if (this.#state?.changedAt !== changedAt) return 0;
+    return this.#changedMs === undefined
+      ? Date.now() - changedAt
+      : performance.now() - this.#changedMs;
+  }
+
+  /** Adds what only this gateway knows. */
+  withProblem(state: MirrorState): MirrorState {
+    const problem = this.monitor.hasRival(state) ? TWO_PRIMARIES : this.#problem;
+    return problem === '' ? state : { ...state, problem };
+  }
+
+  /** Makes a new store an edge, so that it never takes a write. Throws `StartError` if it has other data. */
+  async prepareEdge(): Promise<void> {
+    // Why: no port is open yet, and the timers of the client do not keep the process alive.
+    const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
+    const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
+    if (refusal === undefined || isFailure(refusal)) return;
+    throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
+  }
+
+  start(): void {
+    this.#polling = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#turn?.stop();
+    this.#parts.link.peer.close();
+    await this.#polling;
+    await this.#work;
+    await this.active.stopped();
+  }
+
+  async #run(): Promise<void> {
+    const { client, log } = this.#parts;
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      const state = await mirrorState(client, POLL_MS, EVENTUAL);
+      if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
+        this.#see(state);
+        // Why the process goes on: reads do not depend on it, and the next turn begins at the stored cursor.
+        this.#work ??= this.#act(state)
+          .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
+          .finally(() => (this.#work = undefined));
+        await this.active.poll(state.role === 'primary');
+        this.#hasPolled = true;
+      }
+      await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  #see(state: MirrorState): void {
+    const before = this.#state;
+    this.#state = state;
+    if (before !== undefined && before.changedAt !== state.changedAt)
+      this.#changedMs = performance.now();
+    if (before?.turn !== state.turn || before.step !== state.step)
+      this.#sinceMs = performance.now();
+    if (before?.role !== state.role)
+      this.#parts.log.event('info', `the role of this store is ${state.role}`);
+  }
+
+  async #act(state: MirrorState): Promise<void> {
+    const { client, link } = this.#parts;
+    if (link.edge !== undefined) {
+      const refusal = await this.#becomeEdge();
+      if (refusal !== undefined) return this.#report(isFailure(refusal) ? '' : refusal.cause);
+      if (state.source !== '') return this.#copy(state);
+      const done = await follow(client, link, {
+        discards: false,
+        isProtected: true,
+        timeoutMs: TIMEOUT_MS,
+      });
+      return this.#report(isFailure(done) ? done.detail : '');
+    }
+    if (state.role === 'standby') return this.#copy(state);
+    this.#report(
+      state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
+    );
+    if (state.role === 'edge') return;
+    await this.monitor.poll(state);
+  }
+
+  async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
+    const { client, link, gateway, log } = this.#parts;
+    const isLive = holder !== '' && holder !== gateway && claimExpiresAt > Date.now();
+    if (isLive && performance.now() - this.#sinceMs < SILENT_MS) return this.#report('');
+    const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
+    if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
+    const moveOn = async () =>
+      link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
+    this.#turn = new Turn(
+      { client, peer: link.peer, log, onApplied: () => this.#report(''), moveOn },
+      state,
+    );
+    const why = await this.#turn.run();
+    if (why?.code === 'INVALID_ARGUMENT')
+      this.#report(`This store refuses what its source sends: ${why.detail}.`);
+  }
+
+  /** Undefined: it is the edge that the configuration describes. */
+  async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
+    const { client, link } = this.#parts;
+    const { namespace = '', prefix = '' } = link.edge ?? {};
+    const found = await client.query({ kind: 'mirror' }, EVENTUAL, TIMEOUT_MS);
+    if (isFailure(found)) return found;
+    let state: MirrorState | Failure = found.result;
+    if (state.role === 'primary') {
+      const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
+      const unknown = { source: '', sourceLineage: 0, discards: false };
+      state = await control(
+        client,
+        { kind: 'follow', role: 'edge', ...unknown, ...range },
+        TIMEOUT_MS,
+      );
+    }
+    if (isFailure(state)) {
+      return state.code === 'CONDITION_FAILED'
+        ? { cause: 'follow: this store has keys of its own' }
+        : state;
+    }
+    this.#state ??= state;
+    if (state.role !== 'edge') return { cause: `follow: the role of this store is ${state.role}` };
+    const [copied, wanted] = [
+      `${state.namespace}/${decodeUtf8(state.prefix)}`,
+      `${namespace}/${prefix}`,
+    ];
+    if (copied === wanted) return undefined;
+    return {
+      cause: `follow: this store is an edge of ${JSON.stringify(copied)}, not of ${JSON.stringify(wanted)}`,
+    };
+  }
+
+  #report(problem: string): void {
+    if (problem !== '' && this.#problem === '')
+      this.#parts.log.event('warn', `the mirror does not copy: ${problem}`);
+    this.#problem = problem;
+  }
+}

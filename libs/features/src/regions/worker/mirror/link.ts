@@ -1,0 +1,120 @@
+/** What the configuration says about the other store. */
+import { readFileSync } from 'node:fs';
+import { createSecureContext } from 'node:tls';
+import type { Config } from '@kvstore/config';
+import { errorCode, StartError } from '@kvstore/lifecycle';
+import { refusedAddress, type ReloadLog } from '@kvstore/outbound';
+import { DecodeError, tokensIn } from '@kvstore/std';
+import { type Credentials, Peer } from './peer.ts';
+import type { Range } from '../source/page-reader.ts';
+
+export interface MirrorLink {
+  readonly peer: Peer;
+  /** Undefined: the two stores are regions, either of which may be the standby. */
+  readonly edge: Range | undefined;
+  readonly hasCredentials: boolean;
+}
+
+/** The options that say how to log in at another store. */
+export interface Login {
+  /** Their mapping in the configuration, for messages. */
+  readonly section: string;
+  readonly tokenFile: string | undefined;
+  readonly user?: string | undefined;
+  readonly passwordFile?: string | undefined;
+  readonly caFile: string | undefined;
+  readonly certFile: string | undefined;
+  readonly keyFile: string | undefined;
+}
+
+/** The configuration has `follow` or `mirror.peer`. Connects to nothing. Throws `StartError`. */
+export function openLink(config: Config, log: ReloadLog): MirrorLink {
+  const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
+  const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
+  const login = {
+    section: 'mirror',
+    tokenFile: config.mirrorTokenFile,
+    user: config.mirrorUser,
+    passwordFile: config.mirrorPasswordFile,
+    caFile: config.mirrorCaFile,
+    certFile: config.mirrorCertFile,
+    keyFile: config.mirrorKeyFile,
+  };
+  return {
+    peer: openPeer(option, urls, login, log),
+    edge: follow && { namespace: followNamespace, prefix },
+    hasCredentials: (login.tokenFile ?? login.passwordFile ?? login.certFile) !== undefined,
+  };
+}
+
+/** `option` has the addresses. Connects to nothing. Throws `StartError`. */
+export function openPeer(
+  option: string,
+  urls: readonly string[],
+  login: Login,
+  log: ReloadLog,
+): Peer {
+  for (const url of urls) {
+    const refusal = refusedAddress(url, ['https', 'http'], true);
+    if (refusal !== undefined)
+      refuse(`${option}: ${url} ${refusal}`, 'Name gateways of the other store.');
+  }
+  const { cert, ca } = credentialsOf(login);
+  if ((cert ?? ca) !== undefined && !urls.every((url) => url.startsWith('https:'))) {
+    refuse(
+      `the certificates under ${login.section} have no effect, because ${option} has no TLS`,
+      'Use https://.',
+    );
+  }
+  return new Peer(urls, () => credentialsOf(login), log, login.section);
+}
+
+function credentialsOf(login: Login): Credentials {
+  const { section } = login;
+  const ca = pemOf(`${section}.ca_file`, login.caFile);
+  const cert = pemOf(`${section}.cert_file`, login.certFile);
+  const key = pemOf(`${section}.key_file`, login.keyFile);
+  try {
+    if (cert !== undefined) createSecureContext({ cert, key });
+  } catch (error) {
+    const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
+    refuse(cause, 'Give a certificate and its own key.');
+  }
+  return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login) };
+}
+
+function authorizationOf({ section, tokenFile, user, passwordFile }: Login): string | undefined {
+  if (passwordFile !== undefined) {
+    const text = read(`${section}.password_file`, passwordFile).toString();
+    const password = text.replace(/^\uFEFF/, '').replace(/\r?\n$/, '');
+    return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+  }
+  try {
+    return tokenFile && `Bearer ${tokensIn(read(`${section}.token_file`, tokenFile))[0]}`;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return refuse(
+      `${section}.token_file: ${error.message}`,
+      'Write a token of the other store into it.',
+    );
+  }
+}
+
+function pemOf(name: string, path: string | undefined): Buffer | undefined {
+  const pem = path === undefined ? undefined : read(name, path);
+  if (pem?.includes('-----BEGIN ') !== false) return pem;
+  return refuse(`${name}: ${path} is not in PEM`, 'Convert it with openssl.');
+}
+
+function read(name: string, path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const cause = `${name}: cannot read ${path} (${errorCode(error)})`;
+    return refuse(cause, 'Check the path, and let the user of this process read it.');
+  }
+}
+
+function refuse(cause: string, remedy: string): never {
+  throw new StartError('CONFIGURATION', cause, remedy);
+}

@@ -1,0 +1,71 @@
+/** What a former primary has, and the other region lacks. All functions throw `FailureException`. */
+import type { MirrorReadResponse } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/sinks';
+import {
+  decodeMirrorItems,
+  FEATURE_LEVEL,
+  type MirrorItem,
+  SINK_KIND,
+} from '@kvstore/state-machine';
+import type { Peer } from './peer.ts';
+import { isForeign } from '../source/fingerprint.ts';
+import { settingItems } from '../source/settings.ts';
+import type { Status } from './status.ts';
+import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from './store.ts';
+import { isSuccessor } from './succession.ts';
+
+/** The name of a setting in a message, and a text that is equal if the setting is. */
+export type Setting = readonly [name: string, content: string];
+
+/** The other region has the revisions of this store up to this one. Undefined: that is not known. */
+export async function copiedBy(client: MirrorClient, other: Status): Promise<number | undefined> {
+  const { result, revision } = orThrow(
+    await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
+  );
+  const { cursor = 0, known_peer: known } = other;
+  if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
+    return undefined;
+  const hasLostWrites =
+    cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
+  return hasLostWrites ? undefined : cursor;
+}
+
+/**
+ * A sentence for each user, role and definition that differs between the regions. They have no revisions, so it
+ * cannot tell which region has changed one. `readRules` lists what a document of access rules has.
+ */
+export async function differingSettings(
+  client: MirrorClient,
+  peer: Peer,
+  readRules: (document: Uint8Array) => readonly Setting[],
+  timeoutMs: number,
+): Promise<string[]> {
+  const fields = { mirror: clusterOf(client), acknowledged: 0, level: FEATURE_LEVEL };
+  const { settings, rules = '' } = orThrow(
+    await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
+  );
+  if (settings === undefined) refuse('The other region needs an upgrade for that.');
+  const theirs = new Map([
+    ...readRules(Buffer.from(rules, 'base64')),
+    ...decodeMirrorItems(Buffer.from(settings, 'base64')).map(settingOf),
+  ]);
+  const ours = new Map([
+    ...readRules((await ask(client, { kind: 'access' })).document),
+    ...(await settingItems(client, await sharedDefinitions(client))).map(settingOf),
+  ]);
+  return [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((name) => {
+    if (!theirs.has(name)) return `The ${name} exists only here.`;
+    if (!ours.has(name)) return `The ${name} exists only in the other region.`;
+    return ours.get(name) === theirs.get(name) ? [] : `The ${name} differs in the other region.`;
+  });
+}
+
+function settingOf(item: MirrorItem): Setting {
+  if (item.kind !== 'definition') return ['rule for history', JSON.stringify(item)];
+  const { kind, namespace, name } = item.id;
+  const path = [namespace, name].filter((part) => part !== '').join('/');
+  const content = Buffer.from(item.body ?? []).toString('base64');
+  return [`${kind === SINK_KIND ? 'sink' : kind} ${JSON.stringify(path)}`, content];
+}

@@ -1,0 +1,82 @@
+/**
+ * A fingerprint is `<revision>.<last revision up to it that changed a key>.<log time of that one>`. The two differ after
+ * a step of an index build. A store that starts from an older copy of its disk uses revisions a second time, and at later
+ * times. So it can tell that a mirror has another history, however much was written since.
+ */
+import { isFailure, orThrow } from '@kvstore/contract';
+import type { StoredRecord } from '@kvstore/state-machine';
+import { isCount, type Revision } from '@kvstore/std';
+import { ask, caught, type MirrorClient, NOTHING, timeOf } from '../mirror/store.ts';
+
+const FIRST_CHANGE = {
+  kind: 'changes',
+  namespace: '',
+  from: NOTHING,
+  to: undefined,
+  bytesMax: 0,
+} as const;
+
+/** Undefined: history has no change up to the revision. Throws `FailureException`. */
+export async function fingerprintAt(
+  client: MirrorClient,
+  revision: Revision,
+): Promise<string | undefined> {
+  if (revision === 0) return undefined;
+  const last = await unlessCompacted(() => lastChange(client, revision));
+  return last && `${revision}.${last.modRevision}.${timeOf(last)}`;
+}
+
+/** Whether it is known to be of another history than this store's. Throws `FailureException`. */
+export async function isForeign(
+  client: MirrorClient,
+  fingerprint: string,
+  present: Revision,
+): Promise<boolean> {
+  if (fingerprint === '') return false;
+  const [revision = 0, changed = 0, time] = fingerprint.split('.').map(Number);
+  if (!isCount(revision) || !isCount(changed) || changed === 0 || revision > present) return true;
+  const isOwn = await unlessCompacted(async () => {
+    const record = await firstChange(client, changed, revision);
+    if (record?.modRevision !== changed || timeOf(record) !== time) return false;
+    return (await firstChange(client, changed + 1, revision)) === undefined;
+  });
+  return isOwn === false;
+}
+
+/** By binary search, unless the revision itself has one. */
+async function lastChange(client: MirrorClient, upTo: Revision): Promise<StoredRecord | undefined> {
+  let last = await firstChange(client, upTo, upTo);
+  if (last !== undefined) return last;
+  let low = (await ask(client, { kind: 'retention' })).oldest + 1;
+  let high = upTo - 1;
+  while (low <= high) {
+    const middle = low + Math.floor((high - low) / 2);
+    const found = await firstChange(client, middle, high);
+    if (found === undefined) high = middle - 1;
+    else [last, low] = [found, found.modRevision + 1];
+  }
+  return last;
+}
+
+async function firstChange(
+  client: MirrorClient,
+  from: number,
+  to: number,
+): Promise<StoredRecord | undefined> {
+  let at = { revision: from as Revision, taken: 0 };
+  while (at.revision <= to) {
+    const { changes, next } = await ask(client, { ...FIRST_CHANGE, at });
+    const record = changes[0]?.record;
+    if (record !== undefined) return record.modRevision <= to ? record : undefined;
+    if (next.revision <= at.revision) break;
+    at = next;
+  }
+  return undefined;
+}
+
+async function unlessCompacted<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
+  const answer = await caught(async () => ({ result: await read() }));
+  return isFailure(answer) && answer.code === 'REVISION_COMPACTED'
+    ? undefined
+    : orThrow(answer).result;
+}

@@ -1,0 +1,190 @@
+/**
+ * Reads the keys of a full copy, or the changes after it, into the items of one page. A page may end
+ * within a revision or a large value.
+ *
+ * Invariant: successive pages have every change of the range once, in order. If history lacks one, the
+ * read fails with REVISION_COMPACTED. Keys of leases are left out, or come as deletions.
+ */
+import { failure, FailureException, Limits } from '@kvstore/contract';
+import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
+import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
+import { Parts } from '../mirror/parts.ts';
+import { END, type Position } from '../mirror/position.ts';
+import { ask, type MirrorClient, NOTHING } from '../mirror/store.ts';
+
+export interface Range {
+  /** Empty: all, and then the prefix is empty, too. */
+  readonly namespace: string;
+  readonly prefix: string;
+}
+
+/** An edge has little memory, and a standby has to keep up over a long round trip. */
+const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
+const PAGE_MS = 1_000;
+/** For a change, if there is none. The mirror's age depends on it. */
+const WAIT_MS = 500;
+const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
+/** Longer than any key. Those of etcd's API may have any byte. */
+const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
+
+export class PageReader {
+  readonly parts = new Parts();
+  readonly #client: MirrorClient;
+  readonly #namespace: string;
+  readonly #prefix: Uint8Array;
+  readonly #endMs = performance.now() + PAGE_MS;
+  /** The last revision whose end the mirror has been sent. */
+  #committed = 0;
+  /** Changes may have been sent since then. */
+  #isOpen = true;
+
+  constructor(client: MirrorClient, { namespace, prefix }: Range) {
+    this.#client = client;
+    this.#namespace = namespace;
+    this.#prefix = encodeUtf8(prefix);
+  }
+
+  /** Begins a full copy of the keys as of `revision`. */
+  begin(revision: Revision): Position {
+    this.parts.add({ kind: 'copy', revision });
+    return { revision, taken: 0, chunk: 0, place: placeOf(this.#namespace, NOTHING) };
+  }
+
+  /** Reads until the page is full, the copy ends, or `present` is behind. Returns where the next one begins. */
+  async read(from: Position, present: Revision): Promise<Position> {
+    let at = from;
+    this.#committed = from.revision;
+    const isCopy = from.place !== '';
+    const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
+    if (at.place === END) return at;
+    do at = await (isCopy ? this.#keys(at) : this.#changes(at));
+    while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
+    return at;
+  }
+
+  get #isFull(): boolean {
+    return this.parts.bytes >= (this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge);
+  }
+
+  async #changes(from: Position): Promise<Position> {
+    const result = await this.#nextChanges(from);
+    if (result === undefined) return from;
+    let [revision, { taken, chunk }] = [from.revision + 1, from];
+    for (const change of result.changes) {
+      const { modRevision } = change.record;
+      if (modRevision !== revision) [revision, taken] = [modRevision, 0];
+      const before = (revision - 1) as Revision;
+      // Why also for a change outside the range: the page may end within its revision.
+      if (taken === 0 && (this.#isOpen || this.#has(change))) this.#commit(before);
+      const next = this.#has(change) ? await this.#add(change, chunk) : undefined;
+      if (next !== undefined) return { revision: before, taken, chunk: next, place: '' };
+      [taken, chunk] = [taken + 1, 0];
+    }
+    const { next } = result;
+    const at = { revision: (next.revision - 1) as Revision, taken: next.taken, chunk, place: '' };
+    if (at.taken === 0) this.#commit(at.revision);
+    return at;
+  }
+
+  #commit(revision: Revision): void {
+    if (revision <= this.#committed) return;
+    this.parts.add({ kind: 'commit', revision });
+    [this.#committed, this.#isOpen] = [revision, false];
+  }
+
+  /** Undefined: there are none yet. */
+  async #nextChanges({ revision, taken }: Position): Promise<ChangesResult | undefined> {
+    const at = { revision: (revision + 1) as Revision, taken };
+    const next = await this.#client.nextChanges(at, WAIT_MS);
+    if (next.kind === 'changes') return next.result;
+    if (next.kind === 'none') return undefined;
+    // Only this answer says why.
+    const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
+    return ask(this.#client, { kind: 'changes', ...all, at });
+  }
+
+  #has({ namespace, key }: Change): boolean {
+    const [only, prefix] = [this.#namespace, this.#prefix];
+    return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
+  }
+
+  async #keys(from: Position): Promise<Position> {
+    // Why no log time: a key that has expired comes with its expiry.
+    const at = { revision: from.revision, logTime: undefined };
+    const reached = (place: string, chunk = 0): Position => {
+      this.parts.add({ kind: 'copied', place });
+      return { ...from, place, chunk };
+    };
+    let { namespace, key } = readPlace(from.place);
+    if (this.#namespace !== '') namespace = this.#namespace;
+    else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
+      const resumeAt = namespace === '' ? undefined : { namespace, key };
+      const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
+      const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
+      if (first === undefined) return reached(END);
+      [namespace, key] = [first, NOTHING];
+    }
+    const { entries, resumeAt } = await ask(this.#client, {
+      kind: 'range',
+      namespace,
+      prefix: this.#prefix,
+      from: key,
+      to: undefined,
+      at,
+      give: 'entries',
+      reverse: false,
+      delimiter: undefined,
+      resumeAt: undefined,
+      ...KEYS,
+    });
+    let { chunk } = from;
+    for (const { key, record } of entries) {
+      if (record === undefined || record.lease !== undefined) continue;
+      const next = await this.#add({ namespace, key, record }, chunk);
+      if (next !== undefined) return reached(placeOf(namespace, key), next);
+      // A mirror takes one large value at a time.
+      if (record.chunks !== undefined) reached(placeOf(namespace, key));
+      chunk = 0;
+    }
+    const isLast = resumeAt === undefined && this.#namespace !== '';
+    return reached(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+  }
+
+  /** If the page is full within a large value, it returns the number of the next chunk. */
+  async #add({ namespace, key, record }: Change, firstChunk: number): Promise<number | undefined> {
+    this.#isOpen = true;
+    if (record.kind === 'tombstone' || record.lease !== undefined) {
+      this.parts.add({ kind: 'delete', namespace, key, hasExpired: isExpiry(record) });
+      return undefined;
+    }
+    const { chunks, checksum = 0 } = record;
+    if (chunks === undefined) {
+      this.parts.add({ kind: 'put', namespace, key, content: record });
+      return undefined;
+    }
+    for (let n = firstChunk; n < chunks.count; n++) {
+      if (this.#isFull) return n;
+      const { chunk: bytes } = await ask(this.#client, { kind: 'chunk', upload: chunks.upload, n });
+      if (bytes === undefined) {
+        throw new FailureException(failure('REVISION_COMPACTED', 'A large value is compacted.'));
+      }
+      this.parts.add({ kind: 'chunk', namespace, bytes });
+    }
+    const value = { content: record, bytes: chunks.bytes, checksum };
+    this.parts.add({ kind: 'put-chunks', namespace, key, ...value });
+    return undefined;
+  }
+}
+
+function isExpiry(record: StoredRecord): boolean {
+  return record.kind === 'tombstone' && record.cause === 'expire';
+}
+
+function placeOf(namespace: string, key: Uint8Array): string {
+  return `${namespace}/${Buffer.from(key).toString('base64url')}`;
+}
+
+function readPlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
+  const [namespace = '', key = ''] = place.split('/');
+  return { namespace, key: Buffer.from(key, 'base64url') };
+}

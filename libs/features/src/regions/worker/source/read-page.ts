@@ -1,0 +1,188 @@
+/**
+ * `MirrorRead`: what a source answers its mirror. The caller checks permissions.
+ *
+ * Invariants
+ *   1. A page is returned only if the store was the expected source both before and after it was read.
+ *      So no mirror copies the deletions of a restore.
+ *   2. Access rules come before the keys that were written under them. Definitions come only with a page
+ *      that reaches the present, so they never apply to much older keys.
+ *   3. A demoted store never tells an edge that it is current, nor a standby that it has everything while an index is being built.
+ */
+import { createHash } from 'node:crypto';
+import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import { clusterOf, type Sink } from '@kvstore/sinks';
+import {
+  type FoundDefinition,
+  type MirrorState,
+  REGION_CHECKS_LEVEL,
+} from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { historyId, knownPeer } from '../mirror/known-peer.ts';
+import { partsOf } from '../mirror/parts.ts';
+import { parsePosition, positionText, START } from '../mirror/position.ts';
+import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
+import { fingerprintAt, isForeign } from './fingerprint.ts';
+import { hold } from './hold.ts';
+import { PageReader, type Range } from './page-reader.ts';
+import { phaseOf, settingItems } from './settings.ts';
+
+type Request = RequestOf<'MirrorRead'>;
+type Page = Draft<MirrorReadResponse>;
+
+const DEMOTED =
+  'The source was demoted, so newer writes are in another region. Name the gateways of both regions in follow.';
+const START_OVER =
+  'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
+
+/** `owner`: of the hold on history. Throws `FailureException`. */
+export async function readPage(
+  client: MirrorClient,
+  request: Request,
+  range: Range,
+  owner: Sink['owner'],
+): Promise<Page> {
+  const { result: state, revision: present } = orThrow(
+    await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
+  );
+  const source = {
+    source: clusterOf(client),
+    lineage: state.lineage,
+    turn: state.turn,
+    revision: present,
+  };
+  expectSource(source.source, state, request);
+  const isStandby = range.namespace === '';
+  if (request.source === '') {
+    const compares = isStandby && typeof request.acknowledged === 'number';
+    const settings =
+      compares && (await settingsOf(client, request, await sharedDefinitions(client)));
+    const rules = compares && (await rulesOf(client));
+    const predecessor = await predecessorOf(client, state);
+    return {
+      ...source,
+      ...settings,
+      ...rules,
+      predecessor,
+      parts: [],
+      next: '',
+      more: false,
+      drained: 0,
+    };
+  }
+  const reader = new PageReader(client, range);
+  const isNew = request.position === START;
+  const from = isNew
+    ? reader.begin(await startOfCopy(client, state, present))
+    : parsePosition(request.position);
+  if (from.revision > present) {
+    refuse(
+      `The source is at revision ${present}, and the mirror has ${from.revision}: the source has lost writes. ${START_OVER}`,
+    );
+  }
+  if (await isForeign(client, request.fingerprint, present)) {
+    refuse(
+      `The source has lost writes that the mirror has, as by a start from an older copy of its disk. ${START_OVER}`,
+    );
+  }
+  const isDemoted = state.role === 'demoted';
+  const isStale = isDemoted && !isStandby;
+  if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
+  const held = isNew ? from.revision : (request.acknowledged ?? undefined);
+  if (isStandby && held !== undefined) {
+    await hold(client, request.mirror, Math.min(held, present) as Revision, owner);
+  }
+  const next = await reader.read(from, present);
+  const more = isStale || next.place !== '' || next.revision < present;
+  const hasSettings = isStandby && !more && (isDemoted || held !== undefined);
+  const definitions = hasSettings ? await sharedDefinitions(client) : [];
+  // A standby builds an index without checks, so it gets only those that the keys are known to fit.
+  const inForce = definitions.filter((each) => phaseOf(each) === 'ready');
+  const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
+  const settings = hasSettings && (await settingsOf(client, request, inForce));
+  // Why the level: the mirror sends it back, and a gateway of an earlier release would refuse that.
+  const needsFingerprint =
+    client.featureLevel >= REGION_CHECKS_LEVEL &&
+    !request.fingerprint.startsWith(`${next.revision}.`);
+  const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
+  const after = await ask(client, { kind: 'mirror' });
+  expectSource(clusterOf(client), after, request);
+  const rules = isStandby && after.access !== request.access && (await rulesOf(client));
+  return {
+    ...source,
+    ...settings,
+    ...rules,
+    next: positionText(next),
+    more,
+    fingerprint,
+    parts: reader.parts.finish().map(base64),
+    drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
+  };
+}
+
+/** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */
+async function startOfCopy(
+  client: MirrorClient,
+  state: MirrorState,
+  present: Revision,
+): Promise<Revision> {
+  if (state.role !== 'demoted') return present;
+  const { oldest } = await ask(client, { kind: 'retention' });
+  return state.changedRevision >= oldest ? state.changedRevision : present;
+}
+
+async function predecessorOf(
+  client: MirrorClient,
+  state: MirrorState,
+): Promise<string | undefined> {
+  if (state.role !== 'primary') return undefined;
+  if (state.source !== '') return historyId(state.source, state.sourceLineage);
+  const known = await knownPeer(client, state);
+  return known && historyId(known.cluster, known.lineage);
+}
+
+async function rulesOf(client: MirrorClient): Promise<Page> {
+  const { revision, document } = await ask(client, { kind: 'access' });
+  return revision === 0 ? {} : { access: revision, rules: base64(document) };
+}
+
+function expectSource(cluster: string, { role, lineage }: MirrorState, request: Request): void {
+  if (request.mirror === cluster) {
+    refuse('A store cannot follow itself: give it the address of the other one.');
+  }
+  if (request.source !== '' && request.source !== cluster) {
+    refuse(
+      `The mirror follows the cluster ${request.source}, and this is ${cluster}: the source was set up again, or the address is wrong. ${START_OVER}`,
+    );
+  }
+  if (role === 'standby' || role === 'edge') {
+    refuse(`The source is itself a mirror (${role}): follow the primary.`);
+  }
+  if (request.source !== '' && request.lineage !== lineage) {
+    refuse(`The source was restored, or has followed another store. ${START_OVER}`);
+  }
+}
+
+async function settingsOf(
+  client: MirrorClient,
+  request: Request,
+  definitions: readonly FoundDefinition[],
+): Promise<Page> {
+  const unknown = definitions.find(
+    ({ id, body }) => DEFINITION_KINDS.of(id.kind).level(body) > request.level,
+  );
+  if (unknown !== undefined) {
+    refuse(
+      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${DEFINITION_KINDS.of(unknown.id.kind).level(unknown.body)}, and the standby has ${request.level}: upgrade the standby.`,
+    );
+  }
+  const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));
+  const digest = createHash('sha256').update(settings).digest('base64url');
+  return digest === request.digest ? {} : { digest, settings: base64(settings) };
+}
+
+function base64({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString('base64');
+}

@@ -1,0 +1,29 @@
+/** The rule for history and the definitions, as a standby gets them. */
+import { decodeIndexState, INDEX_KIND } from '@kvstore/features/indexes/apply';
+import { cursorAfter, decodeSink, encodeSink, type Sink } from '@kvstore/sinks';
+import { type FoundDefinition, type MirrorItem, SINK_KIND } from '@kvstore/state-machine';
+import { revision } from '@kvstore/std';
+import { ask, type MirrorClient } from '../mirror/store.ts';
+
+/** Throws `FailureException`. */
+export async function settingItems(
+  client: MirrorClient,
+  definitions: readonly FoundDefinition[],
+): Promise<MirrorItem[]> {
+  const { ageMs, revisions } = await ask(client, { kind: 'retention' });
+  return [{ kind: 'retention', rule: { ageMs, revisions } }, ...definitions.map(itemOf)];
+}
+
+/** Only an index can be other than ready. */
+export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {
+  return id.kind === INDEX_KIND ? decodeIndexState(state).phase : 'ready';
+}
+
+/** A sink is copied paused and without its cursor, which means nothing in the other region. */
+function itemOf(found: FoundDefinition): MirrorItem {
+  const { id, body } = found;
+  if (id.kind !== SINK_KIND) return { kind: 'definition', id, body };
+  const { settings, owner } = decodeSink(found);
+  const paused: Sink = { mode: 'restored', cursor: cursorAfter(revision(0)), settings, owner };
+  return { kind: 'definition', id, body: encodeSink(paused) };
+}

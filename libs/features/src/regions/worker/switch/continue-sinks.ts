@@ -1,0 +1,69 @@
+/** After a planned switch, the sinks that have delivered everything in the old region go on in the new one. */
+import type { Sink } from '@kvstore/api';
+import { Definitions } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import { cursorAfter, decodeSink, encodeSink, sinkId } from '@kvstore/sinks';
+import { revision, type Revision } from '@kvstore/std';
+import { ask, type MirrorClient, NOTHING, ORIGIN, TIMEOUT_MS, timeOf } from '../mirror/store.ts';
+
+const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };
+const PAGE_BYTES = 192 * 1024;
+
+/** `demotedAt`: log time of the old primary. `promoted`: this store's revision at its promotion. Throws `FailureException`. */
+export async function continueSinks(
+  client: MirrorClient,
+  sinks: readonly Sink[],
+  demotedAt: number,
+  promoted: Revision,
+): Promise<void> {
+  if (sinks.length === 0) return;
+  const definitions = new Definitions(client, ORIGIN.principal);
+  const cursor = cursorAfter(
+    await beforeFirstExpiry(client, await revisionAt(client, demotedAt, promoted), promoted),
+  );
+  for (const { name, state } of sinks) {
+    const answer = await definitions.get(sinkId(name), TIMEOUT_MS);
+    if (answer === undefined) continue;
+    const found = orThrow(answer);
+    const sink = decodeSink(found);
+    if (sink.mode !== 'restored') continue;
+    const body = encodeSink({ ...sink, cursor, mode: state === 'paused' ? 'paused' : 'active' });
+    orThrow(await definitions.set(found.id, body, found.version, TIMEOUT_MS));
+  }
+}
+
+/** The last revision up to `last` that was written by this log time. Those of keys that expire later are after it. */
+async function revisionAt(client: MirrorClient, time: number, last: Revision): Promise<Revision> {
+  let { oldest: low } = await ask(client, { kind: 'retention' });
+  let high = last;
+  while (low < high) {
+    const at = { revision: revision(low + Math.ceil((high - low) / 2)), taken: 0 };
+    const [first] = (await ask(client, { kind: 'changes', ...ALL_KEYS, bytesMax: 0, at })).changes;
+    if (first !== undefined && timeOf(first.record) <= time) low = at.revision;
+    else high = revision(at.revision - 1);
+  }
+  return low;
+}
+
+/** A demoted store reports no expiry, so this one has to report those that fell into the switch. */
+async function beforeFirstExpiry(
+  client: MirrorClient,
+  after: Revision,
+  last: Revision,
+): Promise<Revision> {
+  let at = { revision: revision(after + 1), taken: 0 };
+  while (at.revision <= last) {
+    const { changes, next } = await ask(client, {
+      kind: 'changes',
+      ...ALL_KEYS,
+      bytesMax: PAGE_BYTES,
+      at,
+    });
+    const expiry = changes.find(
+      ({ record }) => record.kind === 'tombstone' && record.cause === 'expire',
+    );
+    if (expiry !== undefined) return revision(Math.min(expiry.record.modRevision - 1, last));
+    at = next;
+  }
+  return last;
+}

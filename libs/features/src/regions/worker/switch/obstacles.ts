@@ -1,0 +1,64 @@
+/**
+ * What a planned switch waits for besides keys: index builds and the backlogs of sinks. The primary is asked by its
+ * public API, so it may be of an earlier release. The asynchronous functions throw `FailureException`.
+ */
+import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
+import { INDEX_KIND } from '@kvstore/features/indexes/apply';
+import { isHoldName } from '@kvstore/state-machine';
+import type { Peer } from '../mirror/peer.ts';
+import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
+import { phaseOf } from '../source/settings.ts';
+
+/** A sentence for each index of the primary that is not ready in both regions. */
+export async function unfinishedIndexes(client: MirrorClient, peer: Peer): Promise<string[]> {
+  const { indexes } = orThrow(
+    await peer.call<IndexListResponse>('GET', '/admin/indexes', {}, TIMEOUT_MS),
+  );
+  const ready = new Set(await ownIndexes(client, 'ready'));
+  return indexes.flatMap(({ namespace, name, state }) => {
+    const path = `${namespace}/${name}`;
+    if (state === 'building') return `The index ${path} is being built at the primary.`;
+    return state === 'ready' && !ready.has(path) ? `The index ${path} is being built here.` : [];
+  });
+}
+
+/** As `<namespace>/<name>`. */
+export async function ownIndexes(
+  client: MirrorClient,
+  phase: 'building' | 'ready',
+): Promise<string[]> {
+  return (await sharedDefinitions(client))
+    .filter((each) => each.id.kind === INDEX_KIND && phaseOf(each) === phase)
+    .map(({ id }) => `${id.namespace}/${id.name}`);
+}
+
+/** Without those that need a resync already. */
+export async function sinksAt(peer: Peer): Promise<Sink[]> {
+  const { sinks } = orThrow(
+    await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),
+  );
+  // Only a sink that was paused by a restore or a promotion has a detail.
+  const needsResync = ({ state, detail }: Sink) =>
+    state === 'lost' || (state === 'paused' && Boolean(detail));
+  return sinks.filter((sink) => !isHoldName(sink.name) && !needsResync(sink));
+}
+
+/** The revision of the store when it listed these. */
+export function revisionOf(sinks: readonly Sink[]): number {
+  return Math.max(0, ...sinks.map(({ cursor, lag }) => cursor + lag));
+}
+
+export function hasDelivered(
+  { state, cursor, in_snapshot: isInSnapshot }: Sink,
+  revision: number,
+): boolean {
+  return cursor >= revision && state !== 'snapshot' && isInSnapshot !== true;
+}
+
+/** A sentence for each sink that has not delivered everything up to the revision. */
+export function backlogs(sinks: readonly Sink[], revision: number): string[] {
+  return sinks
+    .filter((sink) => !hasDelivered(sink, revision))
+    .map(({ name, state, lag }) => `The sink ${name} has a backlog (state ${state}, lag ${lag}).`);
+}

@@ -1,0 +1,73 @@
+/** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
+import type { MirrorPlan } from '@kvstore/api';
+import { PULL } from '@kvstore/sinks';
+import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
+import { ageMsOf, lagOf } from '../mirror/document.ts';
+import type { Peer } from '../mirror/peer.ts';
+import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
+import { type MirrorClient, refuse, sharedDefinitions } from '../mirror/store.ts';
+import { backlogs, ownIndexes, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
+import { EDGE, switchableSource, type SwitchOptions } from './switch-over.ts';
+
+interface ForceOptions {
+  readonly allowsIncomplete: boolean;
+  readonly hasWitness: boolean;
+}
+
+const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
+const LEASES = 'Leases, their keys and locks are not copied.';
+
+/** `destinations`: those that this gateway has for sinks. */
+export async function planSwitch(
+  client: MirrorClient,
+  peer: Peer,
+  state: MirrorState,
+  { skipsSinks, timeoutMs }: SwitchOptions,
+  destinations: readonly string[],
+): Promise<MirrorPlan> {
+  if (state.role === 'primary') return NO_CHANGE;
+  const source = await switchableSource(state, peer, timeoutMs);
+  const sinks = await sinksAt(peer);
+  const last = source.role === 'demoted' ? source.changed_revision : undefined;
+  const behind = backlogs(sinks, last ?? revisionOf(sinks));
+  const waits = await unfinishedIndexes(client, peer);
+  if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
+  const stalled = sinks
+    .filter(({ destination }) => destination !== PULL && !destinations.includes(destination))
+    .map(
+      ({ name, destination }) =>
+        `The sink ${name} may stop delivering: this gateway lacks its destination ${destination}.`,
+    );
+  return skipsSinks
+    ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES] }
+    : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES] };
+}
+
+/** Like a forced promotion, it does not ask the other region. */
+export async function planForced(
+  client: MirrorClient,
+  state: MirrorState,
+  { allowsIncomplete, hasWitness }: ForceOptions,
+): Promise<MirrorPlan> {
+  if (state.role === 'primary') return NO_CHANGE;
+  if (state.role === 'edge') refuse(EDGE);
+  if (state.role === 'demoted') {
+    const losses = ['This store lacks all that the other region has written since the demotion.'];
+    if (hasWitness)
+      losses.push('If it was replaced, it drops its history, and its sinks need a resync.');
+    return { waits_for: [], would_lose: losses };
+  }
+  if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
+  const seconds = Math.ceil((ageMsOf(state) ?? 0) / 1_000);
+  const writes = isIncomplete(state)
+    ? 'The copy is incomplete, so any key or definition may be missing.'
+    : `Writes from revision ${state.cursor + 1} on are not copied. This store had all writes ${seconds} s ago.`;
+  const sinks = (await sharedDefinitions(client))
+    .filter(({ id }) => id.kind === SINK_KIND)
+    .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);
+  const builds = (await ownIndexes(client, 'building')).map(
+    (path) =>
+      `The index ${path} is being built here. Its queries fail until then, and so do puts if it is unique.`,
+  );
+  return { waits_for: builds, would_lose: [writes, ...sinks, LEASES] };
+}

@@ -1,0 +1,155 @@
+/**
+ * A planned switch, run by the standby. It may be called again after any failure.
+ *
+ * Invariants
+ *   1. The primary is demoted only when builds are done and sinks keep up, so that writes pause briefly.
+ *   2. The standby is promoted only with every key and index, and after sinks have delivered every write.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Sink } from '@kvstore/api';
+import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
+import type { MirrorState } from '@kvstore/state-machine';
+import { rememberDemotion } from '../mirror/known-peer.ts';
+import type { Peer } from '../mirror/peer.ts';
+import { peerStatus, promote } from '../mirror/roles.ts';
+import { ask, caught, type MirrorClient, refuse, TIMEOUT_MS } from '../mirror/store.ts';
+import type { Status } from '../mirror/status.ts';
+import { continueSinks } from './continue-sinks.ts';
+import { backlogs, hasDelivered, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
+
+export interface SwitchOptions {
+  readonly skipsSinks: boolean;
+  readonly timeoutMs: number;
+}
+
+const POLL_MS = 100;
+/** A standby that is further behind would keep both regions from writing for too long. */
+const SWITCH_AGE_MS_MAX = 10_000;
+const SINK_REMEDY = 'Let it catch up, or give up its backlog with --skip-sinks.';
+export const EDGE = 'An edge has only a part of the keys, and cannot be promoted.';
+
+export function switchOver(
+  client: MirrorClient,
+  peer: Peer,
+  { skipsSinks, timeoutMs }: SwitchOptions,
+): Promise<MirrorState | Failure> {
+  const endMs = performance.now() + timeoutMs;
+  return caught(async () => {
+    const state = await ask(client, { kind: 'mirror' });
+    if (state.role === 'primary') return state;
+    const source = await switchableSource(state, peer, timeoutMs);
+    if (source.role === 'primary') {
+      const refusal = await prepare(client, peer, skipsSinks, endMs - timeoutMs / 2);
+      if (refusal !== undefined) return refusal;
+    }
+    const done = await caught(() => takeOver(client, peer, state.source, skipsSinks, endMs));
+    if (isFailure(done)) {
+      const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done.detail}`;
+      return failure('UNAVAILABLE', detail);
+    }
+    // If this fails the store is promoted all the same, and its sinks report that they need a resync.
+    await caught(() =>
+      continueSinks(client, done.delivered, done.demotedAt, done.promoted.changedRevision),
+    );
+    return done.promoted;
+  });
+}
+
+/** The status of the source. Throws `FailureException` if no switch is possible. */
+export async function switchableSource(
+  state: MirrorState,
+  peer: Peer,
+  timeoutMs: number,
+): Promise<Status> {
+  expectCurrent(state);
+  const source = await peerStatus(peer, timeoutMs);
+  if (isFailure(source)) {
+    refuse(`Nothing was changed. ${source.detail} If the primary is lost, promote with --force.`);
+  }
+  if (source.cluster !== state.source || (source.lineage ?? 0) !== state.sourceLineage) {
+    refuse('Nothing was changed: the peer is not the store that this one has copied.');
+  }
+  return source;
+}
+
+/** Waits while the primary still takes writes. Returns why the switch cannot begin. */
+async function prepare(
+  client: MirrorClient,
+  peer: Peer,
+  skipsSinks: boolean,
+  endMs: number,
+): Promise<Failure | undefined> {
+  const builds = await waitFor(() => unfinishedIndexes(client, peer), endMs);
+  if (builds !== '') {
+    const detail = `Nothing was changed. ${builds} The switch is possible when the build is done.`;
+    return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
+  }
+  if (skipsSinks) return undefined;
+  let target: number | undefined;
+  const behind = await waitFor(async () => {
+    const sinks = await sinksAt(peer);
+    target ??= revisionOf(sinks);
+    return backlogs(sinks, target);
+  }, endMs);
+  if (behind === '') return undefined;
+  return failure('CONDITION_FAILED', `Nothing was changed. ${behind} ${SINK_REMEDY}`);
+}
+
+async function takeOver(
+  client: MirrorClient,
+  peer: Peer,
+  source: string,
+  skipsSinks: boolean,
+  endMs: number,
+) {
+  const demoted = orThrow(
+    await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
+  );
+  const { turn = 0 } = demoted;
+  // An earlier release does not say at which revision it was demoted.
+  const last = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
+  let sinks: readonly Sink[] = [];
+  const left = await waitFor(async () => {
+    const builds = await unfinishedIndexes(client, peer);
+    if (builds.length > 0) return builds;
+    const { drained } = await ask(client, { kind: 'mirror' });
+    if (drained !== turn) return ['It has not copied all writes of its source.'];
+    sinks = await sinksAt(peer);
+    const behind = skipsSinks ? [] : backlogs(sinks, last);
+    return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
+  }, endMs);
+  if (left !== '') refuse(left);
+  const promoted = orThrow(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
+  // If this fails, the `PeerMonitor` does it.
+  await caught(() => rememberDemotion(client, promoted, demoted));
+  // In JSON a time is a text.
+  const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
+  return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };
+}
+
+/** Polls until there are no obstacles. Returns those that are left at `endMs`. */
+async function waitFor(
+  obstacles: () => Promise<readonly string[]>,
+  endMs: number,
+): Promise<string> {
+  let left = await obstacles();
+  while (left.length > 0 && performance.now() + 2 * POLL_MS < endMs) {
+    await sleep(POLL_MS);
+    left = await obstacles();
+  }
+  return left.join(' ');
+}
+
+function expectCurrent({ role, copy, problem, syncedAt }: MirrorState): void {
+  if (role === 'edge') refuse(EDGE);
+  if (role === 'demoted') {
+    refuse(
+      'This store was demoted. Make sure that the other region takes no writes, and promote with --force.',
+    );
+  }
+  if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');
+  if (problem === '' && Date.now() - syncedAt <= SWITCH_AGE_MS_MAX) return;
+  refuse(
+    `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
+  );
+}

@@ -1,0 +1,30 @@
+/** Who may read a feed: one who may list and read its whole range. Nothing is ever left out in silence. */
+import type { FeedRange, Refusal, Sink } from '@kvstore/sinks';
+import type { ChangesQuery } from '@kvstore/state-machine';
+import type { GuardedClient } from '../../../../service/src/access/guarded-client.ts';
+import { keysWithPrefix } from '../../../../service/src/access/key-range.ts';
+import type { Stores } from '../../../../service/src/access/stores.ts';
+import type { Caller } from '../../../../service/src/auth/authenticator.ts';
+
+/** It answers with the present revision. */
+export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
+  const keys = keysWithPrefix(Buffer.from(prefix));
+  return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };
+}
+
+/** What the access rules need to judge this caller later. It has no credentials. */
+export function ownerOf({ caller }: GuardedClient): Sink['owner'] {
+  const { principal, isOwner, isKnown, mapped } = caller;
+  const owner = { principal, isOwner, isKnown, mapped };
+  return owner;
+}
+
+export function refusalOfOwner(stores: Stores, { owner, settings }: Sink): Refusal {
+  const { client } = stores.of({ kind: 'caller', ...owner } satisfies Caller);
+  const query = presentQuery(settings);
+  return async () => {
+    const why = await client.refusalOfQuery(query);
+    const detail = `Its owner, ${owner.principal}, may not read its keys. ${why?.detail} Grant that, or resume the sink as someone who may.`;
+    return why && { ...why, code: 'PERMISSION_DENIED', detail };
+  };
+}

@@ -1,0 +1,131 @@
+/** Adds, shows, pauses, resumes and removes sinks. A gateway that delivers one sees the change in the store. */
+import { isDeepStrictEqual } from 'node:util';
+import type { RequestOf } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
+import {
+  type Cursor,
+  cursorAfter,
+  decodeSink,
+  encodeSink,
+  fromSnapshot,
+  hasGap,
+  movedTo,
+  PULL,
+  resynced,
+  type Sink,
+  sinkId,
+} from '@kvstore/sinks';
+import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
+import { refuseField } from '../../../../service/src/operations/fields.ts';
+import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+import { ownerOf } from './feed-access.ts';
+import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+import { gapText, sinkDocument } from './sink-state.ts';
+
+/** Each one reads all changes. */
+const SINKS_MAX = 100;
+const READER_LENGTH_MAX = 255;
+
+export const add: Handler<'SinkAdd'> = async (request, context) => {
+  const steps = await allowedToChange(context);
+  const id = sinkId(sinkName(request.name));
+  const settings = settingsOf(request, context.sinks.destinations);
+  const present = await steps.present(settings);
+  const all = orThrow(await steps.stored.list(SINK_KIND, steps.leftMs));
+  let found = all.find((each) => each.id.name === id.name);
+  if (found === undefined) {
+    if (all.length >= SINKS_MAX) {
+      fail('QUOTA_EXCEEDED', `There are ${SINKS_MAX} sinks already. Remove one first.`);
+    }
+    const { after, snapshot } = settings;
+    const cursor = after === '' ? cursorAfter(present) : await readableCursor(steps, after);
+    const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
+    const body = encodeSink(snapshot ? fromSnapshot(sink, present) : sink);
+    const done = await steps.guarded.set(id, body, 0, steps.leftMs);
+    if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') return done;
+    found = (await steps.find(id.name)) ?? noSink(id.name);
+  }
+  if (!isDeepStrictEqual(decodeSink(found).settings, settings)) {
+    const detail = `There is a sink ${id.name} with other settings. Remove it first, or choose another name.`;
+    fail('CONDITION_FAILED', detail);
+  }
+  return answer(found, steps, context);
+};
+
+export const get: Handler<'SinkGet'> = async ({ name }, context) => {
+  const steps = new SinkRequest(context);
+  return answer((await steps.find(name, steps.guarded)) ?? noSink(name), steps, context);
+};
+
+export const list: Handler<'SinkList'> = async (_request, context) => {
+  const { stores, destinations } = context.sinks;
+  const steps = new SinkRequest(context);
+  const all = orThrow(await steps.guarded.list(SINK_KIND, steps.leftMs));
+  const history = await steps.history();
+  const sinks = await Promise.all(all.map((found) => sinkDocument(found, history, stores)));
+  return { sinks, destinations };
+};
+
+export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
+  const steps = await allowedToChange(context);
+  const paused = (sink: Sink): Sink =>
+    sink.mode === 'active' ? { ...sink, mode: 'paused' } : sink;
+  return answer(await steps.update(name, steps.guarded, paused), steps, context);
+};
+
+export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
+  const steps = await allowedToChange(context);
+  if (resync && after !== '') refuseField('after cannot be given together with resync');
+  const found = await steps.update(name, steps.guarded, async (before) => {
+    const present = await steps.present(before.settings);
+    const owner = ownerOf(context.client);
+    const sink: Sink = { ...before, mode: 'active', owner, problem: undefined };
+    if (after !== '') return movedTo(sink, await readableCursor(steps, after));
+    const { oldest } = await steps.history();
+    if (!resync && !hasGap(sink, oldest)) return sink;
+    if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());
+    return compacted(gapText(name, sink, oldest), oldest);
+  });
+  return answer(found, steps, context);
+};
+
+export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
+  const { guarded, leftMs } = new SinkRequest(context);
+  const { existed } = orThrow(await guarded.delete(sinkId(sinkName(name)), undefined, leftMs));
+  return { existed };
+};
+
+/** Before anything is read, so that a refusal tells nothing about sinks or destinations. */
+async function allowedToChange(context: OperationContext): Promise<SinkRequest> {
+  orThrow(await context.client.refusalOfSinks(context.timeoutMs));
+  return new SinkRequest(context);
+}
+
+function settingsOf(request: RequestOf<'SinkAdd'>, known: readonly string[]): Sink['settings'] {
+  const { destination, snapshot, after, reader } = request;
+  const onGap = request.on_gap || 'stop';
+  if (destination !== PULL && !known.includes(destination)) {
+    const choices = [PULL, ...known].join(', ');
+    refuseField(`destination must be one of ${choices}: add others to sinks.destinations`);
+  }
+  if (onGap !== 'stop' && onGap !== 'resync') refuseField('on_gap must be stop or resync');
+  if (snapshot && after !== '') refuseField('after cannot be given together with snapshot');
+  if (reader !== '' && destination !== PULL) refuseField('reader is for the destination pull');
+  if (reader.length > READER_LENGTH_MAX) refuseField('reader is longer than any principal');
+  return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
+}
+
+async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor> {
+  const { revision, oldest } = await steps.history();
+  const cursor = steps.cursor(after, revision);
+  if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
+  if (!hasGap({ cursor }, oldest)) return cursor;
+  return compacted(
+    `The changes up to revision ${oldest} are gone: after must be that or later.`,
+    oldest,
+  );
+}
+
+async function answer(found: FoundDefinition, steps: SinkRequest, { sinks }: OperationContext) {
+  return { sink: await sinkDocument(found, await steps.history(), sinks.stores) };
+}

@@ -1,0 +1,107 @@
+/** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
+import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import {
+  clusterOf,
+  type Cursor,
+  decodeSink,
+  encodeSink,
+  type FeedRange,
+  parseCursor,
+  type Sink,
+  sinkId,
+} from '@kvstore/sinks';
+import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import { isNodeId, type Revision } from '@kvstore/std';
+import { knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
+import type { OperationContext } from '../../../../service/src/operations/operation.ts';
+import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
+import { boundOf } from '../../../../service/src/watch/watch-target.ts';
+import { presentQuery } from './feed-access.ts';
+
+/** The gateway that delivers a sink changes it up to twice a second. */
+const CONFLICTS_MAX = 10;
+
+export class SinkRequest {
+  /** Without access checks. */
+  readonly stored: Definitions;
+  readonly #context: OperationContext;
+  readonly #time: TimeLeft;
+
+  constructor(context: OperationContext) {
+    this.#context = context;
+    this.#time = new TimeLeft(context.timeoutMs);
+    this.stored = new Definitions(context.sinks.client, context.principal);
+  }
+
+  get leftMs(): number {
+    return Math.max(this.#time.ms, 1);
+  }
+
+  /** With the permissions of the caller. */
+  get guarded(): Definitions {
+    return new Definitions(this.#context.client, this.#context.principal);
+  }
+
+  /** The revision of the store, if the caller may read the range. */
+  async present(range: FeedRange): Promise<Revision> {
+    const query = presentQuery(range);
+    return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
+  }
+
+  async history(): Promise<Retained> {
+    const { client } = this.#context.sinks;
+    return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
+  }
+
+  cursor(after: string, present: Revision): Cursor {
+    return orThrow(parseCursor(after, clusterOf(this.#context.sinks.client), present));
+  }
+
+  async find(name: string, by = this.stored): Promise<FoundDefinition | undefined> {
+    return orThrow(await by.get(sinkId(sinkName(name)), this.leftMs));
+  }
+
+  /** Stores what `change` makes of the sink, unless that is the same object. */
+  async update(
+    name: string,
+    by: Definitions,
+    change: (sink: Sink) => Sink | Promise<Sink>,
+  ): Promise<FoundDefinition> {
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+      const found = (await this.find(name)) ?? noSink(name);
+      const sink = decodeSink(found);
+      const changed = await change(sink);
+      if (changed === sink) return found;
+      const body = encodeSink(changed);
+      const done = await by.set(found.id, body, found.version, this.leftMs);
+      if (done.kind === 'failure' && done.code === 'CONDITION_FAILED') continue;
+      return { ...found, body, version: orThrow(done).version };
+    }
+    return fail('UNAVAILABLE', `Nothing was changed: others change the sink ${name} all the time.`);
+  }
+}
+
+export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
+  const { only_namespace: namespace, prefix } = request;
+  boundOf('prefix', prefix);
+  return { namespace: namespace || prefix ? knownNamespace({ namespace }) : '', prefix };
+}
+
+export function sinkName(name: string): string {
+  return isNodeId(name)
+    ? name
+    : refuseField('with the name of a sink must match [a-z0-9][a-z0-9-]{0,31}');
+}
+
+export function noSink(name: string): never {
+  return fail('KEY_NOT_FOUND', `There is no sink ${name}.`);
+}
+
+export function compacted(detail: string, oldest: Revision): never {
+  throw new FailureException(failure('REVISION_COMPACTED', detail, { extra: { oldest } }));
+}
+
+export function fail(code: Failure['code'], detail: string): never {
+  throw new FailureException(failure(code, detail));
+}

@@ -1,0 +1,76 @@
+/** A sink as the API shows it. Its state is derived from what is stored, so every gateway says the same. */
+import type { Draft, Sink as Shown } from '@kvstore/api';
+import { decodeSink, hasGap, isInSnapshot, PULL, type Sink } from '@kvstore/sinks';
+import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
+import type { Stores } from '../../../../service/src/access/stores.ts';
+import { refusalOfOwner } from './feed-access.ts';
+import { unreadText } from './last-read.ts';
+
+type State = Pick<Draft<Shown>, 'state' | 'detail'>;
+
+export async function sinkDocument(
+  found: FoundDefinition,
+  history: Retained,
+  stores: Stores,
+): Promise<Draft<Shown>> {
+  const { id, claim } = found;
+  const sink = decodeSink(found);
+  const { settings, cursor } = sink;
+  const gateway = claim !== undefined && claim.expiresAt > Date.now() ? claim.holder : undefined;
+  const denied = await refusalOfOwner(stores, sink)();
+  const stopped = stoppedState(id.name, sink, history);
+  return {
+    name: id.name,
+    destination: settings.destination,
+    only_namespace: settings.namespace,
+    prefix: settings.prefix,
+    on_gap: settings.onGap,
+    owner: sink.owner.principal,
+    reader: settings.reader || undefined,
+    ...(stopped ??
+      (denied ? { state: 'denied', detail: denied.detail } : activeState(id.name, sink, gateway))),
+    cursor: cursor.revision,
+    read_at: sink.readAt,
+    in_snapshot: isInSnapshot(cursor) || undefined,
+    // Its cursor is of another history.
+    lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
+    gateway: stopped ? undefined : gateway,
+    resynced_at: sink.resyncedAt,
+  };
+}
+
+export function gapText(name: string, { cursor }: Sink, oldest: number): string {
+  return `The changes from revision ${cursor.revision + 1} to ${oldest} are gone. Send the present keys with \`kvstore sink resume ${name} --resync\`, or skip the gap with --after.`;
+}
+
+function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
+  const { mode, settings } = sink;
+  if (mode === 'restored' && isHoldName(name)) {
+    const detail =
+      'It held history for a standby. It resumes by itself if that follows this store again, and may be removed.';
+    return { state: 'paused', detail };
+  }
+  if (mode === 'restored') {
+    const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
+    return { state: 'paused', detail };
+  }
+  if (hasGap(sink, oldest)) {
+    const willResync = mode === 'active' && settings.onGap === 'resync';
+    const detail = willResync
+      ? 'Changes after its cursor are gone. It continues with the present keys.'
+      : gapText(name, sink, oldest);
+    return { state: 'lost', detail };
+  }
+  return mode === 'paused' ? { state: 'paused' } : undefined;
+}
+
+function activeState(name: string, sink: Sink, gateway: string | undefined): State {
+  const { settings, problem, cursor } = sink;
+  const { destination } = settings;
+  if (gateway === undefined && destination !== PULL) {
+    const detail = `No gateway has it now. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
+    return { state: 'waiting', detail };
+  }
+  const state = isInSnapshot(cursor) ? 'snapshot' : 'running';
+  return problem ?? { state, detail: unreadText(name, sink) };
+}

@@ -1,0 +1,256 @@
+/** With a real nats-server. */
+import { jetstreamManager, type JetStreamManager, DiscardPolicy } from '@nats-io/jetstream';
+import { connect, type NatsConnection } from 'nats';
+import { NatsServer } from '@kvstore/testing';
+import { temporaryDirectory } from '../../../../../../test/support/temporary-directory.ts';
+import {
+  certificatesIn,
+  connectionsOf,
+  destinationOf,
+  eventOf,
+  NEVER,
+  withSilentServer,
+} from './brokers.test-support.ts';
+
+const open = connectionsOf('jetstream');
+const folder = temporaryDirectory();
+let server: NatsServer;
+let nats: NatsConnection;
+let manager: JetStreamManager;
+
+beforeAll(async () => {
+  server = await NatsServer.start({ jetstream: true });
+  nats = await connect({ servers: server.url });
+  manager = await jetstreamManager(nats, { timeout: 60_000 });
+});
+afterEach(() => manager.streams.delete('KV_EVENTS').catch(() => undefined));
+afterAll(async () => {
+  await nats.close();
+  await NatsServer.endAll();
+  folder.remove();
+});
+
+/** The last word of the subject, and the event. */
+async function stored(): Promise<readonly (readonly [string, string])[]> {
+  const { last_seq: last } = (await manager.streams.info('KV_EVENTS')).state;
+  const all = Array.from({ length: last }, (_, n) =>
+    manager.streams.getMessage('KV_EVENTS', { seq: n + 1 }),
+  );
+  return (await Promise.all(all)).map((each) => [
+    each!.subject.replace('kvstore.events.', ''),
+    each!.string(),
+  ]);
+}
+
+test('it creates the stream, gives each namespace a subject, and a retry adds nothing', async () => {
+  const events = [eventOf('a'), eventOf('a', { namespace: 'a.b' }), eventOf('a', { value: 'ü' })];
+  await (await open({ url: server.url, max_age: '1h' })).deliver(events.slice(0, 2), NEVER);
+  await (await open({ url: server.url })).deliver(events, NEVER);
+  expect(await stored()).toEqual(
+    ['shop', 'a%2Eb', 'shop'].map((each, n) => [each, events[n]!.json]),
+  );
+  const { config } = await manager.streams.info('KV_EVENTS');
+  expect(config).toMatchObject({ storage: 'file', max_age: 3_600e9 });
+});
+
+describe('in a stream with further subjects', () => {
+  const events = Array.from({ length: 40 }, (_, n) => eventOf(`key-${n % 7}`));
+  const entryOf = (subject: string) => ({ type: 'jetstream', url: server.url, subject });
+
+  async function expectEachOnce(subject: string): Promise<void> {
+    const own = (await stored()).filter(([each]) => each === `${subject}.shop`);
+    expect(own.map(([, json]) => json).sort()).toEqual(events.map(({ json }) => json).sort());
+  }
+
+  beforeEach(() => manager.streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] }));
+
+  test('a single destination has the id of the event as Nats-Msg-Id, also in a retry', async () => {
+    const connection = await open(entryOf('one'));
+    await connection.deliver(events.slice(0, 10), NEVER);
+    await connection.deliver(events, NEVER);
+    await expectEachOnce('one');
+    const last = await manager.streams.getMessage('KV_EVENTS', { seq: events.length });
+    expect(last?.header.get('Nats-Msg-Id')).toBe(events.at(-1)?.id);
+  });
+
+  test('two destinations each get every event, and a retry adds nothing', async () => {
+    for (const batch of [events.slice(0, 10), events]) {
+      const one = await open(entryOf('one'), NEVER, [{ ...entryOf('two'), name: 'other' }]);
+      const two = await open(entryOf('two'), NEVER, [{ ...entryOf('one'), name: 'other' }]);
+      await Promise.all([one.deliver(batch, NEVER), two.deliver(batch, NEVER)]);
+    }
+    await expectEachOnce('one');
+    await expectEachOnce('two');
+  });
+
+  test.each(['two', 'one.below'])(
+    '%s, which only another gateway has configured, gets every event too',
+    async (subject) => {
+      const [one, other] = [await open(entryOf('one')), await open(entryOf(subject))];
+      await one.deliver(events.slice(0, 3), NEVER);
+      await other.deliver(events, NEVER);
+      await one.deliver(events.slice(3), NEVER);
+      await expectEachOnce('one');
+      await expectEachOnce(subject);
+    },
+  );
+});
+
+describe('a duplicate counts as delivered only if it is the same message', () => {
+  test.each(['two', 'one.below'])(
+    '%s gets an event whose id another subject had, which a consumer has removed',
+    async (subject) => {
+      await manager.streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] });
+      const event = eventOf('a');
+      await (await open({ url: server.url, subject: 'one' })).deliver([event], NEVER);
+      await manager.streams.purge('KV_EVENTS');
+      for (let tries = 0; tries < 2; tries++)
+        await (await open({ url: server.url, subject })).deliver([event], NEVER);
+      const { state } = await manager.streams.info('KV_EVENTS', { subjects_filter: '>' });
+      expect(state.subjects).toEqual({ [`${subject}.shop`]: 1 });
+    },
+  );
+
+  test('stores on copies of one disk, whose ids are equal, each get their events in once', async () => {
+    const events = ['a', 'b', 'c'].map((key) => ({ ...eventOf(key), id: 'c:1:0' }));
+    for (const event of [...events, ...events])
+      await (await open({ url: server.url })).deliver([event], NEVER);
+    expect(await stored()).toEqual(events.map(({ json }) => ['shop', json]));
+  });
+
+  test('a user that may not read the stream publishes it again', async () => {
+    const publish = '["$JS.API.STREAM.INFO.*", "one.>", "two.>"]';
+    const config = `authorization { timeout: 30, users: [
+      { user: admin, password: p }, { user: kv, password: p, permissions: { publish: ${publish} } }] }`;
+    const { url } = await NatsServer.start({ jetstream: true, config });
+    const admin = await connect({ servers: url, user: 'admin', pass: 'p' });
+    try {
+      const { streams } = await jetstreamManager(admin, { timeout: 60_000 });
+      await streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] });
+      const events = Array.from({ length: 40 }, (_, n) => eventOf(`key-${n % 7}`));
+      for (const subject of ['one', 'two', 'two'])
+        await (await open({ url, subject, user: 'kv', password: 'p' })).deliver(events, NEVER);
+      const { state } = await streams.info('KV_EVENTS', { subjects_filter: '>' });
+      expect(state.subjects).toEqual({ 'one.shop': 40, 'two.shop': 40 });
+    } finally {
+      await admin.close();
+    }
+  });
+
+  test('with message_id: digest, a retry adds nothing after a consumer has removed the message', async () => {
+    const connection = await open({ url: server.url, message_id: 'digest' });
+    const events = [eventOf('a')];
+    await connection.deliver(events, NEVER);
+    await manager.streams.purge('KV_EVENTS');
+    await connection.deliver(events, NEVER);
+    expect((await manager.streams.info('KV_EVENTS')).state.last_seq).toBe(1);
+  });
+});
+
+test('a server that stays silent is passed over', async () => {
+  await withSilentServer(async (port) => {
+    const url = `nats://127.0.0.1:${port},${server.url}`;
+    // Why several: the library tries the servers in a random order.
+    const connections = await Promise.all(Array.from({ length: 8 }, () => open({ url })));
+    for (const connection of connections) await connection.deliver([eventOf('a')], NEVER);
+  });
+  expect(await stored()).toHaveLength(8);
+});
+
+test('an event that the stream refuses is not overtaken by a later one of its key', async () => {
+  const config = { subjects: ['kvstore.events.>'], max_bytes: 2_000, discard: DiscardPolicy.New };
+  await manager.streams.add({ name: 'KV_EVENTS', ...config });
+  const events = [eventOf('b'), eventOf('a', { value: 'x'.repeat(3_000) }), eventOf('a')];
+  const first = await open({ url: server.url });
+  await expect(first.deliver(events, NEVER)).rejects.toThrow('maximum bytes exceeded');
+  await manager.streams.update('KV_EVENTS', { max_bytes: -1 });
+  await (await open({ url: server.url })).deliver(events, NEVER);
+  expect((await stored()).map(([, json]) => json)).toEqual(events.map(({ json }) => json));
+});
+
+test('a reset of all namespaces reaches every subject, before the keys', async () => {
+  const connection = await open({ url: server.url });
+  const [old, reset, key] = [
+    eventOf('a'),
+    eventOf('', { type: 'reset', namespace: '' }),
+    eventOf('b'),
+  ];
+  await connection.deliver([old, reset, key], NEVER);
+  expect(await stored()).toEqual([
+    ['shop', old.json],
+    ['%2A', reset.json],
+    ['shop', reset.json],
+    ['shop', key.json],
+  ]);
+});
+
+test('the largest event fits the stream, and a limit that was lowered refuses it as too large', async () => {
+  await manager.streams.add({
+    name: 'KV_EVENTS',
+    subjects: ['kvstore.events.>'],
+    max_msg_size: 9_000,
+  });
+  const connection = await open({ url: server.url });
+  const largest = () => [{ ...eventOf('a'), json: 'x'.repeat(connection.eventBytesMax) }];
+  await connection.deliver(largest(), NEVER);
+  await manager.streams.update('KV_EVENTS', { max_msg_size: 1_000 });
+  await expect(connection.deliver(largest(), NEVER)).rejects.toMatchObject({ code: 'too-large' });
+});
+
+test('only the stream acknowledges an event', async () => {
+  await manager.streams.add({ name: 'KV_EVENTS', subjects: ['other.>'] });
+  const deliver = async () => (await open({ url: server.url })).deliver([eventOf('a')], NEVER);
+  await expect(deliver()).rejects.toThrow('does not have the subjects kvstore.events.>');
+  const other = nats.subscribe('kvstore.>', {
+    callback: (_, message) => void message.respond('{}'),
+  });
+  await nats.flush();
+  await expect(deliver()).rejects.toThrow('does not have the subjects');
+  other.unsubscribe();
+});
+
+test('a call ends with its signal while the server hangs, and fails when the server dies', async () => {
+  const own = await NatsServer.start({ jetstream: true });
+  const [first, second] = [await open({ url: own.url }), await open({ url: own.url })];
+  own.pause();
+  const timedOut = { name: 'TimeoutError' };
+  await expect(first.deliver([eventOf('a')], AbortSignal.timeout(20))).rejects.toMatchObject(
+    timedOut,
+  );
+  await expect(open({ url: own.url }, AbortSignal.timeout(20))).rejects.toMatchObject(timedOut);
+  await first.close();
+  const failed = expect(second.deliver([eventOf('a')], NEVER)).rejects.toThrow('closed');
+  await own.kill();
+  await failed;
+});
+
+test('it logs in over TLS, and reports a wrong password, a missing permission and missing TLS', async () => {
+  const { server: files, client } = certificatesIn(folder.path);
+  const config = `
+    tls { cert_file: "${files.certFile}", key_file: "${files.keyFile}", ca_file: "${client.ca_file}", verify: true, timeout: 30 }
+    authorization { timeout: 30, users: [{ user: kv, password: right, permissions: { publish: ["$JS.API.STREAM.>", "kvstore.events.shop"] } }] }`;
+  const { port } = await NatsServer.start({ jetstream: true, config });
+  const fields = { url: `tls://127.0.0.1:${port}`, user: 'kv', password: 'right', ...client };
+  const connection = await open(fields);
+  await connection.deliver([eventOf('a')], NEVER);
+  const denied = connection.deliver([eventOf('a', { namespace: 'other' })], NEVER);
+  await expect(denied).rejects.toThrow(/Permissions Violation/);
+  await expect(open({ ...fields, password: 'wrong' })).rejects.toThrow(/Authorization Violation/);
+  await expect(open({ url: fields.url })).rejects.toThrow(/certificate/);
+  await expect(open({ url: `tls://127.0.0.1:${server.port}` })).rejects.toThrow(/tls/);
+});
+
+test.each([
+  [{ url: 'nats://kv:secret@127.0.0.1' }, 'url is not a list'],
+  [{ url: 'tls://127.0.0.1,nats://127.0.0.1' }, 'url is not a list'],
+  [{ url: '127.0.0.1:4222' }, 'url is not a list'],
+  [{ subject: 'events.>' }, 'subject is not'],
+  [{ replicas: 0 }, 'replicas is not'],
+  [{ max_age: 'long' }, 'max_age is not'],
+  [{ user: 'kv' }, 'password is missing'],
+  [{ user: 'kv', password: 'a', token: 'b' }, 'only one of'],
+  [{ credentials_file: import.meta.filename }, 'is no .creds file'],
+])('%j is refused', async (fields, message) => {
+  const made = destinationOf({ type: 'jetstream', url: 'nats://127.0.0.1', ...fields });
+  await expect(made).rejects.toThrow(message);
+});
