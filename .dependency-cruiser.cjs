@@ -9,9 +9,7 @@ const layers = [
   ['http1'],
   ['lifecycle'],
   ['config', 'identity', 'metrics', 'tls', 'tracing'],
-  ['process', 'audit', 'sinks'],
-  ['mirrors'],
-  ['failover'],
+  ['process', 'audit'],
   ['nest-kit', 'service'],
 ];
 const above = (layer) =>
@@ -40,7 +38,7 @@ const featureRules = [
     severity: 'error',
     from: {
       path: '^libs/',
-      pathNot: [TEST, '^libs/(features|testing|sinks|mirrors|failover)/'],
+      pathNot: [TEST, '^libs/(features|testing)/'],
     },
     to: { path: '^libs/features/', pathNot: '^libs/features/src/(apply|options)[.]ts$' },
   },

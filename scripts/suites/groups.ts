@@ -36,13 +36,13 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'test/e2e/{connections,console,key-browser}',
     ],
     data: [
-      'libs/sinks/**',
+      'libs/features/src/sinks/worker/**',
       'apps/gateway/test/{scans,service}/*',
       'test/{e2e,integration}/indexes*',
       'test/e2e/{delete-range,large-values-failover,listings,live-views,sink*,spark,watches}',
     ],
     regions: [
-      'libs/failover/**',
+      'libs/features/src/regions/worker/failover/**',
       'apps/gateway/test/mirrors/*',
       'test/regions/*',
       'test/{e2e,integration}/{active,console-mirror,edge,failover*,regions*}',

@@ -38,9 +38,8 @@ const LARGE = [
   '@aws-sdk/client-s3',
   'libs/backup',
   'libs/audit',
-  'libs/sinks',
-  'libs/mirrors',
-  'libs/failover',
+  'features/sinks/worker',
+  'features/regions/worker',
   'etcd port',
 ];
 

@@ -1,9 +1,9 @@
 /** What a `Gateway` and its edges are made from. */
 import type { FrameSecret } from '@kvstore/contract';
+import type { Leadership } from '@kvstore/features/etcd/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { ControlTransport, HttpLimits } from '@kvstore/nest-kit';
-import type { ExchangeProtection, GatewayIdentity, ServiceParts, Stores } from '@kvstore/service';
-import type { Leadership } from '@kvstore/features/etcd/api';
+import type { ExchangeProtection, ServiceParts } from '@kvstore/service';
 import type { GatewayModuleOptions } from './gateway.module.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
 import type { TrustedProxies } from './proxy/trusted-proxies.ts';
@@ -36,13 +36,6 @@ export interface GatewayOptions
    * refused unread.
    */
   readonly bodiesBytesMax?: number;
-  /** Undefined: it delivers no sinks. */
-  readonly sinks?: SinkDelivery | undefined;
-}
-
-export interface SinkDelivery {
-  readonly destinations: readonly string[];
-  start(stores: Stores, identity: GatewayIdentity): { stop(): Promise<void> };
 }
 
 export interface EtcdOptions {

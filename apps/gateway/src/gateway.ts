@@ -8,7 +8,7 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
 import type { EtcdServer } from './etcd/etcd-server.ts';
-import type { GatewayOptions, SinkDelivery } from './gateway-options.ts';
+import type { GatewayOptions } from './gateway-options.ts';
 import { GatewayModule } from './gateway.module.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
@@ -46,7 +46,6 @@ export class Gateway {
   readonly #sockets: WebSockets;
   readonly #openGateways: OpenGateways | undefined;
   #etcd: EtcdServer | undefined;
-  #delivery: ReturnType<SinkDelivery['start']> | undefined;
 
   private constructor(
     options: GatewayOptions,
@@ -124,9 +123,7 @@ export class Gateway {
       throw error;
     }
     this.#openGateways?.start();
-    this.#options.identity.mirror?.follower.start();
-    this.#options.identity.failover?.start();
-    this.#delivery = this.#options.sinks?.start(this.service.stores, this.service.identity);
+    for (const worker of this.#options.workers ?? []) worker.start(this.service);
     return this;
   }
 
@@ -148,9 +145,7 @@ export class Gateway {
       this.http.close(graceMs),
       this.#grpc.close(graceMs),
       this.#etcd?.close(graceMs),
-      this.#delivery?.stop(),
-      this.#options.identity.failover?.stop(),
-      this.#options.identity.mirror?.follower.stop(),
+      ...(this.#options.workers ?? []).toReversed().map((worker) => worker.stop()),
     ]);
     await this.service.close();
     await this.service.audit?.log.close();

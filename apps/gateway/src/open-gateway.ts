@@ -60,7 +60,7 @@ export interface OpenedGateway {
 export async function openGateway(start: ServiceStart, host: GatewayHost): Promise<OpenedGateway> {
   const { config, memory, log, shutdown } = start;
   const { metrics, imports = [] } = host;
-  const { cluster, group, gateway: name, incarnation, secret, lanes, clock, timers } = host.cluster;
+  const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
   const fault = mirrorFault(config) ?? failoverFault(config) ?? etcdFault(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
@@ -93,7 +93,9 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     : undefined;
   const sinks =
     config.sinkDestinations &&
-    (await (await import('../../../libs/features/src/sinks/worker/open-sinks.ts')).openSinks(start, host.cluster, { client, metrics }));
+    (await (
+      await import('@kvstore/features/sinks/worker')
+    ).openSinks(start, host.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
   const plain = plainAtGateway(
     config,
@@ -105,33 +107,17 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
-  const mirror =
+  const region =
     (config.follow ?? config.mirrorPeer) &&
-    (await import('../../../libs/features/src/regions/worker/open-region.ts')).openMirror(start, {
-      client,
-      gateway: name,
-      metrics,
-      health,
-      isProtected,
-    });
-  const failover =
-    mirror &&
-    config.failoverWitness &&
-    (await import('@kvstore/failover')).openFailover(config, {
-      client,
-      link: mirror.link,
-      hasActiveNamespaces: () => mirror.follower.active.documents.length > 0,
-      metrics,
-      clock,
-      timers,
-      log,
-    });
+    (await (
+      await import('@kvstore/features/regions/worker')
+    ).openRegion(start, host.cluster, { client, metrics, health, isProtected }));
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     client,
     access,
     audit,
-    sinks,
+    workers: [region, sinks?.worker].filter((worker) => worker !== undefined),
     tls,
     self,
     imports,
@@ -153,8 +139,6 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
       version,
       plainTraffic,
       ...host.identity,
-      ...(mirror && { mirror }),
-      ...(failover && { failover }),
     },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator,

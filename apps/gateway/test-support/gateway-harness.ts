@@ -2,23 +2,24 @@
  * A gateway over a `MemoryKvClient` on a free port, with helpers that check what every answer must
  * have.
  */
+import { connect } from 'node:net';
+import { MemoryBus } from '@kvstore/bus';
+import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import { type RegionParts, RegionWorker } from '@kvstore/features/regions/api';
+import type { SinkWorker } from '@kvstore/features/sinks/api';
+import { KvLogger } from '@kvstore/lifecycle/logs';
+import { MetricRegistry } from '@kvstore/metrics';
+import { ControlTransport, type HttpLimits, type Problem, Self } from '@kvstore/nest-kit';
+import { HealthRegistry } from '@kvstore/process';
 import {
   Access,
   type Authenticator,
-  type GatewayIdentity,
   NO_AUTHENTICATION,
   type RequestAudit,
   RequestMonitor,
 } from '@kvstore/service';
 import { nodeId } from '@kvstore/std';
-import { connect } from 'node:net';
-import { MemoryBus } from '@kvstore/bus';
-import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
-import { KvLogger } from '@kvstore/lifecycle/logs';
-import { MetricRegistry } from '@kvstore/metrics';
-import { ControlTransport, Self, type HttpLimits, type Problem } from '@kvstore/nest-kit';
-import { HealthRegistry } from '@kvstore/process';
-import type { GatewayOptions, SinkDelivery } from '../src/gateway-options.ts';
+import type { GatewayOptions } from '../src/gateway-options.ts';
 import { Gateway } from '../src/gateway.ts';
 import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
@@ -47,11 +48,11 @@ export class GatewayHarness {
   /** Set it before `start`. */
   audit: RequestAudit | undefined;
   /** Set it before `start`. */
-  sinks: SinkDelivery | undefined;
+  sinks: SinkWorker | undefined;
   /** Set it before `start`. */
-  mirror: GatewayIdentity['mirror'];
+  mirror: RegionParts['mirror'];
   /** Set it before `start`. */
-  failover: GatewayIdentity['failover'];
+  failover: RegionParts['failover'];
   /** Set it before `start`. */
   etcd: GatewayOptions['etcd'];
   #gateway: Gateway | undefined;
@@ -62,6 +63,7 @@ export class GatewayHarness {
     authenticator: Authenticator = NO_AUTHENTICATION,
   ): Promise<this> {
     this.client.access = this.access;
+    const region = this.mirror && new RegionWorker(this.mirror, this.failover);
     const gateway = await Gateway.create({
       host: '127.0.0.1',
       httpPort: 0,
@@ -74,8 +76,6 @@ export class GatewayHarness {
         gateway: 'gateway-1',
         version: '0.1.0',
         nats: () => null,
-        ...(this.mirror && { mirror: this.mirror }),
-        ...(this.failover && { failover: this.failover }),
         invite: async () => ({
           node: nodeId('node-2'),
           inviter: nodeId('node-1'),
@@ -88,7 +88,7 @@ export class GatewayHarness {
       tls: this.tls,
       proxies: this.proxies,
       audit: this.audit,
-      sinks: this.sinks,
+      workers: [region, this.sinks].filter((worker) => worker !== undefined),
       self: new Self('gateway', 'gateway-1'),
       control: testControl(this.log),
       metrics: this.metrics,

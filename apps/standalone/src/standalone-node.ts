@@ -5,15 +5,7 @@
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
-import {
-  clusterIdOf,
-  type Failure,
-  failure,
-  FrameCodec,
-  isUnusedStore,
-  newLocalTag,
-  SenderRole,
-} from '@kvstore/contract';
+import type { Config } from '@kvstore/config';
 import {
   Consensus,
   ConsensusControl,
@@ -21,8 +13,17 @@ import {
   observeConsensus,
   sequencerConfig,
 } from '@kvstore/consensus';
+import {
+  clusterIdOf,
+  failure,
+  type Failure,
+  FrameCodec,
+  isUnusedStore,
+  newLocalTag,
+  SenderRole,
+} from '@kvstore/contract';
+import { regionOf } from '@kvstore/features/regions/api';
 import { openGateway } from '@kvstore/gateway';
-import type { Config } from '@kvstore/config';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
@@ -33,6 +34,9 @@ import {
   BackupThread,
   clusterSecret,
   hasBackups,
+  logTornTail,
+  monitorDisk,
+  monitorFrames,
   type NodeContext,
   nodeIdOf,
   observeProcess,
@@ -41,19 +45,16 @@ import {
   serveMetrics,
   type ServiceStart,
   STANDALONE,
-  logTornTail,
-  monitorDisk,
-  monitorFrames,
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
 import { assert } from '@kvstore/std';
+import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
 import type { Alone } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
 import { obstacleTo } from './grow.ts';
 import { growAtExit, type Ports } from './member.ts';
 import { canRestart } from './replace-process.ts';
-import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
 
 const GROUP = 'g0';
 const GATEWAY = 'gateway-1';
@@ -119,7 +120,7 @@ export async function startStandalone(start: ServiceStart, alone: Alone): Promis
   await guard?.untilSafeToServe();
   if (config.follow !== undefined) {
     await untilReady(client);
-    await gateway.service.identity.mirror?.follower.prepareEdge();
+    await regionOf(gateway.service).mirror?.follower.prepareEdge();
   }
   await alone.onFounded?.();
   await gateway.listen();

@@ -3,6 +3,7 @@ import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Instances } from '@kvstore/std';
 import type { KeyMonitor } from './access/key-monitor.ts';
+import type { Stores } from './access/stores.ts';
 import type { WriteGate } from './access/write-gate.ts';
 import type { coreHandlers } from './operations/handlers.ts';
 import type {
@@ -15,6 +16,8 @@ import type {
 } from './operations/operation.ts';
 import type { TraitsByOperation } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
+import type { Relatives } from './status/store-identity.ts';
+import type { WatchExpiryLimit } from './watch/region-watch.ts';
 
 export interface ApiFeature extends StatusSource {
   readonly handlers: Partial<Handlers>;
@@ -34,6 +37,18 @@ export interface GatewayParts {
   readonly stopping: AbortSignal;
 }
 
+/** Background work of a feature. The gateway starts it once it listens, and stops it when it closes. */
+export interface FeatureWorker {
+  start(host: WorkerHost): void;
+  /** May be called without `start`. */
+  stop(): Promise<void>;
+}
+
+export interface WorkerHost {
+  readonly stores: Stores;
+  readonly featureState: Instances;
+}
+
 /** The wrappers are applied once for each route, so a feature that is off adds nothing to a call. */
 export interface ApiHooks {
   /** Handlers find these objects by their class, in `OperationContext.featureState`. */
@@ -42,6 +57,12 @@ export interface ApiHooks {
   readonly keyMonitor?: KeyMonitor;
   /** Only one feature may have this. The gate writes to `client`, and handlers find it like `state`. */
   openWriteGate?(client: KvClient): WriteGate;
+  /** Only one feature may have this. The requests of callers use it instead of `GatewayParts.client`. */
+  readonly callersClient?: KvClient | undefined;
+  /** Only one feature may have this. */
+  readonly relatives?: Relatives;
+  /** Only one feature may have this. */
+  readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
   /** Called after the gateway's last request has ended. */
   close?(): Promise<void>;
   /** Wraps the handler of each operation that our API declares. */

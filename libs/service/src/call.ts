@@ -43,7 +43,7 @@ import type {
   InputOf,
   OperationContext,
   OutputOf,
-  SinkContext,
+  GatewayContext,
 } from './operations/operation.ts';
 import { coreTraits, type OperationTraits } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
@@ -74,7 +74,7 @@ export interface CallsParts {
   readonly features: readonly ApiFeature[];
   readonly hooks: readonly ApiHooks[];
   readonly featureState: Instances;
-  readonly sinks: SinkContext;
+  readonly gateway: GatewayContext;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
   /** Undefined: there is no audit log. */
@@ -245,7 +245,7 @@ export class Calls {
   }
 
   #contextOf(call: Call, { caller, client, kv }: Store): OperationContext {
-    const { authenticator, identity, monitor, restoreAccess, sinks } = this.#parts;
+    const { authenticator, identity, monitor, restoreAccess, gateway } = this.#parts;
     return {
       call,
       caller,
@@ -259,7 +259,7 @@ export class Calls {
       restoreAccess,
       features: this.#parts.features,
       featureState: this.#parts.featureState,
-      sinks,
+      gateway,
     };
   }
 }

@@ -2,14 +2,15 @@
  * service: the public API without a protocol. It authenticates, authorizes, traces, runs and records
  * every call (`call.ts`), with one handler for each operation. It knows neither Nest nor HTTP.
  */
-export { activeHandlers } from '../../features/src/regions/api/active.ts';
-export { expiryLimitOfSinks } from '../../features/src/regions/api/expiry-limit.ts';
-export { failoverStatus } from '../../features/src/regions/api/failover-status.ts';
-export { checkingRetries, mirrorHandlers } from '../../features/src/regions/api/handlers.ts';
-export { refusalOfOwner } from '../../features/src/sinks/api/feed-access.ts';
-export { sinkHandlers } from '../../features/src/sinks/api/handlers.ts';
-export { encodeDocument, type Role, type User } from './access/access-document.ts';
+export {
+  decodeDocument,
+  encodeDocument,
+  NO_DOCUMENT,
+  type Role,
+  type User,
+} from './access/access-document.ts';
 export { Access } from './access/access.ts';
+export { GuardedClient } from './access/guarded-client.ts';
 export { initialRules } from './access/initial-rules.ts';
 export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/key-monitor.ts';
 export { keysWithPrefix } from './access/key-range.ts';
@@ -17,7 +18,14 @@ export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/need.ts';
 export { Stores } from './access/stores.ts';
 export type { WriteGate } from './access/write-gate.ts';
-export type { ApiFeature, ApiHooks, GatewayParts, HandlingAll } from './api-feature.ts';
+export type {
+  ApiFeature,
+  ApiHooks,
+  FeatureWorker,
+  GatewayParts,
+  HandlingAll,
+  WorkerHost,
+} from './api-feature.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
 export { KEYS_MAX, objectOf, type Subject } from './audit/subject.ts';
@@ -70,7 +78,7 @@ export {
 } from './messages.ts';
 export { observeClient } from './monitoring/client-metrics.ts';
 export { openRequestMonitor } from './monitoring/open-monitor.ts';
-export { WAIT } from './monitoring/operation-kinds.ts';
+export { ADMINISTRATIVE, WAIT } from './monitoring/operation-kinds.ts';
 export { clientAddressOf, RequestLog } from './monitoring/request-log.ts';
 export {
   type OperationMonitor,
@@ -98,6 +106,7 @@ export type {
   Endpoint,
   GetInput,
   Handler,
+  HandlerName,
   Handlers,
   InputOf,
   OperationContext,
@@ -132,6 +141,7 @@ export {
   sizeOf,
 } from './values/value-parts.ts';
 export { isOutage } from './watch/outage.ts';
+export type { WatchExpiryLimit } from './watch/region-watch.ts';
 export {
   asJson,
   asMessage,
@@ -142,6 +152,6 @@ export {
   messageOf,
 } from './watch/shown-revision.ts';
 export type { WatchOutput } from './watch/watch-output.ts';
-export type { WatchCall } from './watch/watch-target.ts';
+export { watchBoundOf, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';

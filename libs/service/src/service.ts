@@ -4,11 +4,10 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
-import type { ApiHooks } from './api-feature.ts';
+import type { ApiHooks, FeatureWorker } from './api-feature.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
-import { expiryLimitOfWatches } from '../../features/src/regions/api/expiry-limit.ts';
 import { observeValues } from './monitoring/client-metrics.ts';
 import { clusterTracer } from './monitoring/cluster-spans.ts';
 import type { RequestMonitor } from './monitoring/request-monitor.ts';
@@ -21,11 +20,9 @@ export interface ServiceParts
     RestoreAccessParts,
     Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
   readonly client: KvClient & FeedSource;
-  /** Undefined: sinks have no destinations here. */
-  readonly sinks?: { readonly destinations: readonly string[] } | undefined;
   readonly metrics: MetricRegistry;
-  /** Objects of the features' background work that their handlers need. See `ApiHooks.state`. */
-  readonly workers?: readonly object[];
+  /** Handlers find them by their class, like `ApiHooks.state`. */
+  readonly workers?: readonly FeatureWorker[];
 }
 
 export class Service {
@@ -39,6 +36,7 @@ export class Service {
   readonly monitor: RequestMonitor;
   /** For requests that a protocol refuses before they become calls. */
   readonly audit: RequestAudit | undefined;
+  readonly featureState: Instances;
   readonly #hooks: readonly ApiHooks[];
   readonly #stop = new AbortController();
 
@@ -54,32 +52,37 @@ export class Service {
       stopping: this.#stop.signal,
     };
     const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
-    const callersClient = identity.failover?.client ?? client;
-    const gates = hooks.flatMap((each) => each.openWriteGate?.(callersClient) ?? []);
-    const keyMonitors = hooks.flatMap((each) => each.keyMonitor ?? []);
-    assert(gates.length <= 1 && keyMonitors.length <= 1, 'two features use the same port');
+    const callersClient = soleHook(hooks, 'callersClient') ?? client;
+    const gate = soleHook(hooks, 'openWriteGate')?.(callersClient);
     const states = hooks.flatMap(({ state }) => state ?? []);
-    const featureState = new Instances([...workers, ...gates, ...states]);
+    if (gate !== undefined) states.push(gate);
+    const featureState = new Instances([...workers, ...states]);
+    this.featureState = featureState;
     this.#hooks = hooks;
     this.identity = identity;
-    this.storeIdentity = new StoreIdentity(client, identity.mirror?.follower);
+    this.storeIdentity = new StoreIdentity(client, soleHook(hooks, 'relatives'));
     this.monitor = monitor;
     this.audit = parts.audit;
     this.kv = new KvApi(client);
-    this.stores = new Stores(callersClient, this.kv, access, gates[0], keyMonitors[0]);
+    this.stores = new Stores(callersClient, this.kv, access, gate, soleHook(hooks, 'keyMonitor'));
     this.watches = new Watches(
       this.stores,
       this.storeIdentity,
       authenticator,
       metrics,
       parts.audit,
-      expiryLimitOfWatches(identity),
+      soleHook(hooks, 'watchExpiryLimit'),
     );
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;
-    const destinations = parts.sinks?.destinations ?? [];
-    const sinks = { client, stores, destinations, stopping: this.#stop.signal };
-    this.calls = new Calls({ ...parts, stores, restoreAccess, hooks, featureState, sinks });
+    this.calls = new Calls({
+      ...parts,
+      stores,
+      restoreAccess,
+      hooks,
+      featureState,
+      gateway: { client, stores, stopping: this.#stop.signal },
+    });
     observeValues(metrics, this.kv.values, identity.gateway);
   }
 
@@ -93,4 +96,13 @@ export class Service {
   async close(): Promise<void> {
     for (const each of this.#hooks) await each.close?.();
   }
+}
+
+function soleHook<Name extends keyof ApiHooks>(
+  hooks: readonly ApiHooks[],
+  name: Name,
+): ApiHooks[Name] | undefined {
+  const providers = hooks.filter((each) => each[name] !== undefined);
+  assert(providers.length <= 1, `two features have the hook ${name}`);
+  return providers[0]?.[name];
 }

@@ -1,5 +1,4 @@
 /** Sinks of a whole gateway with users: a webhook that misbehaves, owners who lose their rights, and readers that pull. */
-import 'reflect-metadata';
 import { createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
@@ -7,11 +6,13 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { eventOf, refusalOfOwner } from '@kvstore/service';
-import { configuredDestinations, Dispatcher } from '@kvstore/sinks';
+import { refusalOfOwner, SinkWorker } from '@kvstore/features/sinks/api';
+import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
+import { eventOf } from '@kvstore/service';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+import 'reflect-metadata';
 
 interface CloudEvent {
   readonly id: string;
@@ -79,9 +80,9 @@ beforeAll(async () => {
     waits.add(ms);
     return realTimers.after(ms / 20, callback);
   };
-  gateway.sinks = {
-    destinations: ['hook'],
-    start: (stores) =>
+  gateway.sinks = new SinkWorker(
+    ['hook'],
+    ({ stores }) =>
       new Dispatcher({
         gateway: 'gateway-1',
         cluster: 'dev',
@@ -94,7 +95,7 @@ beforeAll(async () => {
         show: eventOf,
         refusalOf: (sink) => refusalOfOwner(stores, sink),
       }),
-  };
+  );
   await gateway.start({}, [], userAuthenticator(gateway, { password: async () => true }));
   admin = as('admin');
   for (const [role, permissions] of Object.entries(ROLES)) {

@@ -1,13 +1,13 @@
 /** Stores in memory behind real gateways, each of which reaches its peer through a proxy. */
 import { LINEARIZABLE, type WriteResult } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
+import { addMirrorCheck, Follower, type MirrorLink, Peer } from '@kvstore/features/regions/worker';
+import { SinkWorker } from '@kvstore/features/sinks/api';
 import { MetricRegistry } from '@kvstore/metrics';
-import { Follower, type MirrorLink, Peer } from '@kvstore/mirrors';
 import { type Caller, NO_AUTHENTICATION } from '@kvstore/service';
 import type { Change, Query, ResultOf, WriteRequest } from '@kvstore/state-machine';
 import { crc32c, decodeUtf8 } from '@kvstore/std';
 import { changes, TcpProxy } from '@kvstore/testing';
-import { addMirrorCheck } from '../../../../libs/features/src/regions/worker/open-region.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { Witness } from './witness.test-support.ts';
 
@@ -50,7 +50,7 @@ export class Region {
       secret: new Uint8Array(32),
     };
     const delivery = { stop: () => Promise.resolve() };
-    this.harness.sinks = { destinations: this.destinations, start: () => delivery };
+    this.harness.sinks = new SinkWorker(this.destinations, () => delivery);
     this.harness.mirror = { link: this.#link, follower: this.#follower };
     addMirrorCheck(this.harness.health, this.harness.mirror);
   }

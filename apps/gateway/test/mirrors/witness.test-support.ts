@@ -1,7 +1,6 @@
 /** A witness, and the failover of two regions. Their clock and their rounds move only when the test says so. */
 import type { Config } from '@kvstore/config';
-import { type Failover, openFailover } from '@kvstore/failover';
-import type { MirrorLink } from '@kvstore/mirrors';
+import { type Failover, loadFailover, type MirrorLink } from '@kvstore/features/regions/worker';
 import type { Timers } from '@kvstore/std';
 import { realTimers, TcpProxy } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -23,6 +22,7 @@ export class Witness {
   #nowMs = 0;
 
   async failoverOf(region: GatewayHarness, link: MirrorLink): Promise<Failover> {
+    const { openFailover } = await loadFailover();
     const proxy = await TcpProxy.start(this.harness.gateway.httpPort);
     const member: Member = { proxy, idle: Promise.withResolvers() };
     this.#members.set(region, member);

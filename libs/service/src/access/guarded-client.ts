@@ -55,7 +55,7 @@ import {
   needsOfInit,
   needsOfMembers,
   needsOfQuery,
-  needsOfSinks,
+  needsOfClusterWrite,
   needsOfStatus,
   needsOfWatch,
   needsOfWrite,
@@ -145,9 +145,9 @@ export class GuardedClient implements KvClient {
     return this.#judge(needsOfQuery, query);
   }
 
-  /** Whether it may change sinks. */
-  refusalOfSinks(timeoutMs: number): Promise<Failure | undefined> {
-    return this.#judgeNow(needsOfSinks, undefined, timeoutMs);
+  /** Checks the permission `cluster:write`. */
+  refusalOfClusterWrite(timeoutMs: number): Promise<Failure | undefined> {
+    return this.#judgeNow(needsOfClusterWrite, undefined, timeoutMs);
   }
 
   /** For what is answered only to those who have these permissions, but needs no command or query. */

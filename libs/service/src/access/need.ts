@@ -259,7 +259,7 @@ export function needsOfBackups(request: BackupRequest): readonly Need[] {
   return [backups, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }
 
-export function needsOfSinks(): readonly Need[] {
+export function needsOfClusterWrite(): readonly Need[] {
   return [CLUSTER_WRITE];
 }
 

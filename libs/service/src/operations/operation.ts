@@ -61,13 +61,12 @@ export interface WholeListing {
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
-export interface SinkContext {
+/** What belongs to the whole gateway, whoever the caller is. */
+export interface GatewayContext {
   /** Without access checks. A handler first asks the client of its caller. */
   readonly client: KvClient & FeedSource;
-  /** For the permissions of a sink's owner. */
+  /** Checks the permissions of a principal other than the caller. */
   readonly stores: Stores;
-  /** The names of `sinks.destinations`. */
-  readonly destinations: readonly string[];
   /** Aborts when the gateway stops. */
   readonly stopping: AbortSignal;
 }
@@ -86,7 +85,7 @@ export interface OperationContext extends Store {
   readonly features: readonly StatusSource[];
   /** What the features keep for this gateway. */
   readonly featureState: Instances;
-  readonly sinks: SinkContext;
+  readonly gateway: GatewayContext;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
 }

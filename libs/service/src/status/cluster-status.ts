@@ -3,11 +3,14 @@
  * is null.
  */
 import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
-import type { Failover } from '@kvstore/failover';
-import type { Follower, MirrorLink } from '@kvstore/mirrors';
+import type {
+  ClusterStatus,
+  Failure,
+  GroupStatus,
+  MemberStatus,
+  NatsAnswer,
+} from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
-import type { Failure } from '@kvstore/contract';
-import type { ClusterStatus, GroupStatus, MemberStatus, NatsAnswer } from '@kvstore/contract';
 import { capacityStatus } from './capacity-status.ts';
 
 export interface GatewayIdentity {
@@ -23,10 +26,6 @@ export interface GatewayIdentity {
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Absent: the nodes are not joined directly. */
   readonly addresses?: () => Promise<NodeAddresses>;
-  /** Absent: it knows no other store. */
-  readonly mirror?: { readonly link: MirrorLink; readonly follower: Follower };
-  /** Absent: it has no witness. */
-  readonly failover?: Failover;
   /** Absent: this process cannot let other nodes in. */
   readonly invite?: () => Promise<Invitation | Failure>;
   /** Absent: the backup service is no part of the nodes of this cluster. */

@@ -10,7 +10,6 @@
  */
 import type { FeedSource } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
-import type { Follower } from '@kvstore/mirrors';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
@@ -20,19 +19,23 @@ const ID = /^[\da-f]{13}$/;
 const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
 
 type Cluster = Pick<FeedSource, 'clusterTag'>;
-type Relatives = Pick<Follower, 'relatedStores'>;
+
+export interface Relatives {
+  /** The ids of the stores that exchange keys with this one. Undefined: not known yet. */
+  readonly relatedStores: readonly string[] | undefined;
+}
 
 export class StoreIdentity {
   readonly #cluster: Cluster;
-  readonly #mirror: Relatives | undefined;
+  readonly #relatives: Relatives | undefined;
   /** The last accepted header. Clients repeat theirs, so most requests cost two comparisons. */
   #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
   /** Watches ask for the id with each change. */
   #own: { readonly id: string; readonly clusterTag: number } | undefined;
 
-  constructor(cluster: Cluster, mirror: Relatives | undefined) {
+  constructor(cluster: Cluster, relatives: Relatives | undefined) {
     this.#cluster = cluster;
-    this.#mirror = mirror;
+    this.#relatives = relatives;
   }
 
   /** Undefined: not known yet. It changes if a gateway without a disk follows a new cluster. */
@@ -46,7 +49,7 @@ export class StoreIdentity {
   /** Its own id, then those of its relatives, separated by commas. Undefined: not known yet. */
   get ids(): string | undefined {
     const { clusterTag } = this.#cluster;
-    const related = this.#mirror === undefined ? [] : this.#mirror.relatedStores;
+    const related = this.#relatives === undefined ? [] : this.#relatives.relatedStores;
     if (clusterTag === undefined || related === undefined) return undefined;
     return [idOf(clusterTag), ...related].join(',');
   }

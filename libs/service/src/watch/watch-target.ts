@@ -58,16 +58,16 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const selectors = [key !== '', prefix !== '', isRange].filter(Boolean);
   if (selectors.length > 1) refuse(ONE_RANGE);
   if (isRange) {
-    const to = end === '' ? undefined : boundOf('end', end);
-    return { namespace, kind: 'range', from: boundOf('start', start), to };
+    const to = end === '' ? undefined : watchBoundOf('end', end);
+    return { namespace, kind: 'range', from: watchBoundOf('start', start), to };
   }
-  if (key === '') return { namespace, kind: 'prefix', prefix: boundOf('prefix', prefix) };
+  if (key === '') return { namespace, kind: 'prefix', prefix: watchBoundOf('prefix', prefix) };
   const bytes = bytesOf(key);
   orThrow(checkKey(bytes));
   return { namespace, kind: 'key', key: bytes };
 }
 
-export function boundOf(name: string, text: string): Uint8Array {
+export function watchBoundOf(name: string, text: string): Uint8Array {
   const bytes = bytesOf(text);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(

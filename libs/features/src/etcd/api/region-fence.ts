@@ -7,20 +7,21 @@
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, orThrow } from '@kvstore/contract';
-import type { GatewayIdentity, OperationContext } from '@kvstore/service';
+import type { OperationContext } from '@kvstore/service';
+import { regionOf, type RegionParts } from '../../regions/api/region-worker.ts';
 import { raise } from './errors.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
 /** Why streams are refused, by the role as it was read less than a second ago. */
-export function regionRefusal({ mirror, failover }: GatewayIdentity): Failure | undefined {
+export function regionRefusal({ mirror, failover }: RegionParts): Failure | undefined {
   return failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
 }
 
 /** Why the port is unhealthy, by the same role. */
-export function regionProblem(identity: GatewayIdentity): string | undefined {
-  const isStandby = identity.mirror?.follower.state?.role === 'standby';
-  return regionRefusal(identity)?.detail ?? (isStandby ? STANDBY : undefined);
+export function regionProblem(region: RegionParts): string | undefined {
+  const isStandby = region.mirror?.follower.state?.role === 'standby';
+  return regionRefusal(region)?.detail ?? (isStandby ? STANDBY : undefined);
 }
 
 /** For a linearizable read. The role is read beside it, so no read succeeds that begins after a demotion. */
@@ -28,10 +29,10 @@ export function ifCurrent<Result>(
   context: OperationContext,
   read: Promise<Result>,
 ): Promise<Result> {
-  const { identity, sinks, timeoutMs } = context;
-  const { mirror } = identity;
+  const { gateway, timeoutMs } = context;
+  const { mirror } = regionOf(context);
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
-  const role = sinks.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
+  const role = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
   return Promise.all([read, role]).then(([result, answer]) => {
     const state = orThrow(answer).result;
     const refusal = refusalFor(

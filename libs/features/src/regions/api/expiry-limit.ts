@@ -2,13 +2,13 @@
  * Up to which revision a region may report expiries. One that was replaced still expires its keys, although they may
  * have got a longer time to live at its successor. `undefined` means that this is not known yet.
  */
-import type { ExpiryLimit } from '@kvstore/sinks';
+import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
-import type { GatewayIdentity } from '../../../../service/src/status/cluster-status.ts';
-import type { WatchExpiryLimit } from '../../../../service/src/watch/region-watch.ts';
+import type { ExpiryLimit } from '../../sinks/worker/feed.ts';
+import type { RegionParts } from './region-worker.ts';
 
 /** At a demoted store, sinks get the expiries that the other region has copied. */
-export function expiryLimitOfSinks({ mirror, failover }: GatewayIdentity): ExpiryLimit {
+export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLimit {
   return async (state) => {
     if (mirror === undefined) return Infinity;
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
@@ -24,7 +24,7 @@ export function expiryLimitOfSinks({ mirror, failover }: GatewayIdentity): Expir
 export function expiryLimitOfWatches({
   mirror,
   failover,
-}: GatewayIdentity): WatchExpiryLimit | undefined {
+}: RegionParts): WatchExpiryLimit | undefined {
   if (mirror === undefined || mirror.link.edge !== undefined || failover !== undefined)
     return undefined;
   return () => {

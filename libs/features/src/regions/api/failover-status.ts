@@ -1,9 +1,12 @@
-import type { Handler } from '../../../../service/src/operations/operation.ts';
+/** `FailoverStatus`: what a gateway reports to operators and to the other region. */
+import type { Handler } from '@kvstore/service';
+import { regionOf } from './region-worker.ts';
 
-export const failoverStatus: Handler<'FailoverStatus'> = async (_request, { client, identity }) => {
+export const failoverStatus: Handler<'FailoverStatus'> = async (_request, context) => {
+  const { client } = context;
   // Why before and after: the read brings this gateway the present access rules.
   const refusal = await client.refusalOfQuery({ kind: 'mirror' });
   if (refusal !== undefined) return refusal;
-  const report = (await identity.failover?.report()) ?? { enabled: false };
+  const report = (await regionOf(context).failover?.report()) ?? { enabled: false };
   return (await client.refusalOfQuery({ kind: 'mirror' })) ?? report;
 };

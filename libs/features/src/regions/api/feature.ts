@@ -1,25 +1,30 @@
 /** Mirrors, failover and active-active namespaces in the public API. */
-import {
-  activeHandlers,
-  type ApiFeature,
-  type ApiHooks,
-  checkingRetries,
-  failoverStatus,
-  mirrorHandlers,
-} from '@kvstore/service';
+import type { ApiFeature, ApiHooks } from '@kvstore/service';
+import { expiryLimitOfWatches } from './expiry-limit.ts';
+import { failoverStatus } from './failover-status.ts';
+import { activeHandlers, checkingRetries, mirrorHandlers } from './handlers.ts';
+import { regionOf, RegionWorker } from './region-worker.ts';
 
 export const regionsApi = {
   handlers: { ...mirrorHandlers, ...activeHandlers, FailoverStatus: failoverStatus },
   // Every gateway of the other region asks for it once a second.
   traits: { FailoverStatus: { audit: { isRoutine: true } } },
-  status: (_nodes, { identity }) => ({
-    mirror: identity.mirror?.follower.document ?? null,
-    failover: identity.failover?.summary ?? null,
-    active: identity.mirror?.follower.active.documents ?? [],
-  }),
-  open({ identity: { mirror } }): ApiHooks {
-    if (mirror === undefined) return {};
+  status(_nodes, context) {
+    const { mirror, failover } = regionOf(context);
     return {
+      mirror: mirror?.follower.document ?? null,
+      failover: failover?.summary ?? null,
+      active: mirror?.follower.active.documents ?? [],
+    };
+  },
+  open({ workers }): ApiHooks {
+    const region = workers.find(RegionWorker);
+    if (region === undefined) return {};
+    const { mirror, failover } = region;
+    return {
+      callersClient: failover?.client,
+      relatives: mirror.follower,
+      watchExpiryLimit: expiryLimitOfWatches(region),
       wrapHandler: checkingRetries,
       wrapEndpoint: (endpoint) => (call) => {
         const { ageMs } = mirror.follower;

@@ -1,6 +1,5 @@
-/** The operations of mirrors. Their code is loaded with the first request. */
-import { ADMINISTRATIVE } from '../../../../service/src/monitoring/operation-kinds.ts';
-import type { Handler, HandlerName, Handlers } from '../../../../service/src/operations/operation.ts';
+/** The operations of mirrors and active-active namespaces. Their code is loaded with the first request. */
+import { ADMINISTRATIVE, type Handler, type HandlerName, type Handlers } from '@kvstore/service';
 
 const mirrors = () => import('./mirror-handlers.ts');
 
@@ -12,7 +11,16 @@ export const mirrorHandlers = {
   MirrorRead: async (...call) => (await mirrors()).read(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Mirror${string}`>>;
 
-/** Administrative operations say what shall be so, and may be repeated anywhere. */
+const active = () => import('./active-handlers.ts');
+
+export const activeHandlers = {
+  ActiveAdd: async (...call) => (await active()).add(...call),
+  ActiveList: async (...call) => (await active()).list(...call),
+  ActiveRemove: async (...call) => (await active()).remove(...call),
+  ActiveRead: async (...call) => (await active()).read(...call),
+} satisfies Pick<Handlers, Extract<keyof Handlers, `Active${string}`>>;
+
+/** Administrative operations are idempotent, so they may be retried in either region. */
 export function checkingRetries<Name extends HandlerName>(
   name: Name,
   handler: Handler<Name>,

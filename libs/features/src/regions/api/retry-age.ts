@@ -6,26 +6,27 @@
  * in the copy, so it is safe. That needs no common clock, and works behind a load balancer.
  */
 import { type Failure, failure } from '@kvstore/contract';
-import { mirrorState } from '@kvstore/mirrors';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
+import type { OperationContext } from '@kvstore/service';
+import { mirrorState } from '../worker/mirror/roles.ts';
+import { regionOf } from './region-worker.ts';
 
 /** For the time that the retry itself was on its way. */
 const MARGIN_MS = 10_000;
 
 export async function refusalOfRetry(
   age: string,
-  { identity, sinks, timeoutMs }: OperationContext,
+  context: OperationContext,
 ): Promise<Failure | undefined> {
   if (!/^\d{1,12}$/.test(age)) {
     return failure('INVALID_ARGUMENT', 'KV-Retry-Age is not a whole number of milliseconds.');
   }
-  const state = await mirrorState(sinks.client, timeoutMs);
+  const state = await mirrorState(context.gateway.client, context.timeoutMs);
   if ('code' in state) return state;
   if (state.source === '') return undefined;
   // Why here: the store may be promoted before it would refuse the write itself.
   if (state.role !== 'primary')
     return failure('NOT_PRIMARY', 'Nothing was changed: this store is a mirror.');
-  const primaryMs = identity.mirror?.follower.msInRole(state) ?? 0;
+  const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;
   if (primaryMs > Number(age) + MARGIN_MS) return undefined;
   const detail =
     'This region became the primary at about the time of the first try, which may have been applied in the other one. It is not applied again: read the key to find out.';

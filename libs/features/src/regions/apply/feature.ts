@@ -4,6 +4,7 @@ import { applyActiveAction } from './active/active-active.ts';
 import { runActiveQuery } from './active/active-query.ts';
 import { ActiveTable } from './active/active-table.ts';
 import { refusedAsActive } from './active/refusals.ts';
+import { FAILOVER_KIND, REGION_PEER } from './local-kinds.ts';
 import { applyMirrorStep } from './mirror/mirror-apply.ts';
 import { applyMirrorControl, become } from './mirror/mirror-control.ts';
 import { MirrorTable } from './mirror/mirror-table.ts';
@@ -11,8 +12,8 @@ import { refusedByRole } from './mirror/read-only.ts';
 
 export const regions: ApplyFeature = {
   definitionKinds: [
-    opaqueKind('region-peer', { isCopied: false }),
-    opaqueKind('region-failover', { isCopied: false }),
+    opaqueKind(REGION_PEER, { isCopied: false }),
+    opaqueKind(FAILOVER_KIND, { isCopied: false }),
   ],
   open(keyspace, store, state) {
     const mirror = new MirrorTable(store, state);

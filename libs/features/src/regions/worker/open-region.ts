@@ -1,16 +1,14 @@
 /** A gateway's part in a mirror. This module is loaded only if it has `follow` or `mirror.peer`. */
-import type { ClusterClient } from '@kvstore/cluster-client';
+import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { Follower, openLink } from '@kvstore/mirrors';
 import type { HealthRegistry, ServiceStart } from '@kvstore/process';
-import type { GatewayIdentity } from '@kvstore/service';
-
-type Mirror = NonNullable<GatewayIdentity['mirror']>;
+import { type OpenMirror, RegionWorker } from '../api/region-worker.ts';
+import { Follower } from './mirror/follower.ts';
+import { openLink } from './mirror/link.ts';
 
 interface Parts {
   readonly client: ClusterClient;
-  readonly gateway: string;
   readonly metrics: MetricRegistry;
   readonly health: HealthRegistry;
   /** By its configuration, every request needs credentials. */
@@ -18,10 +16,11 @@ interface Parts {
 }
 
 /** Throws `StartError`. The other store is not contacted before the gateway listens. */
-export function openMirror(
+export async function openRegion(
   { config, log }: ServiceStart,
-  { health, isProtected, ...parts }: Parts,
-): Mirror {
+  { gateway, clock, timers }: ClusterClientOptions,
+  { client, metrics, health, isProtected }: Parts,
+): Promise<RegionWorker> {
   const link = openLink(config, log);
   // Why by the credentials: an edge has to start while its source cannot be asked.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
@@ -32,17 +31,33 @@ export function openMirror(
     );
   }
   const follower = new Follower({
-    ...parts,
+    client,
+    gateway,
+    metrics,
     link,
     log,
     hasWitness: config.failoverWitness !== undefined,
   });
   const mirror = { link, follower };
   addMirrorCheck(health, mirror);
-  return mirror;
+  if (config.failoverWitness === undefined) return new RegionWorker(mirror, undefined);
+  const { openFailover } = await loadFailover();
+  const failover = openFailover(config, {
+    client,
+    link,
+    hasActiveNamespaces: () => follower.active.documents.length > 0,
+    metrics,
+    clock,
+    timers,
+    log,
+  });
+  return new RegionWorker(mirror, failover);
 }
 
-export function addMirrorCheck(health: HealthRegistry, mirror: Mirror): void {
+/** Only a gateway with a witness loads this code. */
+export const loadFailover = () => import('./failover/open-failover.ts');
+
+export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void {
   if (mirror.link.edge !== undefined) health.addReadiness('mirror', () => mirror.follower.notReady);
   // Why no readiness: the regions must reach each other through their load balancers.
   else health.addNote('mirror', () => mirror.follower.notUsable ?? mirror.follower.twoPrimaries);

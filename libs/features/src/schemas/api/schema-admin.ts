@@ -9,7 +9,6 @@ import {
   orThrow,
   refuse,
 } from '@kvstore/contract';
-import { heldCursor } from '@kvstore/mirrors';
 import {
   type Handler,
   knownNamespace,
@@ -18,6 +17,7 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
+import { heldCursor } from '../../regions/worker/source/hold.ts';
 import { SCHEMA_KIND } from '../apply/schema-digests.ts';
 import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 import { SchemaGate } from './schema-gate.ts';
@@ -169,13 +169,13 @@ export async function vetted(
 async function warningsOfChange(
   before: SchemaVersion | undefined,
   next: SchemaVersion,
-  { sinks }: OperationContext,
+  { gateway }: OperationContext,
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(NONE_STAYS);
   const raisesDialect = next.dialect > (before?.dialect ?? 1);
-  if (raisesDialect && (await heldCursor(sinks.client)) !== undefined) {
+  if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
     warnings.push(STOPS_OLD_STANDBYS);
   }
   return warnings;

@@ -9,27 +9,18 @@ import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
-  clusterOf,
-  type Cursor,
-  cursorAfter,
-  cursorText,
-  decodeSink,
-  Feed,
-  type FeedEvent,
-  hasGap,
-  isAhead,
-  isInSnapshot,
-  type Page,
-  PULL,
-  resynced,
-  type Sink,
-} from '@kvstore/sinks';
+  eventOf,
+  type Handler,
+  type OperationContext,
+  refuseField,
+  TimeLeft,
+} from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
-import { refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
-import { eventOf } from '../../../../service/src/watch/shown-revision.ts';
+import { regionOf } from '../../regions/api/region-worker.ts';
+import { type Cursor, cursorAfter, cursorText, isAhead, isInSnapshot } from '../worker/cursor.ts';
+import { clusterOf, Feed, type FeedEvent, type Page } from '../worker/feed.ts';
+import { decodeSink, hasGap, PULL, resynced, type Sink } from '../worker/sink.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
 import { recordRead } from './last-read.ts';
 import { compacted, fail, noSink, rangeOf, SinkRequest } from './sink-request.ts';
@@ -45,13 +36,13 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
   if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
   if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
-  const { client, sinks, call, timeoutMs } = context;
+  const { client, gateway, call, timeoutMs } = context;
   const steps = new SinkRequest(context);
   const wait = new TimeLeft(seconds * 1_000);
   const sink = name === '' ? undefined : await pullSink(request, steps, context);
   const range = sink?.settings ?? rangeOf(request);
   const present = await steps.present(range);
-  const ofOwner = sink && refusalOfOwner(sinks.stores, sink);
+  const ofOwner = sink && refusalOfOwner(gateway.stores, sink);
   const refusal = async () => (await client.refusalOfQuery(presentQuery(range))) ?? ofOwner?.();
   orThrow(await refusal());
   let from = after === '' ? undefined : steps.cursor(after, present);
@@ -59,11 +50,11 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   if (sink !== undefined) ({ from, run } = await acknowledge(name, from, steps));
 
   const parts = {
-    client: sinks.client,
+    client: gateway.client,
     show: eventOf,
     clock: systemClock,
     timers: systemTimers,
-    expiryLimit: sink && expiryLimitOfSinks(context.identity),
+    expiryLimit: sink && expiryLimitOfSinks(regionOf(context)),
   };
   const feed = new Feed(parts, range, refusal, run);
   let page: Page = { events: [], next: from ?? cursorAfter(present) };
@@ -74,13 +65,13 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     page = orThrow(await feed.read(page.next, limit || LIMIT_MAX));
     // Only the cursor at the end of a snapshot acknowledges it, so the reader has to get that one.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
-    if (call.hasLeft() || sinks.stopping.aborted) break;
+    if (call.hasLeft() || gateway.stopping.aborted) break;
     isLate = steps.leftMs < timeoutMs / 2;
   }
   const isDrained = sink !== undefined && page.events.length === 0 && !isBehind();
-  if (isDrained && (await context.identity.mirror?.follower.isReplaced()))
+  if (isDrained && (await regionOf(context).mirror?.follower.isReplaced()))
     fail('NOT_PRIMARY', MOVED);
-  const next = cursorText(clusterOf(sinks.client), page.next);
+  const next = cursorText(clusterOf(gateway.client), page.next);
   const [first] = page.events;
   const events = request.large_value && first ? [await withValue(first, context)] : page.events;
   return { changes: events, next, more: isBehind() };
@@ -89,7 +80,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
 /** It also reads keys that are not UTF-8, which no other request can name. The feed has checked the permissions. */
 async function withValue(
   event: FeedEvent,
-  { sinks, kv, timeoutMs }: OperationContext,
+  { gateway, kv, timeoutMs }: OperationContext,
 ): Promise<FeedEvent> {
   const { omitted_bytes: omitted, ...others } = event;
   if (!omitted) return event;
@@ -98,7 +89,7 @@ async function withValue(
   // Why that of the id: in a snapshot, `mod_revision` may be older than the history.
   const atRevision = Number(id.split(':')[1]) as Revision;
   const found = orThrow(
-    await sinks.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
+    await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
   );
   if (found.kind !== 'found') return event;
   const { value, release } = orThrow(await kv.wholeValueOf(found, timeoutMs));
@@ -114,7 +105,7 @@ async function pullSink(
   if (namespace || prefix) refuseField('sink has its own namespace and prefix: give no others');
   const found = await steps.find(name);
   const sink = found && decodeSink(found);
-  const denied = await client.refusalOfSinks(steps.leftMs);
+  const denied = await client.refusalOfClusterWrite(steps.leftMs);
   const isReader =
     denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
   if (!isReader) orThrow(denied);

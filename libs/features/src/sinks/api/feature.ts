@@ -1,6 +1,16 @@
-/** The change feed and sinks in the public API. */
-import { type ApiFeature, sinkHandlers } from '@kvstore/service';
+/** The change feed and sinks in the public API. Their code is loaded with the first request. */
+import type { ApiFeature, Handlers } from '@kvstore/service';
 
-export const sinksApi = {
-  handlers: sinkHandlers,
-} satisfies ApiFeature;
+const admin = () => import('./sink-admin.ts');
+
+const handlers = {
+  Changes: async (...call) => (await import('./changes.ts')).changes(...call),
+  SinkAdd: async (...call) => (await admin()).add(...call),
+  SinkGet: async (...call) => (await admin()).get(...call),
+  SinkList: async (...call) => (await admin()).list(...call),
+  SinkPause: async (...call) => (await admin()).pause(...call),
+  SinkResume: async (...call) => (await admin()).resume(...call),
+  SinkRemove: async (...call) => (await admin()).remove(...call),
+} satisfies Pick<Handlers, 'Changes' | Extract<keyof Handlers, `Sink${string}`>>;
+
+export const sinksApi = { handlers } satisfies ApiFeature;

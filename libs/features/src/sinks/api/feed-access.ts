@@ -1,10 +1,8 @@
 /** Who may read a feed: one who may list and read its whole range. Nothing is ever left out in silence. */
-import type { FeedRange, Refusal, Sink } from '@kvstore/sinks';
+import { type Caller, type GuardedClient, keysWithPrefix, type Stores } from '@kvstore/service';
 import type { ChangesQuery } from '@kvstore/state-machine';
-import type { GuardedClient } from '../../../../service/src/access/guarded-client.ts';
-import { keysWithPrefix } from '../../../../service/src/access/key-range.ts';
-import type { Stores } from '../../../../service/src/access/stores.ts';
-import type { Caller } from '../../../../service/src/auth/authenticator.ts';
+import type { FeedRange, Refusal } from '../worker/feed.ts';
+import type { Sink } from '../worker/sink.ts';
 
 /** It answers with the present revision. */
 export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {

@@ -2,8 +2,8 @@
  * Whether a pull sink has a reader. Its cursor cannot tell, because it also stands still while nothing is
  * written. So the time of a read is stored with the sink, at most once a minute.
  */
-import { decodeSink, encodeSink, PULL, type Sink } from '@kvstore/sinks';
 import { type FoundDefinition, isHoldName } from '@kvstore/state-machine';
+import { decodeSink, encodeSink, PULL, type Sink } from '../worker/sink.ts';
 import type { SinkRequest } from './sink-request.ts';
 
 const RECORD_EVERY_MS = 60_000;

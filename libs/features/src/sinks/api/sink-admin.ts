@@ -2,9 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
+import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
+import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
+import { type Cursor, cursorAfter } from '../worker/cursor.ts';
 import {
-  type Cursor,
-  cursorAfter,
   decodeSink,
   encodeSink,
   fromSnapshot,
@@ -14,13 +15,11 @@ import {
   resynced,
   type Sink,
   sinkId,
-} from '@kvstore/sinks';
-import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
-import { refuseField } from '../../../../service/src/operations/fields.ts';
-import type { Handler, OperationContext } from '../../../../service/src/operations/operation.ts';
+} from '../worker/sink.ts';
 import { ownerOf } from './feed-access.ts';
 import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
 import { gapText, sinkDocument } from './sink-state.ts';
+import { destinationsOf } from './sink-worker.ts';
 
 /** Each one reads all changes. */
 const SINKS_MAX = 100;
@@ -29,7 +28,7 @@ const READER_LENGTH_MAX = 255;
 export const add: Handler<'SinkAdd'> = async (request, context) => {
   const steps = await allowedToChange(context);
   const id = sinkId(sinkName(request.name));
-  const settings = settingsOf(request, context.sinks.destinations);
+  const settings = settingsOf(request, destinationsOf(context));
   const present = await steps.present(settings);
   const all = orThrow(await steps.stored.list(SINK_KIND, steps.leftMs));
   let found = all.find((each) => each.id.name === id.name);
@@ -58,12 +57,12 @@ export const get: Handler<'SinkGet'> = async ({ name }, context) => {
 };
 
 export const list: Handler<'SinkList'> = async (_request, context) => {
-  const { stores, destinations } = context.sinks;
+  const { stores } = context.gateway;
   const steps = new SinkRequest(context);
   const all = orThrow(await steps.guarded.list(SINK_KIND, steps.leftMs));
   const history = await steps.history();
   const sinks = await Promise.all(all.map((found) => sinkDocument(found, history, stores)));
-  return { sinks, destinations };
+  return { sinks, destinations: destinationsOf(context) };
 };
 
 export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
@@ -97,7 +96,7 @@ export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
 
 /** Before anything is read, so that a refusal tells nothing about sinks or destinations. */
 async function allowedToChange(context: OperationContext): Promise<SinkRequest> {
-  orThrow(await context.client.refusalOfSinks(context.timeoutMs));
+  orThrow(await context.client.refusalOfClusterWrite(context.timeoutMs));
   return new SinkRequest(context);
 }
 
@@ -126,6 +125,6 @@ async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor
   );
 }
 
-async function answer(found: FoundDefinition, steps: SinkRequest, { sinks }: OperationContext) {
-  return { sink: await sinkDocument(found, await steps.history(), sinks.stores) };
+async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: OperationContext) {
+  return { sink: await sinkDocument(found, await steps.history(), gateway.stores) };
 }

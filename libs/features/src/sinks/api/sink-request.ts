@@ -2,21 +2,17 @@
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import {
-  clusterOf,
-  type Cursor,
-  decodeSink,
-  encodeSink,
-  type FeedRange,
-  parseCursor,
-  type Sink,
-  sinkId,
-} from '@kvstore/sinks';
+  watchBoundOf,
+  knownNamespace,
+  type OperationContext,
+  refuseField,
+  TimeLeft,
+} from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
 import { isNodeId, type Revision } from '@kvstore/std';
-import { knownNamespace, refuseField } from '../../../../service/src/operations/fields.ts';
-import type { OperationContext } from '../../../../service/src/operations/operation.ts';
-import { TimeLeft } from '../../../../service/src/operations/time-left.ts';
-import { boundOf } from '../../../../service/src/watch/watch-target.ts';
+import { type Cursor, parseCursor } from '../worker/cursor.ts';
+import { clusterOf, type FeedRange } from '../worker/feed.ts';
+import { decodeSink, encodeSink, type Sink, sinkId } from '../worker/sink.ts';
 import { presentQuery } from './feed-access.ts';
 
 /** The gateway that delivers a sink changes it up to twice a second. */
@@ -31,7 +27,7 @@ export class SinkRequest {
   constructor(context: OperationContext) {
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
-    this.stored = new Definitions(context.sinks.client, context.principal);
+    this.stored = new Definitions(context.gateway.client, context.principal);
   }
 
   get leftMs(): number {
@@ -50,12 +46,12 @@ export class SinkRequest {
   }
 
   async history(): Promise<Retained> {
-    const { client } = this.#context.sinks;
+    const { client } = this.#context.gateway;
     return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
   }
 
   cursor(after: string, present: Revision): Cursor {
-    return orThrow(parseCursor(after, clusterOf(this.#context.sinks.client), present));
+    return orThrow(parseCursor(after, clusterOf(this.#context.gateway.client), present));
   }
 
   async find(name: string, by = this.stored): Promise<FoundDefinition | undefined> {
@@ -84,7 +80,7 @@ export class SinkRequest {
 
 export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
   const { only_namespace: namespace, prefix } = request;
-  boundOf('prefix', prefix);
+  watchBoundOf('prefix', prefix);
   return { namespace: namespace || prefix ? knownNamespace({ namespace }) : '', prefix };
 }
 

@@ -1,8 +1,9 @@
 /** A sink as the API shows it. Its state is derived from what is stored, so every gateway says the same. */
 import type { Draft, Sink as Shown } from '@kvstore/api';
-import { decodeSink, hasGap, isInSnapshot, PULL, type Sink } from '@kvstore/sinks';
+import type { Stores } from '@kvstore/service';
 import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
-import type { Stores } from '../../../../service/src/access/stores.ts';
+import { isInSnapshot } from '../worker/cursor.ts';
+import { decodeSink, hasGap, PULL, type Sink } from '../worker/sink.ts';
 import { refusalOfOwner } from './feed-access.ts';
 import { unreadText } from './last-read.ts';
 

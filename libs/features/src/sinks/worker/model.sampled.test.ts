@@ -9,7 +9,7 @@ import { RefusedError } from '@kvstore/outbound';
 import { type Change, putOperation, SINK_KIND, SINKS_LEVEL } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
-import { SinkCopy } from '../../../clients/typescript/examples/sink-copy.ts';
+import { SinkCopy } from '../../../../../clients/typescript/examples/sink-copy.ts';
 import { cursorAfter } from './cursor.ts';
 import type { Destination } from './destinations/destination.ts';
 import { Dispatcher } from './dispatcher.ts';

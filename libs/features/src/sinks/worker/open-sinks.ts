@@ -2,25 +2,28 @@
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { ServiceStart } from '@kvstore/process';
-import { eventOf, expiryLimitOfSinks, refusalOfOwner } from '@kvstore/service';
-import { configuredDestinations, Dispatcher } from '@kvstore/sinks';
-import type { SinkDelivery } from '../../../../../apps/gateway/src/gateway-options.ts';
+import { eventOf } from '@kvstore/service';
+import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
+import { regionOf } from '../../regions/api/region-worker.ts';
+import { refusalOfOwner } from '../api/feed-access.ts';
+import { SinkWorker } from '../api/sink-worker.ts';
+import { configuredDestinations } from './destinations/configured.ts';
+import { Dispatcher } from './dispatcher.ts';
 
 /** Throws `StartError`. Receivers are not contacted before a sink has an event for them. */
 export async function openSinks(
   { config, log }: ServiceStart,
   { gateway, cluster, clock, timers }: ClusterClientOptions,
   parts: { readonly client: ClusterClient; readonly metrics: MetricRegistry },
-): Promise<SinkDelivery & { readonly plainPlaces: readonly string[] }> {
+): Promise<{ readonly worker: SinkWorker; readonly plainPlaces: readonly string[] }> {
   const destinations = await configuredDestinations(
     config.sinkDestinations ?? [],
     process.env,
     log,
   );
-  return {
-    destinations: [...destinations.keys()],
-    plainPlaces: [...destinations.values()].flatMap(({ isPlain, place }) => (isPlain ? place : [])),
-    start: (stores, identity) =>
+  const worker = new SinkWorker(
+    [...destinations.keys()],
+    (host) =>
       new Dispatcher({
         ...parts,
         gateway,
@@ -30,8 +33,12 @@ export async function openSinks(
         log,
         destinations,
         show: eventOf,
-        refusalOf: (sink) => refusalOfOwner(stores, sink),
-        expiryLimit: expiryLimitOfSinks(identity),
+        refusalOf: (sink) => refusalOfOwner(host.stores, sink),
+        expiryLimit: expiryLimitOfSinks(regionOf(host)),
       }),
-  };
+  );
+  const plainPlaces = [...destinations.values()]
+    .filter(({ isPlain }) => isPlain)
+    .map(({ place }) => place);
+  return { worker, plainPlaces };
 }

@@ -2,8 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
-import { encodeActiveParts } from '@kvstore/features/regions/apply';
-import { clusterOf } from '@kvstore/sinks';
 import {
   type ActivePosition,
   type ActiveState,
@@ -13,6 +11,8 @@ import {
   type StoredRecord,
 } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
+import { encodeActiveParts } from '../../apply/active/parts.ts';
 import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
 import { change } from './change.ts';
 import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';

@@ -1,4 +1,4 @@
-import type { Peer } from '@kvstore/mirrors';
+import type { Peer } from '../mirror/peer.ts';
 
 /** One request to another store: POST with `body`, else GET. Rejects with an error whose message is for the operator. */
 export async function ask(

@@ -4,15 +4,13 @@
  */
 import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
-import { advance, demote, generationOf, isIncomplete, promote } from '@kvstore/mirrors';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
+import { advance, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
 import { BLANK, type FailoverState, type Region } from './facts.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
-
-/** A standby neither copies nor refuses the definitions of kinds that begin with `region-`. */
-const KIND = 'region-failover';
 
 export class Home {
   readonly #client: Client;
@@ -32,7 +30,7 @@ export class Home {
 
   /** Why the role last: a store that has yielded counts as fenced only if it is demoted after that. */
   async read(): Promise<Region | Failure> {
-    const all = await this.#definitions.list(KIND, this.#timeoutMs);
+    const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
     if (isFailure(all)) return all;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (isFailure(mirror)) return mirror;
@@ -90,6 +88,6 @@ export class Home {
   }
 
   #idOf({ cluster, generation }: Pick<Region, 'cluster' | 'generation'>): DefinitionId {
-    return { kind: KIND, namespace: '', name: `${cluster}/${generation}/${this.#key}` };
+    return { kind: FAILOVER_KIND, namespace: '', name: `${cluster}/${generation}/${this.#key}` };
   }
 }

@@ -2,8 +2,8 @@
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { type MirrorLink, openPeer } from '@kvstore/mirrors';
-import { clusterOf } from '@kvstore/sinks';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
+import { type MirrorLink, openPeer } from '../mirror/link.ts';
 import { Failover, type FailoverParts } from './failover.ts';
 import { Home } from './home.ts';
 import { observeFailover } from './metrics.ts';

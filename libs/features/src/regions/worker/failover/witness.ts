@@ -1,5 +1,5 @@
 /** The lock at the witness: one key in the namespace `default` of a third store, with JSON as its value. */
-import type { Peer } from '@kvstore/mirrors';
+import type { Peer } from '../mirror/peer.ts';
 import { ask } from './ask.ts';
 import type { Lock } from './facts.ts';
 

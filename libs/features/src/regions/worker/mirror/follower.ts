@@ -8,16 +8,16 @@ import type { QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { clusterOf } from '@kvstore/sinks';
 import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { Exchange } from '../active/exchange.ts';
+import { heldCursor } from '../source/hold.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
 import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
-import { heldCursor } from '../source/hold.ts';
 import { ask, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 

@@ -6,9 +6,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/sinks';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
+import { REGION_PEER } from '../../apply/local-kinds.ts';
 import type { Status } from './status.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 import { isOfEarlierRelease } from './succession.ts';
@@ -18,7 +19,7 @@ interface Stored {
   readonly peer: KnownPeer;
 }
 
-const ID = { kind: 'region-peer', namespace: '', name: '' } as const;
+const ID = { kind: REGION_PEER, namespace: '', name: '' } as const;
 
 export async function knownPeer(
   client: MirrorClient,

@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/sinks';
 import {
   type MirrorAction,
   type MirrorState,
@@ -11,10 +10,11 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
-import { caught, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 import type { Status } from './status.ts';
+import { caught, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 import { copiedBy } from './uncopied.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;

@@ -1,7 +1,7 @@
 /** The calls of mirrors to their own cluster. They throw `FailureException`. */
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import { DEFINITION_KINDS } from '../../../apply.ts';
 import type { FoundDefinition, Query, ResultOf, StoredRecord } from '@kvstore/state-machine';
 
 export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel'> & FeedSource;

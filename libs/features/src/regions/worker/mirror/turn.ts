@@ -9,9 +9,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
-import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
+import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { clusterOf } from '@kvstore/sinks';
 import {
   decodeMirrorItems,
   type DefinitionId,
@@ -22,6 +21,7 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';

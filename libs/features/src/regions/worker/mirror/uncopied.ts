@@ -2,16 +2,16 @@
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/sinks';
 import {
   decodeMirrorItems,
   FEATURE_LEVEL,
   type MirrorItem,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import type { Peer } from './peer.ts';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { isForeign } from '../source/fingerprint.ts';
 import { settingItems } from '../source/settings.ts';
+import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
 import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from './store.ts';
 import { isSuccessor } from './succession.ts';

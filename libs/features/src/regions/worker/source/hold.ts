@@ -1,9 +1,10 @@
 /** A source holds history for a standby by a pull sink, so its lag has the metrics and alerts of sinks. */
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { cursorAfter, decodeSink, encodeSink, PULL, type Sink, sinkId } from '@kvstore/sinks';
 import { holdName, isHoldName, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { cursorAfter } from '../../../sinks/worker/cursor.ts';
+import { decodeSink, encodeSink, PULL, type Sink, sinkId } from '../../../sinks/worker/sink.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 
 const SETTINGS: Sink['settings'] = {

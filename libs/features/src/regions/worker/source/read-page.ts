@@ -12,14 +12,15 @@ import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import { clusterOf, type Sink } from '@kvstore/sinks';
 import {
   type FoundDefinition,
   type MirrorState,
   REGION_CHECKS_LEVEL,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { DEFINITION_KINDS } from '../../../apply.ts';
+import { clusterOf } from '../../../sinks/worker/feed.ts';
+import type { Sink } from '../../../sinks/worker/sink.ts';
 import { historyId, knownPeer } from '../mirror/known-peer.ts';
 import { partsOf } from '../mirror/parts.ts';
 import { parsePosition, positionText, START } from '../mirror/position.ts';

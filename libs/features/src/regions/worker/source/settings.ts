@@ -1,8 +1,9 @@
 /** The rule for history and the definitions, as a standby gets them. */
 import { decodeIndexState, INDEX_KIND } from '@kvstore/features/indexes/apply';
-import { cursorAfter, decodeSink, encodeSink, type Sink } from '@kvstore/sinks';
 import { type FoundDefinition, type MirrorItem, SINK_KIND } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
+import { cursorAfter } from '../../../sinks/worker/cursor.ts';
+import { decodeSink, encodeSink, type Sink } from '../../../sinks/worker/sink.ts';
 import { ask, type MirrorClient } from '../mirror/store.ts';
 
 /** Throws `FailureException`. */

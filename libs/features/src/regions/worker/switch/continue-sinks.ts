@@ -2,9 +2,10 @@
 import type { Sink } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { cursorAfter, decodeSink, encodeSink, sinkId } from '@kvstore/sinks';
 import { revision, type Revision } from '@kvstore/std';
-import { ask, type MirrorClient, NOTHING, ORIGIN, TIMEOUT_MS, timeOf } from '../mirror/store.ts';
+import { cursorAfter } from '../../../sinks/worker/cursor.ts';
+import { decodeSink, encodeSink, sinkId } from '../../../sinks/worker/sink.ts';
+import { ask, type MirrorClient, NOTHING, ORIGIN, timeOf, TIMEOUT_MS } from '../mirror/store.ts';
 
 const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };
 const PAGE_BYTES = 192 * 1024;

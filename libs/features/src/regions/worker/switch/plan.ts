@@ -1,7 +1,7 @@
 /** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
 import type { MirrorPlan } from '@kvstore/api';
-import { PULL } from '@kvstore/sinks';
 import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
+import { PULL } from '../../../sinks/worker/sink.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';

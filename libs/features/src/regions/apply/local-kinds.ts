@@ -1,0 +1,6 @@
+/** The definitions in which a region stores what concerns only itself. A standby neither copies nor refuses them. */
+
+/** What the store last learned of the other region. */
+export const REGION_PEER = 'region-peer';
+/** The state of the failover protocol. */
+export const FAILOVER_KIND = 'region-failover';

@@ -1,0 +1,6 @@
+/** The background work of a gateway that knows another store. See ../DESIGN.md. */
+export type { Failover } from './failover/failover.ts';
+export { Follower } from './mirror/follower.ts';
+export type { MirrorLink } from './mirror/link.ts';
+export { Peer } from './mirror/peer.ts';
+export { addMirrorCheck, loadFailover, openRegion } from './open-region.ts';

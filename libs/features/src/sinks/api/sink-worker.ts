@@ -1,0 +1,30 @@
+/** How handlers reach the delivery of sinks. It imports only types, so the delivery is not loaded while it is off. */
+import type { FeatureWorker, OperationContext, WorkerHost } from '@kvstore/service';
+
+interface Dispatcher {
+  stop(): Promise<void>;
+}
+
+/** The names in this gateway's option `sinks.destinations`. */
+export function destinationsOf({ featureState }: OperationContext): readonly string[] {
+  return featureState.find(SinkWorker)?.destinations ?? [];
+}
+
+export class SinkWorker implements FeatureWorker {
+  readonly destinations: readonly string[];
+  readonly #startDispatcher: (host: WorkerHost) => Dispatcher;
+  #dispatcher: Dispatcher | undefined;
+
+  constructor(destinations: readonly string[], startDispatcher: (host: WorkerHost) => Dispatcher) {
+    this.destinations = destinations;
+    this.#startDispatcher = startDispatcher;
+  }
+
+  start(host: WorkerHost): void {
+    this.#dispatcher = this.#startDispatcher(host);
+  }
+
+  async stop(): Promise<void> {
+    await this.#dispatcher?.stop();
+  }
+}
