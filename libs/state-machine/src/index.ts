@@ -90,6 +90,16 @@ export {
   writeActiveState,
 } from './formats/active-state.ts';
 export { holdName, isHoldName } from './formats/hold-name.ts';
+export { type IndexQuery, type IndexResult, writeIndexResultHead } from './formats/index-query.ts';
+export {
+  decodeIndexSpec,
+  encodeIndexSpec,
+  INDEX_FIELD_TYPES,
+  INDEX_OPTIONS_LEVEL,
+  INDEXES_LEVEL,
+  type IndexField,
+  type IndexSpec,
+} from './formats/index-spec.ts';
 export { violatedIndex } from './formats/index-violation.ts';
 export type { MirrorApplyCommand } from './formats/mirror-apply.ts';
 export type {
@@ -132,16 +142,6 @@ export {
 } from './formats/usage-query.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
-export { type IndexQuery, type IndexResult, writeIndexResultHead } from './formats/index-query.ts';
-export {
-  decodeIndexSpec,
-  encodeIndexSpec,
-  INDEX_FIELD_TYPES,
-  INDEX_OPTIONS_LEVEL,
-  INDEXES_LEVEL,
-  type IndexField,
-  type IndexSpec,
-} from './formats/index-spec.ts';
 export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';

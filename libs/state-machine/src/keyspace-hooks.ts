@@ -42,6 +42,8 @@ export interface KeyspaceHooks extends RetentionHooks {
 
   /** Whether keys and definitions are copied from another store, which has checked them. */
   readonly isStandby: () => boolean;
+  /** A standby becomes the primary, and checks its own writes from now on. Not called below `REGION_CHECKS_LEVEL`. */
+  readonly promoted: () => void;
   /** The keys no longer continue what the store had before. */
   readonly startedOver: (cause: 'restore' | 'restore-from-files' | 'recovery') => void;
 }

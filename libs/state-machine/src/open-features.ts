@@ -54,6 +54,7 @@ export function openFeatures(
     uploadCharged: callAll(hooks('uploadCharged')),
     historyDropped: callAll(hooks('historyDropped')),
     isStandby: isAnyTrue(hooks('isStandby')),
+    promoted: callAll(hooks('promoted')),
     startedOver: callAll(hooks('startedOver')),
     heldRevisions: () => hooks('heldRevisions').flatMap((hook) => hook()),
   };

@@ -21,6 +21,7 @@ export const indexes: ApplyFeature = {
       },
       flush: () => table.flush(),
       hasWork: () => table.hasWork,
+      promoted: () => table.inheritBuilds(),
       refuseValues: (changes, namesOperations) =>
         refusedByIndex(keyspace, changes, namesOperations),
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),

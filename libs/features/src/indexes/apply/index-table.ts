@@ -85,6 +85,11 @@ export class IndexTable {
     return this.#of(namespace).find((index) => index.name === name);
   }
 
+  /** The first unique index of the namespace, in the order of names. */
+  firstUnique(namespace: string): Index | undefined {
+    return this.#of(namespace).find(({ spec }) => spec.isUnique);
+  }
+
   /** All indexes, in no particular order. */
   get all(): readonly IndexSummary[] {
     return [...this.#byNamespace.values()].flat().map(({ namespace, name, state }) => {

@@ -8,6 +8,7 @@ import {
   type Command,
   decodeResult,
   type IndexQuery,
+  isValueRecord,
   keptPairs,
   type Operation,
   type RangeQuery,
@@ -43,7 +44,6 @@ import {
   VERSIONS_START,
 } from '../../../../state-machine/src/ordered-keys.ts';
 import { checkStore } from '../../../../state-machine/src/store-check.test-support.ts';
-import { isValueRecord } from '../../../../state-machine/src/stored-record.ts';
 
 const INDEXES = {
   mail: { fields: ['/mail'], prefix: 'u/', isUnique: true },

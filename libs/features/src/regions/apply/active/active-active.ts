@@ -75,7 +75,6 @@ function carryOut(
 function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): string | undefined {
   const { leases } = keyspace;
   const active = keyspace.table(ActiveTable);
-  const indexes = keyspace.table(IndexTable);
   const mirror = keyspace.table(MirrorTable);
   const { epoch, peer, winsTies, backlogMax, emptyAt } = action;
   const before = active.find(namespace);
@@ -85,9 +84,7 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     return `at most ${NAMESPACES_MAX} namespaces are active-active`;
   }
   if (leases.hasAnyIn(namespace)) return 'it has leases or locks: revoke them, or let them expire';
-  const unique = indexes.all.find(
-    ({ namespace: of, name }) => of === namespace && indexes.find(of, name)?.spec.isUnique,
-  );
+  const unique = keyspace.table(IndexTable).firstUnique(namespace);
   if (unique !== undefined) return `it has the unique index ${unique.name}: remove that first`;
   if (emptyAt !== undefined && keyspace.mayHaveChanged(namespace, emptyAt)) {
     return 'it was written meanwhile: try again';

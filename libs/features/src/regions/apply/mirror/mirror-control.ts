@@ -14,7 +14,6 @@ import {
   TIMED_IDS_LEVEL,
 } from '@kvstore/state-machine';
 import { assertNever, revision, type Revision } from '@kvstore/std';
-import { IndexTable } from '../../../indexes/apply/index-table.ts';
 import { discardIncomplete } from './apply-changes.ts';
 import { MIRROR_CLAIM_MS, MirrorTable, NO_MIRROR } from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';
@@ -121,8 +120,7 @@ export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
   endTurn(keyspace);
   const { role, lineage, turn } = mirror.state;
   const isPromotion = role === 'standby' && state.role === 'primary';
-  if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL)
-    keyspace.table(IndexTable).inheritBuilds();
+  if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL) keyspace.features.promoted();
   mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...state });
 }
 
