@@ -85,7 +85,7 @@ export {
   RequestMonitor,
   TRACE_RESPONSE,
 } from './monitoring/request-monitor.ts';
-export { decodeCursor, encodeCursor, type Listing } from './operations/cursor.ts';
+export { decodeCursor, encodeCursor, type Listing } from './operations/listings/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, textOf } from './operations/entry.ts';
 export {
   bytesOf,
@@ -96,9 +96,9 @@ export {
   refuseField,
   revisionOf,
 } from './operations/fields.ts';
-export { historyCursor } from './operations/history.ts';
-export { ListPage } from './operations/list-page.ts';
-export { boundOf, cursorBehind } from './operations/list.ts';
+export { historyCursor } from './operations/listings/history.ts';
+export { ListPage } from './operations/listings/list-page.ts';
+export { boundOf, cursorBehind } from './operations/listings/list.ts';
 export type {
   Call,
   DeclaredName,
@@ -114,14 +114,21 @@ export type {
   PutInput,
   WholeListing,
 } from './operations/operation.ts';
-export { PageRoom } from './operations/page-room.ts';
+export { PageRoom } from './operations/listings/page-room.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
-export { entriesQuery, limitOf, pointOf, readPoint, Scan, writePoint } from './operations/scan.ts';
-export { Statistics } from './operations/statistics.ts';
+export {
+  entriesQuery,
+  limitOf,
+  pointOf,
+  readPoint,
+  Scan,
+  writePoint,
+} from './operations/listings/scan.ts';
+export { Statistics } from './operations/listings/statistics.ts';
 export { timeOf } from './operations/time-field.ts';
 export { TimeLeft } from './operations/time-left.ts';
-export { TransactionAnswer } from './operations/transaction-answer.ts';
-export { appliedUnread } from './operations/transaction-results.ts';
+export { TransactionAnswer } from './operations/transactions/transaction-answer.ts';
+export { appliedUnread } from './operations/transactions/transaction-results.ts';
 export { Service, type ServiceParts } from './service.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';

@@ -24,7 +24,7 @@ import type {
   InputOf,
   OutputOf,
 } from './operations/operation.ts';
-import { writtenReply } from './operations/written.ts';
+import { writtenReply } from './operations/keys/written.ts';
 import { isApart } from './values/value-parts.ts';
 
 export function putInputOf(message: KeyWriteFields & ContentFields, principal: string): PutRequest {

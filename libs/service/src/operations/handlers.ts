@@ -1,27 +1,27 @@
 /** The handlers that belong to no feature. The build fails until a declared method is registered here or by a feature. */
 import { auditAnchors } from '../audit/anchor-store.ts';
-import { accessHandlers } from './access.ts';
-import { backupHandlers } from './backups.ts';
-import { batchDelete, batchGet, batchPut } from './batch.ts';
-import { deleteRange } from './delete-range.ts';
-import { encryptionHandlers } from './encryption.ts';
-import { history } from './history.ts';
-import { init } from './init.ts';
-import { invite } from './invite.ts';
-import { deleteKey, get, put } from './key.ts';
-import { leaseHandlers } from './leases.ts';
-import { listAll } from './list-all.ts';
-import { list } from './list.ts';
-import { lockHandlers } from './locks.ts';
-import { memberHandlers } from './members.ts';
-import { metrics } from './metrics.ts';
-import { namespaces } from './namespaces.ts';
+import { accessHandlers } from './admin/access.ts';
+import { backupHandlers } from './admin/backups.ts';
+import { batchDelete, batchGet, batchPut } from './keys/batch.ts';
+import { deleteRange } from './keys/delete-range.ts';
+import { encryptionHandlers } from './admin/encryption.ts';
+import { history } from './listings/history.ts';
+import { init } from './admin/init.ts';
+import { invite } from './admin/invite.ts';
+import { deleteKey, get, put } from './keys/key.ts';
+import { leaseHandlers } from './coordination/leases.ts';
+import { listAll } from './listings/list-all.ts';
+import { list } from './listings/list.ts';
+import { lockHandlers } from './coordination/locks.ts';
+import { memberHandlers } from './admin/members.ts';
+import { metrics } from './admin/metrics.ts';
+import { namespaces } from './listings/namespaces.ts';
 import type { Handlers } from './operation.ts';
-import { patch } from './patch.ts';
-import { compact, retention, setRetention } from './retention.ts';
-import { setTtl } from './set-ttl.ts';
-import { status } from './status.ts';
-import { transaction } from './transaction.ts';
+import { patch } from './keys/patch.ts';
+import { compact, retention, setRetention } from './admin/retention.ts';
+import { setTtl } from './keys/set-ttl.ts';
+import { status } from './admin/status.ts';
+import { transaction } from './transactions/transaction.ts';
 
 export const coreHandlers = {
   Put: put,

@@ -25,8 +25,8 @@ import type { RequestMonitor } from '../monitoring/request-monitor.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
-import type { ListPage } from './list-page.ts';
-import type { TransactionAnswer } from './transaction-answer.ts';
+import type { ListPage } from './listings/list-page.ts';
+import type { TransactionAnswer } from './transactions/transaction-answer.ts';
 
 export interface Call extends RequestFacts {
   readonly credentials: Credentials;

@@ -1,0 +1,215 @@
+/**
+ * The operations on roles, users and rate limits. All of these form one stored document, which is
+ * replaced by compare-and-swap. So no change is lost, and no partial change is ever in force.
+ */
+import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
+import { ACCESS_DOCUMENT_BYTES_MAX, RejectCode } from '@kvstore/state-machine';
+import {
+  type AccessDocument,
+  type AuthMethod,
+  decodeDocument,
+  documentFault,
+  encodeDocument,
+  NO_DOCUMENT,
+  type User,
+} from '../../access/access-document.ts';
+import { ALL_LOGINS, lockoutOf, mapsGroups } from '../../access/logins.ts';
+import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
+import { refuseField } from '../fields.ts';
+import { rejection } from '../../kv/rejection.ts';
+import type { Handlers, OperationContext } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+const TRIES_MAX = 10;
+const CONFLICT = 409;
+const RETRY_AFTER_MS = 1_000;
+
+interface StoredRules {
+  readonly document: AccessDocument;
+  readonly revision: number;
+}
+
+/** Returns the same document if there is nothing to change. */
+type Edit = (document: AccessDocument) => AccessDocument | Failure;
+
+export const accessHandlers = {
+  WhoAmI: async (_request, { client }) => client.standing(),
+  RoleList: async (_request, context) => {
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return { roles: stored.document.roles, access_revision: stored.revision };
+  },
+  RoleSet: async ({ role: name, permissions }, context) =>
+    replace(context, ({ roles, ...rest }) => ({
+      ...rest,
+      roles: [...roles.filter((role) => role.name !== name), { name, permissions }],
+    })),
+  RoleDelete: async ({ role: name }, context) =>
+    change(context, (document) => {
+      const { roles, users } = document;
+      if (!roles.some((role) => role.name === name)) return document;
+      const owners = users.filter((user) => user.roles.includes(name));
+      if (owners.length === 0) {
+        return { ...document, roles: roles.filter((role) => role.name !== name) };
+      }
+      const names = owners.slice(0, 10).map(({ username }) => username);
+      return refused(`users have the role ${name}: ${names.join(', ')}`);
+    }),
+  UserList: async (_request, context) => {
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return {
+      users: stored.document.users.map(withoutPasswordHash),
+      access_revision: stored.revision,
+    };
+  },
+  UserSet: async (request, context) => {
+    const password_hash = await hashOf(request.password);
+    return replace(context, ({ users, ...rest }) => {
+      const { username } = request;
+      const before = users.find((user) => user.username === username);
+      const user = userOf(request, password_hash ?? before?.password_hash);
+      return { ...rest, users: [...users.filter((each) => each !== before), user] };
+    });
+  },
+  UserDelete: async ({ username }, context) =>
+    change(context, (document) => {
+      const { users } = document;
+      const others = users.filter((user) => user.username !== username);
+      return others.length === users.length ? document : { ...document, users: others };
+    }),
+  LimitList: async (_request, context) => {
+    const stored = await readAccess(context, context.timeoutMs);
+    if (isFailure(stored)) return stored;
+    return { limits: stored.document.limits ?? [], access_revision: stored.revision };
+  },
+  LimitSet: async ({ namespace, ...given }, context) =>
+    replace(context, ({ limits = [], ...rest }) => {
+      const { requests_per_second: requests, bytes_per_second: bytes } = given;
+      const limit = {
+        namespace,
+        ...(requests > 0 && { requests_per_second: requests }),
+        ...(bytes > 0 && { bytes_per_second: bytes }),
+      };
+      const others = limits.filter((each) => each.namespace !== namespace);
+      return { ...rest, limits: requests + bytes === 0 ? others : [...others, limit] };
+    }),
+} satisfies Partial<Handlers>;
+
+async function replace(context: OperationContext, edit: Edit) {
+  const done = await change(context, edit);
+  return isFailure(done) ? done : { access_revision: done.access_revision };
+}
+
+/** Needs the permission cluster:access. */
+export async function readAccess(
+  { client }: Pick<OperationContext, 'client'>,
+  timeoutMs: number,
+): Promise<StoredRules | Failure> {
+  const answer = await client.query({ kind: 'access' }, LINEARIZABLE, timeoutMs);
+  if (isFailure(answer)) return answer;
+  const { revision, document: bytes } = answer.result;
+  const document = revision === 0 ? NO_DOCUMENT : decodeDocument(bytes);
+  if (document !== undefined) return { document, revision };
+  return failure('UNAVAILABLE', 'The access rules are of a newer version: upgrade this gateway.');
+}
+
+async function change(
+  context: OperationContext,
+  edit: Edit,
+): Promise<{ readonly access_revision: number; readonly existed: boolean } | Failure> {
+  const time = new TimeLeft(context.timeoutMs);
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const stored = await readAccess(context, Math.max(time.ms, 1));
+    if (isFailure(stored)) return stored;
+    const next = edit(stored.document);
+    if (isFailure(next)) return next;
+    if (next === stored.document) return { access_revision: stored.revision, existed: false };
+    const fault = documentFault(next);
+    if (fault !== undefined) return failure('INVALID_ARGUMENT', fault);
+    const document = encodeDocument(next);
+    const refusal = checkSize(document) ?? checkLockout(context, stored.document, next);
+    if (refusal !== undefined) return refusal;
+    const command = {
+      kind: 'set-access',
+      namespace: DEFAULT_NAMESPACE,
+      principal: context.principal,
+      idempotencyKey: undefined,
+      replaces: stored.revision,
+      document,
+    } as const;
+    const done = await context.client.write(command, Math.max(time.ms, 1));
+    if (isFailure(done)) return done;
+    const { outcome } = done;
+    if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
+    if (outcome.kind === 'rejected' && outcome.code === RejectCode.notPrimary) {
+      return rejection(outcome);
+    }
+    const hasLostRace = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
+    if (!hasLostRace) return refused('the store rejected the rules');
+  }
+  const detail = 'Other requests kept changing the access rules. Nothing was changed. Try again.';
+  return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+}
+
+function checkSize({ length }: Uint8Array): Failure | undefined {
+  if (length <= ACCESS_DOCUMENT_BYTES_MAX) return undefined;
+  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give one user to several programs, or name them by a token of their own.`;
+  return failure('VALUE_TOO_LARGE', detail);
+}
+
+/** Refuses a change after which only the token of `auth_token_file` could administer the store. */
+function checkLockout(
+  { caller, logins = ALL_LOGINS }: OperationContext,
+  before: AccessDocument,
+  next: AccessDocument,
+): Failure | undefined {
+  const lockout = caller.isOwner === true ? undefined : lockoutOf(next, logins);
+  if (lockout === undefined) return undefined;
+  const staysOpen = before.users.length === 0 && next.users.length === 0 && !mapsGroups(logins);
+  if (staysOpen) return undefined;
+  if (lockout.kind === 'no-login') {
+    return refused(
+      `no administrator could log in, because this gateway has no ${lockout.options}. Set that first, or keep an administrator with a password`,
+    );
+  }
+  return refused(
+    'no user would be left with the permission cluster:access, which is needed to manage users and roles. Create such a user first, or send the token of auth_token_file',
+  );
+}
+
+function refused(why: string): Failure {
+  return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: CONFLICT });
+}
+
+async function hashOf(password: string): Promise<string | undefined> {
+  if (password === '') return undefined;
+  // Loaded on demand: few requests need it.
+  const { hashPassword, invalidPassword } = await import('@kvstore/identity');
+  const fault = invalidPassword(password);
+  return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
+}
+
+/** Fields that the request does not set are left out of the document. */
+function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
+  const { username, roles, auth_method: method, namespace_prefix: prefix, namespaces } = request;
+  const { requests_per_second: requests, bytes_per_second: bytes, watches } = request;
+  const auth_method = (method || 'password') as AuthMethod;
+  return {
+    username,
+    roles,
+    auth_method,
+    ...(prefix !== '' && { namespace_prefix: prefix }),
+    ...(namespaces.length > 0 && { namespaces }),
+    ...(requests > 0 && { requests_per_second: requests }),
+    ...(bytes > 0 && { bytes_per_second: bytes }),
+    ...(watches > 0 && { watches }),
+    ...(hash !== undefined && auth_method === 'password' && { password_hash: hash }),
+  };
+}
+
+function withoutPasswordHash({ password_hash: _, ...user }: User): Draft<ShownUser> {
+  return user;
+}

@@ -1,0 +1,81 @@
+/**
+ * The backup operations. The backup service starts long jobs in the background, and answers at once
+ * with its backups and its current job.
+ */
+import type { Backups, Draft } from '@kvstore/api';
+import {
+  type BackupHealth,
+  type BackupReport,
+  type BackupRequest,
+  type Failure,
+  isFailure,
+} from '@kvstore/contract';
+import type { Handlers, OperationContext } from '../operation.ts';
+import { backupIdOf, restore, restoreDocument } from './restore.ts';
+
+async function ask(
+  request: BackupRequest,
+  { client, timeoutMs, restoreAccess }: OperationContext,
+): Promise<{ readonly backups: Draft<Backups> } | Failure> {
+  const report = await client.backups(request, timeoutMs);
+  if (isFailure(report)) return report;
+  const last = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  return { backups: documentOf({ ...report, restore: last }) };
+}
+
+export const backupHandlers = {
+  BackupList: async ({ restore_ticket: ticket }, context) => {
+    // Invariant: with a ticket the caller is not authenticated, and gets nothing but this restore.
+    if (!ticket) return ask({ kind: 'list' }, context);
+    const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
+    return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
+  },
+  Backup: (_request, context) => ask({ kind: 'make' }, context),
+  BackupVerify: async ({ id }, context) =>
+    ask({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
+  BackupVerifyAll: (_request, context) => ask({ kind: 'verify-all' }, context),
+  Restore: restore,
+} satisfies Partial<Handlers>;
+
+function documentOf(report: BackupReport): Draft<Backups> {
+  const { target, backups, running, nextAt, archiveLagMs, trouble, copy, restore: last } = report;
+  return {
+    target,
+    backups: backups.map(({ id, time, revision, bytes, isEncrypted, verifiedAt, ...more }) => ({
+      id,
+      time: Date.parse(time),
+      revision,
+      bytes,
+      encrypted: isEncrypted,
+      verified_at: verifiedAt === undefined ? undefined : Date.parse(verifiedAt),
+      verified_files_only: more.isVerifiedByFiles === true,
+      damaged: more.isDamaged === true,
+    })),
+    running: running && { job: running.job, since: Date.parse(running.since) },
+    next_at: nextAt === undefined ? undefined : Date.parse(nextAt),
+    archive_lag_ms: archiveLagMs === undefined ? undefined : Math.round(archiveLagMs),
+    trouble,
+    restore: last && restoreDocument(last),
+    copy: copy && {
+      target: copy.target,
+      lag_ms: Math.round(copy.lagMs),
+      newest: copy.newest,
+      trouble: copy.trouble,
+      health: copy.health && healthDocument(copy.health),
+    },
+    health: report.health && healthDocument(report.health),
+    verifying_all: report.isVerifyingAll === true,
+  };
+}
+
+function healthDocument({ state, point, verifiedAtMs, trouble, repaired }: BackupHealth) {
+  return {
+    state,
+    restorable_to: point?.timeMs,
+    backup: point?.backup,
+    verified_at: verifiedAtMs,
+    trouble,
+    repaired: repaired?.message,
+    repaired_at: repaired?.atMs,
+  };
+}

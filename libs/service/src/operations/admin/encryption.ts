@@ -1,0 +1,31 @@
+/** Encryption at rest. A reseal goes on after the answer, and the status shows how far it is. */
+import { failure, isFailure } from '@kvstore/contract';
+import { encryptionStatus, keyMismatch } from '../../status/encryption-status.ts';
+import type { Handlers } from '../operation.ts';
+
+/** A member that is down must not use up the time of the request. */
+const ANSWER_MS = 2_000;
+
+export const encryptionHandlers = {
+  EncryptionStatus: async (_request, { client, timeoutMs }) => {
+    const nodes = await client.encryption('status', Math.min(timeoutMs, ANSWER_MS));
+    return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
+  },
+  EncryptionReseal: async (_request, { client, timeoutMs }) => {
+    const answerMs = Math.min(timeoutMs / 2, ANSWER_MS);
+    const before = await client.encryption('check', answerMs);
+    if (isFailure(before)) return before;
+    const mismatch = keyMismatch(before);
+    if (mismatch !== undefined) {
+      return failure('CONDITION_FAILED', `${mismatch}. Restart them with the same key first.`);
+    }
+    if (encryptionStatus(before).enabled !== true) {
+      return failure(
+        'CONDITION_FAILED',
+        'no member that answers has an encryption key. Restart each with encryption.key_file, encryption.vault or encryption.kms first.',
+      );
+    }
+    const nodes = await client.encryption('reseal', answerMs);
+    return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
+  },
+} satisfies Partial<Handlers>;

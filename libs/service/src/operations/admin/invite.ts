@@ -1,0 +1,34 @@
+/** Lets a new node into a cluster whose nodes are joined directly. */
+import type { RequestOf } from '@kvstore/api';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
+import { sealSecret } from '@kvstore/process';
+import { readAccess } from './access.ts';
+import { refuseField } from '../fields.ts';
+import type { OperationContext } from '../operation.ts';
+
+/**
+ * Reads the access rules only to require `cluster:access`: the invitation contains the cluster
+ * secret, with which a process can do everything.
+ */
+export async function invite(
+  { public_key: publicKey }: RequestOf<'Invite'>,
+  { client, identity, timeoutMs }: OperationContext,
+) {
+  const allowed = await readAccess({ client }, timeoutMs);
+  if (isFailure(allowed)) return allowed;
+  // Validate the key first, because an invitation makes a single node restart.
+  if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
+    return refuseField('public_key must be an X25519 key, as SubjectPublicKeyInfo in base64');
+  }
+  const invitation = (await identity.invite?.()) ?? cannotInvite();
+  if (isFailure(invitation)) return invitation;
+  const { node, inviter, peers, secret } = invitation;
+  const sealed = sealSecret(publicKey, secret) ?? '';
+  return { node, inviter, peers, cluster: identity.cluster, sealed_secret: sealed };
+}
+
+function cannotInvite(): Failure {
+  const detail =
+    'Only nodes that `kvstore start` runs let others in. `kvstore cluster add` adds a node on the machine of a local cluster, `kvstore configure` on others.';
+  return failure('CONDITION_FAILED', detail);
+}

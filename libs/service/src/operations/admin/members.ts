@@ -1,0 +1,57 @@
+/**
+ * The member methods. Each names a wanted state, and returns the members after it was reached.
+ * `KvApi` checks the names.
+ */
+import type { Draft, Members } from '@kvstore/api';
+import { type Failure, isFailure, type MemberRequest } from '@kvstore/contract';
+import type { NodeId } from '@kvstore/std';
+import { membersDocument } from '../../status/members-document.ts';
+import type { Handler, Handlers, OperationContext } from '../operation.ts';
+
+export interface MemberFields {
+  readonly node: string;
+  readonly priority: number;
+}
+
+type MemberHandler = (
+  request: Partial<MemberFields>,
+  context: OperationContext,
+) => Promise<{ readonly members: Draft<Members> } | Failure>;
+
+const memberHandler =
+  (requestOf: (fields: MemberFields) => MemberRequest): MemberHandler =>
+  async ({ node = '', priority = 0 }, { kv, identity, timeoutMs }) => {
+    const list = await kv.members(requestOf({ node, priority }), timeoutMs);
+    if (isFailure(list)) return list;
+    return { members: membersDocument(list, await identity.addresses?.()) };
+  };
+
+const onNode = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler =>
+  memberHandler(({ node }) => ({ kind, node: node as NodeId }));
+
+const remove: Handler<'MemberRemove'> = async (request, context) => {
+  // Ask first, because a removed node can no longer be asked.
+  const duties = await context.identity.backups?.();
+  const reply = await onNode('remove')(request, context);
+  if (isFailure(reply) || duties === undefined) return reply;
+  const { node } = request;
+  const backupNodes = [duties.node, ...duties.standby].filter((each) => each !== undefined);
+  const isOnlyBackupNode = backupNodes.length === 1 && backupNodes[0] === node;
+  const runsElsewhere = duties.isRunning && duties.node !== node;
+  if (!isOnlyBackupNode || runsElsewhere) return reply;
+  const warning = `${node} made the backups, and no other node stands by: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;
+  return { members: { ...reply.members, warning } };
+};
+
+export const memberHandlers = {
+  MemberList: memberHandler(() => ({ kind: 'list' })),
+  MemberAdd: onNode('add'),
+  MemberRemove: remove,
+  MemberPromote: onNode('promote'),
+  MemberPriority: memberHandler(({ node, priority }) => ({
+    kind: 'priority',
+    node: node as NodeId,
+    priority,
+  })),
+  LeaderTransfer: onNode('transfer'),
+} satisfies Partial<Handlers>;

@@ -1,0 +1,106 @@
+/** `Metrics`: the requests of this gateway in the last minute, and what each node reports. */
+import type { ReplyOf } from '@kvstore/api';
+import type { NodeStatus } from '@kvstore/cluster-client';
+import { isFailure } from '@kvstore/contract';
+import { Durations, MINUTE_SECONDS, type MinuteHistogram, secondOf } from '@kvstore/metrics';
+import { ADMINISTRATIVE, WAITING } from '../../monitoring/operation-kinds.ts';
+import { isFromConsole } from '../../monitoring/request-monitor.ts';
+import { minuteFigures } from './minute-figures.ts';
+import type { Handler, OperationContext } from '../operation.ts';
+
+type Reply = ReplyOf<'Metrics'>;
+
+export const metrics: Handler<'Metrics'> = async (_request, context) => {
+  const nodes = await context.kv.status(context.timeoutMs);
+  if (isFailure(nodes)) return nodes;
+  return {
+    gateway: context.identity.gateway,
+    ...requestFigures(histogramsFor(context), performance.now(), Date.now()),
+    nodes: nodes.map((node) => nodeFigures(node, nodes)),
+    minutes: minuteFigures(
+      nodes.map(({ consensus, storage }) => ({
+        consensus: consensus?.usage?.minutes,
+        storage: storage?.usage?.minutes,
+      })),
+      Date.now(),
+    ),
+  };
+};
+
+/** A console is not shown the requests of consoles. Every other caller is shown all requests. */
+function histogramsFor({ recent, call }: OperationContext): Map<string, MinuteHistogram[]> {
+  const histograms = new Map<string, MinuteHistogram[]>();
+  for (const [op, { ofConsoles, ofOthers }] of recent) {
+    const shown = isFromConsole(call) ? [ofOthers] : [ofOthers, ofConsoles];
+    histograms.set(
+      op,
+      shown.filter((each) => each !== undefined),
+    );
+  }
+  return histograms;
+}
+
+function requestFigures(
+  recent: ReadonlyMap<string, readonly MinuteHistogram[]>,
+  nowMs: number,
+  wallMs: number,
+): Pick<Reply, 'at' | 'requests' | 'operations' | 'seconds'> {
+  const all = [...recent].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const counted = all.flatMap(([op, each]) =>
+    ADMINISTRATIVE.has(op) || WAITING.has(op) ? [] : each,
+  );
+  const seconds = Array.from({ length: MINUTE_SECONDS }, (_, i) => {
+    const ago = MINUTE_SECONDS - i;
+    const second = secondOf(nowMs) - ago;
+    const sum = counted.reduce((sum, each) => each.addTo(sum, second, second), new Durations());
+    return { at: (secondOf(wallMs) - ago) * 1_000, ...figuresOf(sum) };
+  });
+  const lastMinuteOf = (histograms: readonly MinuteHistogram[]) =>
+    figuresOf(histograms.reduce((sum, each) => each.lastMinute(nowMs, sum), new Durations()));
+  return {
+    at: wallMs,
+    requests: lastMinuteOf(counted),
+    operations: all
+      .map(([op, each]) => ({ op, ...lastMinuteOf(each) }))
+      .filter(({ count }) => count > 0),
+    seconds,
+  };
+}
+
+function figuresOf(durations: Durations) {
+  const { count, failed, maxMs } = durations;
+  return {
+    count,
+    errors: failed,
+    p50_us: durations.quantileUs(0.5),
+    p95_us: durations.quantileUs(0.95),
+    p99_us: durations.quantileUs(0.99),
+    max_us: count === 0 ? undefined : Math.round(maxMs * 1_000),
+  };
+}
+
+function nodeFigures({ node, consensus, storage }: NodeStatus, all: readonly NodeStatus[]) {
+  const committed = Math.max(...all.map((each) => each.consensus?.commitIndex ?? 0));
+  const lagOf = (index: number | undefined): number | undefined =>
+    index === undefined ? undefined : Math.max(0, committed - index);
+  const reported = [consensus?.usage?.process, storage?.usage?.process].flatMap(
+    (each) => each ?? [],
+  );
+  const processes = [...new Map(reported.map((each) => [each.id, each])).values()];
+  const sum = (of: 'cpuPercent' | 'memoryBytes'): number | undefined =>
+    reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[of], 0);
+  return {
+    node,
+    elections: consensus?.usage?.electionsWon,
+    log_lag: lagOf(consensus?.durableIndex),
+    commit_p99_us: consensus?.usage?.commitP99Us,
+    fsync_p99_us: consensus?.usage?.syncP99Us,
+    apply_lag: lagOf(storage?.appliedIndex),
+    writes: storage?.usage?.writes,
+    reads: storage?.usage?.reads,
+    cache_hit_percent: storage?.usage?.cacheHitPercent,
+    compactions: storage?.usage?.compactions,
+    cpu_percent: sum('cpuPercent'),
+    memory_bytes: sum('memoryBytes'),
+  };
+}

@@ -1,0 +1,100 @@
+/** `Restore`: checks what is asked for, and has the backup service begin it. */
+import type { Draft, RequestOf, RestoreState as RestoreMessage } from '@kvstore/api';
+import {
+  BACKUP_ID,
+  type BackupTrouble,
+  type ErrorCode,
+  failure,
+  type Failure,
+  isFailure,
+  type RestoreRequest,
+  type RestoreState,
+} from '@kvstore/contract';
+import { newTicket } from '../../access/restore-ticket.ts';
+import { ANONYMOUS } from '../../auth/authenticator.ts';
+import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
+import { bytesOf, count, knownNamespace, refuseField } from '../fields.ts';
+import type { Handler } from '../operation.ts';
+import { timeOf } from '../time-field.ts';
+
+export const restore: Handler<'Restore'> = async (request, context) => {
+  const { client, timeoutMs, principal, restoreAccess } = context;
+  const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
+  const asked = { ...requestOf(request), isProtected: restoreAccess.isProtected, ticketHash: hash };
+  const report = await client.backups(asked, timeoutMs);
+  if (isFailure(report)) return report;
+  if (report.refused !== undefined) return refusalOf(report.refused);
+  const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  // An older backup service knows no tickets.
+  const acceptedTicket = state?.ticketHash === hash ? ticket : undefined;
+  return { restore: state && { ...restoreDocument(state), ticket: acceptedTicket } };
+};
+
+function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
+  const { time, revision, backup, only_namespace: namespace, prefix, from, replace } = request;
+  const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
+  const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
+  if (given.length > 1)
+    refuseField(`${given[1]} cannot be combined with ${given[0]}: give one of them`);
+  const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
+  if (refusal !== undefined) refuseField('prefix is longer than a key can be');
+  const isWhole = namespace === '' && prefix === '';
+  return {
+    kind: 'restore',
+    time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
+    revision: points.revision ? count(revision, 'revision') : undefined,
+    backup: points.backup ? backupIdOf(backup, 'backup') : undefined,
+    namespace: isWhole ? undefined : knownNamespace({ namespace: namespace || DEFAULT_NAMESPACE }),
+    prefix: prefix || undefined,
+    from: from || undefined,
+    replace,
+  };
+}
+
+export function backupIdOf(id: string, field: string): string {
+  return BACKUP_ID.test(id) ? id : refuseField(`${field} is "${id}", and not the id of a backup`);
+}
+
+/** Any other reason is a conflict with the state of the cluster or of the backups. */
+const CODES: Readonly<Record<string, ErrorCode>> = {
+  OUT_OF_RANGE: 'INVALID_ARGUMENT',
+  NOT_FOUND: 'INVALID_ARGUMENT',
+  SEVERAL_CLUSTERS: 'INVALID_ARGUMENT',
+  TARGET_UNREACHABLE: 'UNAVAILABLE',
+  NO_SOURCE: 'UNAVAILABLE',
+};
+const CONFLICT = 409;
+
+function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
+  const code = CODES[reason] ?? 'CONDITION_FAILED';
+  const detail = `Nothing was changed: ${message}. ${remedy}`;
+  const more = { extra: { reason } };
+  return failure(code, detail, code === 'CONDITION_FAILED' ? { ...more, http: CONFLICT } : more);
+}
+
+export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
+  const { since, phase, done, of, source, keys, expiredKeys, leasedKeys, newRevision, trouble } =
+    state;
+  const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';
+  return {
+    since: Date.parse(since),
+    phase,
+    done,
+    of,
+    keys,
+    trouble: trouble && { ...trouble, message: `${trouble.message}${example}` },
+    source: source && {
+      cluster_id: source.clusterId,
+      cluster: source.cluster,
+      backup: source.backup,
+      revision: source.revision,
+      time: Date.parse(source.time),
+    },
+    expired_keys: expiredKeys,
+    leased_keys: leasedKeys,
+    kept_keys: state.keptKeys ?? 0,
+    new_revision: newRevision,
+    settings: state.settings,
+    warnings: state.warnings ?? [],
+  };
+}

@@ -1,0 +1,34 @@
+import { isFailure } from '@kvstore/contract';
+import { clusterStatus } from '../../status/cluster-status.ts';
+import { tuningStatus } from '../../status/tuning-status.ts';
+import type { Handler } from '../operation.ts';
+
+export const status: Handler<'Status'> = async (_request, context) => {
+  const { kv, identity, timeoutMs, features } = context;
+  const [nodes, open = [], addresses, duties] = await Promise.all([
+    kv.status(timeoutMs),
+    identity.openGateways?.(timeoutMs),
+    identity.addresses?.(),
+    identity.backups?.(),
+  ]);
+  if (isFailure(nodes)) return nodes;
+  const backups = duties && {
+    running: duties.isRunning,
+    node: duties.node,
+    standby: duties.standby,
+  };
+  const reply = {
+    ...clusterStatus(identity, nodes, kv, addresses),
+    open_gateways: open,
+    backups: backups ?? null,
+    plain_traffic: [
+      ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
+      ...nodes.flatMap(({ node, consensus }) =>
+        (consensus?.plainTraffic ?? []).map((what) => `${node}: ${what}`),
+      ),
+    ],
+    tuning: tuningStatus(nodes),
+  };
+  for (const feature of features) Object.assign(reply, feature.status?.(nodes, context));
+  return reply;
+};

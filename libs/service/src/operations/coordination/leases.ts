@@ -1,0 +1,92 @@
+/** The lease operations. The keys of a lease expire together unless a client keeps it alive. */
+import { followUp, type KvClient } from '@kvstore/cluster-client';
+import { type Failure, isFailure } from '@kvstore/contract';
+import { isCount, type Revision } from '@kvstore/std';
+import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
+import { leaseNotFound } from '../../kv/rejection.ts';
+import { textsOf } from '../entry.ts';
+import { knownNamespace, refuseField } from '../fields.ts';
+import type { Handlers } from '../operation.ts';
+import { QueryRun } from '../query-run.ts';
+
+export const leaseHandlers = {
+  LeaseGrant: async (request, { kv, principal, timeoutMs }) => {
+    const { idempotency_key: idempotencyKey, ttl_seconds: seconds } = request;
+    const grant = {
+      kind: 'lease-grant' as const,
+      namespace: knownNamespace(request),
+      principal,
+      idempotencyKey: idempotencyKey || undefined,
+      ttlMs: seconds * 1_000,
+    };
+    const done = await kv.write(grant, timeoutMs);
+    return isFailure(done) ? done : leasedReply(done);
+  },
+  LeaseKeepAlive: async (request, { kv, principal, timeoutMs }) => {
+    const keepAlive = {
+      kind: 'lease-keep-alive' as const,
+      namespace: knownNamespace(request),
+      principal,
+      idempotencyKey: undefined,
+      lease: leaseIdOf(request),
+    };
+    const done = await kv.write(keepAlive, timeoutMs);
+    return isFailure(done) ? done : leasedReply(done);
+  },
+  LeaseGet: async (request, { client, timeoutMs }) => {
+    const namespace = knownNamespace(request);
+    const lease = leaseIdOf(request);
+    const options = { consistency: { kind: 'linearizable' as const }, minRevision: undefined };
+    const run = new QueryRun(client, options, timeoutMs);
+    const keys: string[] = [];
+    for (let from: Uint8Array = new Uint8Array(0); ;) {
+      const { lease: found }: LeaseResult = await run.ask({
+        kind: 'lease',
+        namespace,
+        lease,
+        from,
+      });
+      if (found === undefined) return leaseNotFound(run.revision ?? 0);
+      keys.push(...textsOf(found.keys));
+      if (found.next === undefined) {
+        const { ttlMs, endsAt: expiresAt } = found;
+        return { ...leasedReply({ lease, ttlMs, expiresAt }), keys, revision: run.revision };
+      }
+      from = found.next;
+    }
+  },
+  LeaseRevoke: async (request, { kv, principal, timeoutMs }) => {
+    const revoke = {
+      kind: 'lease-revoke' as const,
+      namespace: knownNamespace(request),
+      principal,
+      idempotencyKey: request.idempotency_key || undefined,
+      lease: leaseIdOf(request),
+    };
+    const done = await kv.write(revoke, timeoutMs);
+    return isFailure(done) ? done : { deleted: done.deleted, revision: done.revision };
+  },
+} satisfies Partial<Handlers>;
+
+/** LEASE_NOT_FOUND if the lease did not exist at `revision` or at a later one. */
+export async function leaseEnded(
+  namespace: string,
+  lease: number,
+  client: KvClient,
+  revision: Revision,
+  timeoutMs: number,
+): Promise<Failure | undefined> {
+  const query = { kind: 'lease' as const, namespace, lease, from: new Uint8Array(0) };
+  const answer = await client.query(query, followUp(revision), Math.max(timeoutMs, 1));
+  const isGone = answer.kind === 'answered' && answer.result.lease === undefined;
+  return isGone ? leaseNotFound(answer.revision) : undefined;
+}
+
+export function leaseIdOf({ lease }: { readonly lease: number }): number {
+  if (lease === 0) return refuseField('lease is missing: set it to the id of a lease');
+  return isCount(lease) ? lease : refuseField('lease is above 2^53-1');
+}
+
+function leasedReply({ lease, ttlMs, expiresAt }: Omit<LeasedOutcome, 'kind'>) {
+  return { lease, ttl_seconds: ttlMs / 1_000, expires_at: expiresAt };
+}

@@ -1,0 +1,86 @@
+/** The lock methods, which use the steps in `lock-steps.ts`. */
+import { failure, type Failure, isFailure } from '@kvstore/contract';
+import { assert } from '@kvstore/std';
+import { isRemoval, keyChange } from '../../kv/key-change.ts';
+import { checkKey, checkValue } from '../../kv/kv-input.ts';
+import { type Lock, type LockHolder, releaseLock, takeLock } from '../../kv/lock-steps.ts';
+import { bytesOf, knownNamespace } from '../fields.ts';
+import { leaseEnded, leaseIdOf } from './leases.ts';
+import type { Handlers } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+const CONFLICT = 409;
+const NO_LOCK = 'there is a key of this name without a lease, which is not a lock';
+/** The part of a request's time that may be spent waiting. The rest is for taking the lock. */
+const WAITING_SHARE = 0.75;
+
+export const lockHandlers = {
+  LockAcquire: async (request, context) => {
+    const { name, value } = request;
+    const lock = lockOf(request);
+    const lease = leaseIdOf(request);
+    const refusal = checkKey(lock.key) ?? checkValue(value);
+    if (refusal !== undefined) return refusal;
+    const time = new TimeLeft(context.timeoutMs);
+    const reservedMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
+    for (;;) {
+      const found = await takeLock({ ...context, time }, lock, { lease, value });
+      if (isFailure(found)) return found;
+      if (found.isDone) return { name, revision: found.revision };
+      const { holder, revision } = found;
+      assert(holder !== undefined, 'a lock that could not be taken has no holder');
+      if (holder.lease === lease) return { name, revision: holder.createRevision };
+      // Check the lease before waiting. Otherwise the client would learn that it has expired only
+      // when the lock becomes free.
+      const ended = await leaseEnded(lock.namespace, lease, context.client, revision, time.ms);
+      if (ended !== undefined) return ended;
+      const mayWait = request.wait && time.ms > reservedMs;
+      const freed = mayWait
+        ? await keyChange(context.client, lock, revision, time.ms - reservedMs, isRemoval)
+        : 'late';
+      if (freed === 'late') {
+        return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
+      }
+      if (freed !== 'changed') return freed;
+      // A client that has disconnected must not get the lock: it would hold it without knowing, for
+      // as long as it keeps its lease alive.
+      if (context.call.hasLeft()) return failure('DEADLINE_EXCEEDED', 'The client has gone.');
+    }
+  },
+  LockGet: async (request, { kv, timeoutMs }) => {
+    const { name } = request;
+    const options = { consistency: { kind: 'linearizable' as const }, minRevision: undefined };
+    const found = await kv.get(
+      { ...lockOf(request), ...options, atRevision: undefined },
+      timeoutMs,
+    );
+    if (isFailure(found)) {
+      return found.code === 'KEY_NOT_FOUND' ? { ...found, detail: 'The lock is free.' } : found;
+    }
+    const { value, createRevision: revision, lease } = found.entry;
+    if (lease !== undefined) return { name, value, revision, lease };
+    return failure('KEY_NOT_FOUND', `The lock is free: ${NO_LOCK}.`);
+  },
+  LockRelease: async (request, context) => {
+    const lock = lockOf(request);
+    const lease = leaseIdOf(request);
+    const refusal = checkKey(lock.key);
+    if (refusal !== undefined) return refusal;
+    const time = new TimeLeft(context.timeoutMs);
+    const found = await releaseLock({ ...context, time }, lock, lease);
+    if (isFailure(found)) return found;
+    if (found.holder !== undefined) return lockHeld('The lock is not released', found.holder);
+    return { revision: found.revision, existed: found.isDone };
+  },
+} satisfies Partial<Handlers>;
+
+function lockOf(request: { readonly namespace: string; readonly name: string }): Lock {
+  return { namespace: knownNamespace(request), key: bytesOf(request.name) };
+}
+
+function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {
+  const why =
+    lease === undefined ? NO_LOCK : `another lease holds the lock since revision ${createRevision}`;
+  const extra = { create_revision: createRevision };
+  return failure('CONDITION_FAILED', `${what}: ${why}.`, { extra });
+}

@@ -1,8 +1,0 @@
-/** Founds a store on nodes that wait for it. */
-import { isFailure } from '@kvstore/contract';
-import type { Handler } from './operation.ts';
-
-export const init: Handler<'Init'> = async (_request, { client, timeoutMs }) => {
-  const result = await client.init(timeoutMs);
-  return isFailure(result) ? result : { founded: result.founded };
-};

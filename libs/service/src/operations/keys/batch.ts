@@ -1,0 +1,177 @@
+/**
+ * `BatchPut`, `BatchGet`, `BatchDelete`: many single operations in one request. Each has its own
+ * result, in the same order. If one fails, the others are not affected.
+ */
+import type { BatchPutEntry } from '@kvstore/api';
+import type { PutRequest } from '@kvstore/cluster-client';
+import { errorRow, type Failure, isFailure, Limits, orThrow, refuse } from '@kvstore/contract';
+import type { Revision } from '@kvstore/std';
+import { checkIdempotencyKey } from '../../kv/kv-input.ts';
+import { entryOf } from '../entry.ts';
+import { bytesOf, conditionsOf, contentOf, knownNamespace, readOptionsOf } from '../fields.ts';
+import { partKey } from './idempotency.ts';
+import type { Handler } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+/** Number of keys that are read at a time, because their values are in memory. */
+const READS_AT_ONCE = 64;
+
+export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, timeoutMs }) => {
+  const { entries, idempotency_key: idempotencyKey } = request;
+  checkBatch(entries, idempotencyKey);
+  const namespace = knownNamespace(request);
+  const summary = new BatchSummary();
+  // Convert all entries before the first write: one of them may make the whole request invalid.
+  const puts = entries.map((entry, n) =>
+    putOf(entry, namespace, principal, partKey(idempotencyKey, n)),
+  );
+  const results = await Promise.all(
+    entries.map(async (entry, n) => {
+      const done = await kv.put(puts[n] as PutRequest, timeoutMs);
+      if (isFailure(done)) return summary.refused(entry.key, done);
+      summary.done(done.revision);
+      return {
+        key: entry.key,
+        version: done.version,
+        create_revision: done.createRevision,
+        created_at: done.createdAt,
+        updated_at: done.updatedAt,
+        expires_at: done.expiresAt,
+        mod_revision: done.revision,
+        status: 'ok',
+      };
+    }),
+  );
+  return summary.reply(results);
+};
+
+/** Why field by field: spreads cost several times as much, for each of up to a thousand entries. */
+function putOf(
+  entry: BatchPutEntry,
+  namespace: string,
+  principal: string,
+  idempotencyKey: string | undefined,
+): PutRequest {
+  const { if_version: version } = entry;
+  const conditions = conditionsOf(
+    version === undefined
+      ? undefined
+      : { exists: undefined, version, mod_revision_in: [], mod_revision_not_in: [] },
+  );
+  const { value, contentType, tags, ttlMs, contentEncoding, lease } = contentOf(entry);
+  return {
+    kind: 'put',
+    namespace,
+    key: bytesOf(entry.key),
+    conditions,
+    principal,
+    idempotencyKey,
+    value,
+    contentType,
+    tags,
+    ttlMs,
+    contentEncoding,
+    lease,
+  };
+}
+
+export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
+  const { kv, principal, timeoutMs } = context;
+  const { keys, idempotency_key: idempotencyKey } = request;
+  checkBatch(keys, idempotencyKey);
+  const namespace = knownNamespace(request);
+  const summary = new BatchSummary();
+  const results = await Promise.all(
+    keys.map(async (key, n) => {
+      const command = {
+        kind: 'delete' as const,
+        namespace,
+        key: bytesOf(key),
+        conditions: [],
+        principal,
+        idempotencyKey: partKey(idempotencyKey, n),
+      };
+      const done = await kv.delete(command, timeoutMs);
+      if (isFailure(done)) return summary.refused(key, done);
+      summary.done(done.revision);
+      return { key, status: 'ok', existed: done.existed };
+    }),
+  );
+  return summary.reply(results);
+};
+
+export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) => {
+  const { keys } = request;
+  checkBatch(keys, '');
+  const namespace = knownNamespace(request);
+  const time = new TimeLeft(timeoutMs);
+  const summary = new BatchSummary();
+  let options = readOptionsOf(request);
+  let bytes = 0;
+  const read = async (key: string) => {
+    const { consistency, minRevision } = options;
+    const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
+    const found = await kv.get(get, Math.max(time.ms, 1));
+    if (isFailure(found)) return summary.refused(key, found);
+    summary.done(found.revision);
+    bytes += found.entry.value.length;
+    return { ...entryOf(namespace, key, found.entry), status: 'ok' };
+  };
+  const results: Awaited<ReturnType<typeof read>>[] = [];
+  for (let at = 0; at < keys.length; at += READS_AT_ONCE) {
+    results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(read))));
+    if (bytes > Limits.answerBytesMax)
+      refuse('The values of these keys pass 3.5 MiB: ask for fewer.');
+    const { revision: minRevision } = summary;
+    // Later reads need no ReadIndex round: this revision includes every write that completed before
+    // the request arrived.
+    options = { consistency: { kind: 'session', minRevision }, minRevision };
+  }
+  return summary.reply(results);
+};
+
+function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
+  const { batchItemsMax: max } = Limits;
+  if (items.length === 0 || items.length > max) {
+    refuse(`The batch has ${items.length} items: it may have 1 to ${max}.`);
+  }
+  orThrow(checkIdempotencyKey(idempotencyKey || undefined));
+}
+
+/** Tracks the newest revision of a batch, and whether it has failed as a whole. */
+class BatchSummary {
+  /** The newest revision in any result. */
+  revision = 0 as Revision;
+  #isAnyDone = false;
+  /** A failure of the cluster and not of an item. The same request may succeed later. */
+  #outage: Failure | undefined;
+
+  done(revision: Revision): void {
+    this.#isAnyDone = true;
+    this.#noteRevision(revision);
+  }
+
+  #noteRevision(revision: unknown): void {
+    if (typeof revision === 'number' && revision > this.revision) {
+      this.revision = revision as Revision;
+    }
+  }
+
+  /** Records the result of an item that failed. */
+  refused(key: string, failed: Failure) {
+    const { code, detail, extra } = failed;
+    this.#noteRevision(extra?.['revision']);
+    if (errorRow(code).retryable) this.#outage ??= failed;
+    const index = extra?.['index'];
+    return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };
+  }
+
+  /**
+   * Fails the whole batch if an outage let no item succeed, because clients and proxies decide by
+   * the status whether to retry.
+   */
+  reply<Result>(results: readonly Result[]) {
+    if (!this.#isAnyDone && this.#outage !== undefined) return this.#outage;
+    return { results, revision: this.revision };
+  }
+}

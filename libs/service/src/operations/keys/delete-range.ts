@@ -1,0 +1,74 @@
+/**
+ * `DeleteRange`: deletes the keys that a range had at the beginning, in commands of at most 1,000
+ * keys. Each command is one revision. Later ones spare keys that were written after the first one.
+ */
+import type { DeleteRangeRequest, ReplyOf } from '@kvstore/api';
+import { type Failure, failure, isFailure, refuse } from '@kvstore/contract';
+import type { DeleteRangeCommand } from '@kvstore/state-machine';
+import { compareBytes, prefixEnd, type Revision } from '@kvstore/std';
+import { checkIdempotencyKey } from '../../kv/kv-input.ts';
+import { bytesOf, namespaceOf, refuseField } from '../fields.ts';
+import { partKey } from './idempotency.ts';
+import type { Handler } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
+  const { kv, principal, timeoutMs } = context;
+  const refusal = checkIdempotencyKey(request.idempotency_key || undefined);
+  if (refusal !== undefined) return refusal;
+  const { from, to } = boundsOf(request);
+  const time = new TimeLeft(timeoutMs);
+  const done = { deleted: 0, revision: 0, steps: 0 };
+  let next: Uint8Array | undefined = from;
+  let notAfter: Revision | undefined;
+  while (next !== undefined) {
+    const step: Omit<DeleteRangeCommand, 'digest'> = {
+      kind: 'delete-range',
+      namespace: namespaceOf(request),
+      principal,
+      idempotencyKey: partKey(request.idempotency_key, done.steps),
+      from: next,
+      to,
+      notAfter,
+    };
+    const outcome = await kv.write(step, Math.max(time.ms, 1));
+    if (isFailure(outcome)) return done.steps === 0 ? outcome : partlyDeleted(outcome, done);
+    notAfter ??= outcome.before;
+    done.deleted += outcome.deleted;
+    done.revision = outcome.revision;
+    done.steps += 1;
+    next = outcome.next;
+  }
+  return done;
+};
+
+/** Reports a partial deletion. The original failure would claim that nothing was written. */
+function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
+  const deleted = done.deleted ?? 0;
+  const message = `${deleted} keys are deleted, and others may be left: ask again. ${detail}`;
+  return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
+}
+
+function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array | undefined;
+} {
+  if (prefix === '' && start === '' && end === '') {
+    return refuseField('prefix is empty: name what to delete by prefix, start or end');
+  }
+  const prefixBytes = bytesOf(prefix);
+  const startBytes = bytesOf(start);
+  const endBytes = end === '' ? undefined : bytesOf(end);
+  const from = compareBytes(prefixBytes, startBytes) < 0 ? startBytes : prefixBytes;
+  const to = earlierEnd(prefixEnd(prefixBytes, prefixBytes.length), endBytes);
+  if (to !== undefined && compareBytes(from, to) >= 0) {
+    refuse('The range is empty: its first key would not be before its end.');
+  }
+  return { from, to };
+}
+
+/** An undefined end is unbounded. */
+function earlierEnd(a: Uint8Array | undefined, b: Uint8Array | undefined): Uint8Array | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return compareBytes(a, b) < 0 ? a : b;
+}

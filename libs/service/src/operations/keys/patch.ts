@@ -1,0 +1,17 @@
+/** `Patch`: changes members of a JSON value. */
+import { isFailure } from '@kvstore/contract';
+import { bytesOf, keyWriteOf, ttlOf } from '../fields.ts';
+import type { Handler } from '../operation.ts';
+import { writtenReply } from './written.ts';
+
+export const patch: Handler<'Patch'> = async (request, { kv, principal, timeoutMs }) => {
+  const { ttl_seconds } = request;
+  const write = {
+    kind: 'patch' as const,
+    ...keyWriteOf(request, principal),
+    patch: bytesOf(request.patch),
+    ttlMs: ttl_seconds === undefined ? ('keep' as const) : ttlOf({ ttl_seconds }),
+  };
+  const done = await kv.write(write, timeoutMs);
+  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
+};

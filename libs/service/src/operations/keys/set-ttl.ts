@@ -1,0 +1,14 @@
+import { isFailure } from '@kvstore/contract';
+import { keyWriteOf, ttlOf } from '../fields.ts';
+import type { Handler } from '../operation.ts';
+import { writtenReply } from './written.ts';
+
+export const setTtl: Handler<'SetTtl'> = async (request, { kv, principal, timeoutMs }) => {
+  const write = {
+    kind: 'set-ttl' as const,
+    ...keyWriteOf(request, principal),
+    ttlMs: ttlOf(request),
+  };
+  const done = await kv.write(write, timeoutMs);
+  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
+};

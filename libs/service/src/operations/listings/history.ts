@@ -1,0 +1,72 @@
+/** `History`: the versions of one key, newest first. */
+import type { Draft, Entry, HistoryRequest } from '@kvstore/api';
+import type { HistoryResult } from '@kvstore/state-machine';
+import { ByteReader, ByteWriter, type Revision } from '@kvstore/std';
+import { checkKey } from '../../kv/kv-input.ts';
+import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { entryOf } from '../entry.ts';
+import { bytesOf, knownNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
+import type { Handler } from '../operation.ts';
+import { PageRoom } from './page-room.ts';
+import { QueryRun } from '../query-run.ts';
+
+export const history: Handler<'History'> = async (request, { client, timeoutMs }) => {
+  const namespace = knownNamespace(request);
+  const key = bytesOf(request.key);
+  const refusal = checkKey(key);
+  if (refusal !== undefined) return refusal;
+  const { cursor } = request;
+  const listing = listingOf(request);
+  const room = new PageRoom(request.limit);
+  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  const entries: Draft<Entry>[] = [];
+  let below = cursor === '' ? undefined : decodeCursor(cursor, listing, readPosition);
+  let oldest: Revision;
+  do {
+    const { limit, bytesMax } = room;
+    const page: HistoryResult = await run.ask({
+      kind: 'history',
+      namespace,
+      key,
+      below,
+      limit,
+      bytesMax,
+    });
+    for (const version of page.versions) {
+      const isValue = version.kind === 'value';
+      room.take(key, isValue ? version : undefined);
+      entries.push(
+        isValue ? entryOf(namespace, request.key, version) : removal(request.key, version),
+      );
+    }
+    ({ oldest, resumeBelow: below } = page);
+  } while (below !== undefined && !room.isFull);
+  return {
+    entries,
+    next_cursor: below && historyCursor(request, below),
+    oldest,
+    revision: run.revision,
+  };
+};
+
+/** The cursor of a page that begins with the version before `revision`. */
+export function historyCursor(request: HistoryRequest, revision: number): string {
+  return encodeCursor(listingOf(request), new ByteWriter(8).u64(revision).finish());
+}
+
+function listingOf(request: HistoryRequest): Listing {
+  return ['history', namespaceOf(request), request.key];
+}
+
+type Removal = Extract<HistoryResult['versions'][number], { readonly kind: 'tombstone' }>;
+
+function removal(key: string, { cause, modRevision, removedAt }: Removal): Draft<Entry> {
+  return { key, removed: cause, mod_revision: modRevision, updated_at: removedAt };
+}
+
+function readPosition(bytes: Uint8Array): Revision {
+  const reader = new ByteReader(bytes);
+  const below = reader.u64() as Revision;
+  reader.end();
+  return below;
+}

@@ -1,0 +1,93 @@
+/** Random pages, written from the bytes of a storage and by the general codecs from the same records. */
+import { encodeJson, encodeMessage, type MessageSchema, operationOf } from '@kvstore/api';
+import {
+  decodeResult,
+  encodeValueRecord,
+  type RangeResult,
+  type ValueRecord,
+} from '@kvstore/state-machine';
+import { ByteWriter, encodeUtf8 } from '@kvstore/std';
+import { forSeeds } from '@kvstore/testing';
+import { randomRecord, randomText } from '../entry.test-support.ts';
+import { entryOf } from '../entry.ts';
+import { linesOf, ListPage } from './list-page.ts';
+
+const REPLY = operationOf('List').reply;
+const ENTRY = REPLY.byName.get('entries')?.type as MessageSchema<object>;
+
+/** Without a record it is a common prefix. */
+interface Item {
+  readonly key: string;
+  readonly record: ValueRecord | undefined;
+}
+
+/** In the layout that every released storage sends. */
+function resultOf(items: readonly Item[], keysOnly: boolean): RangeResult {
+  const writer = new ByteWriter().u8(1).u8(1).u64(7).u64(0).u32(items.length).u32(items.length);
+  for (const { key, record } of items) {
+    writer.u8(record === undefined ? 3 : keysOnly ? 2 : 1).bytes16(encodeUtf8(key));
+    if (record === undefined) continue;
+    if (keysOnly) writer.u64(record.modRevision).u64(record.version);
+    else writer.bytes32(encodeValueRecord(record));
+  }
+  return decodeResult('range', writer.u16(0).finish()) as RangeResult;
+}
+
+function entriesOf(items: readonly Item[], keysOnly: boolean) {
+  return items.flatMap(({ key, record }) => {
+    if (record === undefined) return [];
+    if (!keysOnly) return entryOf('space', key, record);
+    return { key, version: record.version, mod_revision: record.modRevision };
+  });
+}
+
+test('a page encodes to the same bytes as its message, even concurrently with other pages', async () => {
+  await forSeeds(40, async (dice) => {
+    const keysOnly = dice.below(4) === 0;
+    const item = (): Item => ({
+      key: `k${randomText(dice, 30)}`,
+      record: dice.below(8) === 0 ? undefined : randomRecord(dice),
+    });
+    const parts = dice.list(3, () => dice.list(dice.below(8) === 0 ? 300 : 10, item));
+    const results = () => parts.map((items) => resultOf(items, keysOnly));
+    const summary = { next_cursor: dice.pick(['next', undefined]), revision: 7, prefixes: ['a/'] };
+    const message = { entries: entriesOf(parts.flat(), keysOnly), ...summary };
+    const page = () => new ListPage('space', results(), summary);
+
+    const expected = encodeJson(REPLY, message);
+    expect(encodeJson(REPLY, page().message())).toBe(expected);
+    const documents = await Promise.all([page().json(), page().json()]);
+    expect(documents.map(String)).toEqual([expected, expected]);
+    expect(page().protobuf().equals(encodeMessage(REPLY, message))).toBe(true);
+
+    for (const items of parts) {
+      const limit = dice.pick([Infinity, 3]);
+      const lines = entriesOf(items, keysOnly).map((entry) => `${encodeJson(ENTRY, entry)}\n`);
+      const written = Buffer.concat([...linesOf('space', resultOf(items, keysOnly), limit)]);
+      expect(written.toString()).toBe(lines.slice(0, limit).join(''));
+    }
+  });
+});
+
+test('a page that was written has released its parts, and cannot be written again', async () => {
+  await forSeeds(1, async (dice) => {
+    for (const format of ['json', 'protobuf'] as const) {
+      const part = resultOf([{ key: 'k', record: randomRecord(dice) }], false);
+      const page = new ListPage('space', [part], { revision: 7 });
+      await page[format]();
+      expect(() => part.items).toThrow('released');
+      await expect(page.json()).rejects.toThrow('released');
+    }
+  });
+});
+
+test('encoding a long page yields to the event loop', async () => {
+  await forSeeds(1, async (dice) => {
+    const record = { ...randomRecord(dice), chunks: undefined, value: new Uint8Array(50_000) };
+    const items = Array.from({ length: 4 }, () => ({ key: 'k', record }) as unknown as Item);
+    let hadTurn = false;
+    setImmediate(() => (hadTurn = true));
+    await new ListPage('space', [resultOf(items, false)], { revision: 7 }).json();
+    expect(hadTurn).toBe(true);
+  });
+});

@@ -1,0 +1,141 @@
+/**
+ * The answer to `List`. Its entries stay in the buffers that the storages sent, and are encoded
+ * from there as JSON or protobuf. Encoding releases the buffers, so it can be done only once.
+ *
+ * Invariant: both encodings equal those of `message()` by the general codecs.
+ */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import {
+  type Draft,
+  encodeJson,
+  encodeMessage,
+  type Entry,
+  JsonWriter,
+  literal,
+  operationOf,
+  type ProtoWriter,
+  type ReplyOf,
+  writeEntryFields,
+  writeEntryJson,
+  writeKeyFields,
+  writeKeyJson,
+} from '@kvstore/api';
+import { RangeItems, type RangeResult } from '@kvstore/state-machine';
+import { entryOf } from '../entry.ts';
+
+/** All fields of the reply that follow its entries. */
+type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
+
+const REPLY = operationOf('List').reply;
+const ENTRIES_FIELD = 1;
+/** After this much JSON, encoding pauses so that other requests are served. */
+const PIECE_BYTES = 96 * 1024;
+const BEGIN = literal('{"entries":[');
+const COMMA = literal(',');
+const NEWLINE = literal('\n');
+
+/** All pages share this writer, so it must be finished before each pause. */
+const json = new JsonWriter();
+
+export class ListPage {
+  readonly #namespace: string;
+  readonly #parts: readonly RangeResult[];
+  readonly #summary: Summary;
+
+  constructor(namespace: string, parts: readonly RangeResult[], summary: Summary) {
+    this.#namespace = namespace;
+    this.#parts = parts;
+    this.#summary = summary;
+  }
+
+  get revision(): number {
+    return this.#summary.revision;
+  }
+
+  message(): ReplyOf<'List'> {
+    return { entries: this.#entries(), ...this.#summary };
+  }
+
+  /**
+   * Its entries are made each time that they are read. Why: entries that wait in a promise survive a
+   * garbage collection, and copying them there costs more than making them.
+   */
+  lazyMessage(): ReplyOf<'List'> {
+    const entries = () => this.#entries();
+    return {
+      get entries() {
+        return entries();
+      },
+      ...this.#summary,
+    };
+  }
+
+  #entries(): Draft<Entry>[] {
+    const entries: Draft<Entry>[] = [];
+    for (const part of this.#parts) {
+      const bytes = Buffer.from(part.items.buffer, part.items.byteOffset, part.items.length);
+      for (const items = new RangeItems(part.items); items.nextEntry();) {
+        const { version, modRevision, record } = items;
+        const key = bytes.toString('utf8', items.from, items.to);
+        if (record === undefined) entries.push({ key, version, mod_revision: modRevision });
+        else entries.push(entryOf(this.#namespace, key, record.toRecord()));
+      }
+    }
+    return entries;
+  }
+
+  async json(): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    let count = 0;
+    json.clear().literal(BEGIN);
+    for (const part of this.#parts) {
+      for (const items = new RangeItems(part.items); items.nextEntry();) {
+        if (json.length >= PIECE_BYTES) {
+          pieces.push(json.finish());
+          await yieldToEventLoop();
+          json.clear();
+        }
+        if (count++ > 0) json.literal(COMMA);
+        writeJson(this.#namespace, items);
+      }
+      part.release();
+    }
+    const last = json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
+    return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
+  }
+
+  protobuf(): Buffer {
+    const writeFields = (to: ProtoWriter, items: RangeItems): void => {
+      if (items.record === undefined) writeKeyFields(to, items, items);
+      else writeEntryFields(to, this.#namespace, items, items.record);
+    };
+    return encodeMessage(REPLY, this.#summary, (to) => {
+      for (const part of this.#parts) {
+        for (const items = new RangeItems(part.items); items.nextEntry();) {
+          to.entryMessage(ENTRIES_FIELD, writeFields, items);
+        }
+        part.release();
+      }
+    });
+  }
+}
+
+/** The first `limit` entries as lines of JSON, in pieces. There is at least one, which may be empty. */
+export function* linesOf(namespace: string, part: RangeResult, limit: number): Generator<Buffer> {
+  const items = new RangeItems(part.items);
+  json.clear();
+  for (let count = 0; count < limit && items.nextEntry(); count++) {
+    if (json.length >= PIECE_BYTES) {
+      yield json.finish();
+      json.clear();
+    }
+    writeJson(namespace, items);
+    json.literal(NEWLINE);
+  }
+  yield json.finish();
+}
+
+function writeJson(namespace: string, items: RangeItems): void {
+  if (items.record === undefined) writeKeyJson(json, items, items);
+  else writeEntryJson(json, namespace, items, items.record);
+}

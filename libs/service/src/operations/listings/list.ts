@@ -1,0 +1,170 @@
+/** `List`: one page of a range of keys. It may need several answers of a storage. */
+import type { ListRequest, ReplyOf } from '@kvstore/api';
+import { failure, FailureException, Limits } from '@kvstore/contract';
+import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
+import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
+import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { textsOf } from '../entry.ts';
+import {
+  bytesOf,
+  knownNamespace,
+  namespaceOf,
+  readOptionsOf,
+  refuseField,
+  revisionOf,
+} from '../fields.ts';
+import { ListPage } from './list-page.ts';
+import type { Handler } from '../operation.ts';
+import { PageRoom } from './page-room.ts';
+import { QueryRun, rangePages } from '../query-run.ts';
+import { cursorAfterPoint, splitPoints } from './split-points.ts';
+
+/** Limits for one answer of a storage, which may end earlier. */
+const PART_MAX = 1_000;
+const PART_BYTES_MAX = 1024 * 1024;
+/** Limit for one answer to a count, which needs no room for entries. */
+const COUNTED_MAX = 1_000_000;
+
+export const list: Handler<'List'> = async (request, { client, timeoutMs }) => {
+  const query = rangeOf(request);
+  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  const listing = listingOf(request);
+  if (request.every > 0) return splitPoints(run, query, request, listing);
+  if (request.count_only) return countOf(run, query);
+  const { cursor } = request;
+  const room = new PageRoom(request.limit);
+  if (cursor === '') return pageOf(run, query, room, listing);
+  const { at, resumeAt } = decodeCursor(cursor, listing, readPosition);
+  try {
+    return await pageOf(run, { ...query, at, resumeAt }, room, listing);
+  } catch (error) {
+    throw query.at === undefined ? withResumeCursor(error, listing, resumeAt) : error;
+  }
+};
+
+/**
+ * If the revision of a listing was compacted between two pages, adds a cursor with which it can
+ * continue at the present revision.
+ */
+function withResumeCursor(error: unknown, listing: Listing, resumeAt: Uint8Array): unknown {
+  if (!(error instanceof FailureException)) return error;
+  const { code, detail, extra } = error.failure;
+  if (code !== 'REVISION_COMPACTED') return error;
+  const next_cursor = encodeCursor(listing, writePosition(undefined, resumeAt));
+  const detailWithRemedy = `${detail}; next_cursor continues at the current revision`;
+  return new FailureException(
+    failure(code, detailWithRemedy, { extra: { ...extra, next_cursor } }),
+  );
+}
+
+async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
+  let count = 0;
+  let revision = 0;
+  for await (const page of rangePages(run, { ...query, limit: COUNTED_MAX })) {
+    count += page.count;
+    ({ revision } = page.at);
+  }
+  return new ListPage(query.namespace, [], { revision, count });
+}
+
+async function pageOf(
+  run: QueryRun,
+  query: RangeQuery,
+  room: PageRoom,
+  listing: Listing,
+): Promise<ListPage> {
+  const parts: RangeResult[] = [];
+  let { at, resumeAt } = query;
+  do {
+    const { limit, bytesMax } = room;
+    const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit, bytesMax });
+    parts.push(part);
+    ({ at, resumeAt } = part);
+    if (resumeAt === undefined || part.count >= limit) break;
+    for (const items = new RangeItems(part.items); items.next();)
+      room.take(items.key, items.record);
+    // After many deletes a page may take long. An incomplete page is better than a failure.
+  } while (!room.isFull && !run.isLate);
+  return new ListPage(query.namespace, parts, {
+    next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),
+    revision: at.revision,
+    prefixes: query.delimiter && textsOf(parts.flatMap(({ prefixes }) => prefixes)),
+  });
+}
+
+/** The cursor of a page that begins after `key`, an entry of `reply`. */
+export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
+  const { reverse, every } = request;
+  const listing = listingOf(request);
+  // A descending page begins before a key.
+  const resumeAt = bytesOf(reverse ? key : `${key}\0`);
+  if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
+  const { next_cursor: next, revision } = reply;
+  const point = next ? decodeCursor(next, listing, readPosition).at : undefined;
+  const at = point ?? { revision: revision as Revision, logTime: undefined };
+  return encodeCursor(listing, writePosition(at, resumeAt));
+}
+
+/** The requested range, without the position of the page. Throws `FailureException`. */
+export function rangeOf(request: ListRequest): RangeQuery {
+  const { reverse, keys_only: keysOnly, count_only: countOnly } = request;
+  if (countOnly && (keysOnly || request.cursor !== '')) {
+    refuseField('count_only cannot be combined with keys_only or cursor');
+  }
+  const at = revisionOf(request.revision, 'revision');
+  return {
+    kind: 'range',
+    namespace: knownNamespace(request),
+    prefix: boundOf(request, 'prefix'),
+    from: boundOf(request, 'start'),
+    to: request.end === '' ? undefined : boundOf(request, 'end'),
+    delimiter: request.delimiter === '' ? undefined : boundOf(request, 'delimiter'),
+    reverse,
+    give: projectionOf(request),
+    limit: PART_MAX,
+    bytesMax: PART_BYTES_MAX,
+    at: at && { revision: at, logTime: undefined },
+    resumeAt: undefined,
+  };
+}
+
+function projectionOf(request: ListRequest): RangeQuery['give'] {
+  if (request.count_only) return 'count';
+  return request.keys_only ? 'keys' : 'entries';
+}
+
+/** A field that is a part of a key. Throws `FailureException`. */
+export function boundOf<Name extends string>(
+  request: Readonly<Record<Name, string>>,
+  name: Name,
+): Uint8Array {
+  const bytes = encodeUtf8(request[name]);
+  if (bytes.length <= Limits.keyBytesMax) return bytes;
+  return refuseField(
+    `${name} has ${bytes.length} bytes: no key has more than ${Limits.keyBytesMax}`,
+  );
+}
+
+function listingOf(request: ListRequest): Listing {
+  const { prefix, start, end, delimiter, reverse, revision } = request;
+  return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
+}
+
+/** u64 revision (0: the present) · u64 log time (0: none) · u16+key to resume at */
+function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
+  const writer = ByteWriter.pooled(resumeAt.length + 18);
+  writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
+  return writer.bytes16(resumeAt).finish();
+}
+
+function readPosition(bytes: Uint8Array): {
+  readonly at: RangeQuery['at'];
+  readonly resumeAt: Uint8Array;
+} {
+  const reader = new ByteReader(bytes);
+  const revision = reader.u64() as Revision;
+  const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
+  const resumeAt = reader.bytes16();
+  reader.end();
+  return { at: revision === 0 ? undefined : { revision, logTime }, resumeAt };
+}

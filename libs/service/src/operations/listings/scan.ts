@@ -1,0 +1,80 @@
+/**
+ * Shared by the operations that visit many keys for one answer. A scan reads one slice at a time,
+ * so other requests run in between. It ends at its deadline, or when its client disconnects.
+ */
+import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
+import { failure, FailureException } from '@kvstore/contract';
+import type { Query, RangeQuery, ReadPoint, ResultOf } from '@kvstore/state-machine';
+import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
+import { type ReadFields, readOptionsOf, refuseField, revisionOf } from '../fields.ts';
+import { rangeOf } from './list.ts';
+import type { OperationContext } from '../operation.ts';
+import { QueryRun } from '../query-run.ts';
+
+export class Scan {
+  readonly #run: QueryRun;
+  readonly #context: OperationContext;
+  readonly #remedy: string;
+  #hasBegun = false;
+
+  /** `remedy`: what to do if the time is too short. */
+  constructor(request: ReadFields, context: OperationContext, remedy: string) {
+    this.#run = new QueryRun(context.client, readOptionsOf(request), context.timeoutMs);
+    this.#context = context;
+    this.#remedy = remedy;
+  }
+
+  /** Whether an answer that can end with a cursor should do so now. */
+  get isLate(): boolean {
+    return this.#run.isLate;
+  }
+
+  /** Throws `FailureException`. */
+  async ask<Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
+    try {
+      if (this.#hasBegun && this.#context.call.hasLeft()) {
+        throw new FailureException(failure('UNAVAILABLE', 'The client has gone.'));
+      }
+      const result = await this.#run.ask(query);
+      this.#hasBegun = true;
+      return result;
+    } catch (error) {
+      const isLate =
+        error instanceof FailureException && error.failure.code === 'DEADLINE_EXCEEDED';
+      if (!isLate || !this.#hasBegun) throw error;
+      const detail = `The scan needs more than its timeout of ${this.#context.timeoutMs} ms: ${this.#remedy}.`;
+      throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
+    }
+  }
+}
+
+/** Asks for the first slice of the entries with a prefix. Throws `FailureException`. */
+export function entriesQuery({
+  namespace,
+  prefix,
+  revision,
+}: Pick<ListRequest, 'namespace' | 'prefix' | 'revision'>): RangeQuery {
+  return rangeOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
+}
+
+/** The point that a request names. Undefined: the present. */
+export function pointOf({ revision }: { readonly revision: number }): ReadPoint | undefined {
+  const at = revisionOf(revision, 'revision');
+  return at && { revision: at, logTime: undefined };
+}
+
+/** For a cursor: u64 revision · u64 log time (0: none) */
+export function writePoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
+  return writer.u64(at.revision).u64(at.logTime ?? 0);
+}
+
+export function readPoint(reader: ByteReader): ReadPoint {
+  const revision = reader.u64() as Revision;
+  return { revision, logTime: (reader.u64() || undefined) as LogTimeMs | undefined };
+}
+
+/** Validates the limit of a request. 0 selects the default. */
+export function limitOf(limit: number, defaultLimit: number, max: number): number {
+  if (limit > max) refuseField(`limit is ${limit}, the maximum is ${max}`);
+  return limit || defaultLimit;
+}

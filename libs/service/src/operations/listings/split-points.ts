@@ -1,0 +1,84 @@
+/**
+ * `List` with `every`: the keys that split a range into parts of equal size, for parallel readers. It
+ * needs only range queries, so storages of any version answer it.
+ *
+ * Invariant: all pages together have keys number 0, N, 2N … of one state, wherever a page ends.
+ * Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
+ *
+ *   position: u64 revision · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
+ */
+import { isUtf8 } from 'node:buffer';
+import type { ListRequest, ReplyOf } from '@kvstore/api';
+import type { RangeQuery, RangeResult, ReadPoint } from '@kvstore/state-machine';
+import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { refuseField } from '../fields.ts';
+import { ListPage } from './list-page.ts';
+import { PageRoom } from './page-room.ts';
+import type { QueryRun } from '../query-run.ts';
+
+interface Position {
+  readonly at: ReadPoint;
+  /** Keys from `resumeAt` on that come before the next split point. */
+  readonly skip: number;
+  readonly resumeAt: Uint8Array;
+}
+
+/** Throws `FailureException`. */
+export async function splitPoints(
+  run: QueryRun,
+  query: RangeQuery,
+  { every, cursor, limit }: ListRequest,
+  range: Listing,
+): Promise<ListPage> {
+  if (query.give !== 'keys') refuseField('every needs keys_only');
+  if (query.delimiter !== undefined) refuseField('every cannot be given together with delimiter');
+  const listing = [...range, every];
+  // A thousand keys always fit into the bytes of a page.
+  const { limit: pointsMax } = new PageRoom(limit);
+  const points: RangeResult[] = [];
+  let { at, skip, resumeAt } =
+    cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
+  do {
+    const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit: skip || 1 });
+    ({ at, resumeAt } = part);
+    if (skip === 0 && part.count > 0) {
+      if (part.entries.every(({ key }) => isUtf8(key))) points.push(part);
+      skip = every;
+    }
+    skip -= part.count;
+  } while (resumeAt !== undefined && points.length < pointsMax && !run.isLate);
+  return new ListPage(query.namespace, points, {
+    next_cursor: resumeAt && encodeCursor(listing, writePosition({ at, skip, resumeAt })),
+    revision: at.revision,
+  });
+}
+
+/** The cursor of a page that begins at `resumeAt`, just past a key of `reply`. */
+export function cursorAfterPoint(
+  range: Listing,
+  every: number,
+  { next_cursor: next, revision }: ReplyOf<'List'>,
+  resumeAt: Uint8Array,
+): string {
+  const listing = [...range, every];
+  const at = next
+    ? decodeCursor(next, listing, readPosition).at
+    : { revision: revision as Revision, logTime: undefined };
+  return encodeCursor(listing, writePosition({ at, skip: every - 1, resumeAt }));
+}
+
+function writePosition({ at, skip, resumeAt }: Position): Uint8Array {
+  const writer = ByteWriter.pooled(resumeAt.length + 22);
+  writer.u64(at.revision).u64(at.logTime ?? 0);
+  return writer.u32(skip).bytes16(resumeAt).finish();
+}
+
+function readPosition(bytes: Uint8Array): Position {
+  const reader = new ByteReader(bytes);
+  const revision = reader.u64() as Revision;
+  const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
+  const position = { at: { revision, logTime }, skip: reader.u32(), resumeAt: reader.bytes16() };
+  reader.end();
+  return position;
+}

@@ -1,0 +1,126 @@
+/**
+ * The answer to `Transaction`. It is written as JSON or protobuf from the results that the storage
+ * sent, without a message for each of them.
+ *
+ * Invariant: both encodings equal those of `message()` by the general codecs.
+ */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import {
+  type Draft,
+  JsonWriter,
+  literal,
+  ProtoWriter,
+  type ReplyOf,
+  type TransactionResult,
+  writeEntryFields,
+  writeEntryJson,
+} from '@kvstore/api';
+import type { KvEntry } from '@kvstore/cluster-client';
+import type { OperationResult, TransactionOutcome } from '@kvstore/state-machine';
+import { entryOf } from '../entry.ts';
+
+/** An operation that was carried out. */
+export interface DoneOperation {
+  readonly key: string;
+  readonly result: OperationResult;
+  /** What a get has found. */
+  entry: KvEntry | undefined;
+}
+
+const TYPES = { put: 'put', added: 'add', deleted: 'delete', got: 'get' } as const;
+/** After this much JSON, encoding pauses so that other requests are served. */
+const PIECE_BYTES = 96 * 1024;
+const SUCCEEDED = literal('{"succeeded":true,"revision":');
+const FAILED = literal('{"succeeded":false,"revision":');
+const RESULTS = literal(',"results":[');
+const TYPE = literal('{"type":');
+const NEXT_TYPE = literal(',{"type":');
+const KEY = literal(',"key":');
+const VERSION = literal(',"version":');
+const NUMBER = literal(',"number":');
+const EXISTED = literal(',"existed":true');
+const DID_NOT_EXIST = literal(',"existed":false');
+const ENTRY = literal(',"entry":');
+const RESULT_END = literal('}');
+const END = literal(']}');
+
+/** All answers share these writers, so they must be finished before each pause. */
+const json = new JsonWriter();
+const proto = new ProtoWriter();
+
+export class TransactionAnswer {
+  readonly revision: number;
+  readonly #succeeded: boolean;
+  readonly #namespace: string;
+  readonly #operations: readonly DoneOperation[];
+
+  constructor(
+    namespace: string,
+    { succeeded, revision }: Pick<TransactionOutcome, 'succeeded' | 'revision'>,
+    operations: readonly DoneOperation[],
+  ) {
+    this.revision = revision;
+    this.#succeeded = succeeded;
+    this.#namespace = namespace;
+    this.#operations = operations;
+  }
+
+  message(): ReplyOf<'Transaction'> {
+    const results = this.#operations.map(({ key, result, entry }): Draft<TransactionResult> => ({
+      type: TYPES[result.kind],
+      key,
+      version: 'version' in result ? result.version : undefined,
+      existed: result.kind === 'deleted' ? result.existed : undefined,
+      number: result.kind === 'added' ? result.value : undefined,
+      entry: entry && entryOf(this.#namespace, key, entry),
+    }));
+    return { succeeded: this.#succeeded, revision: this.revision, results };
+  }
+
+  async json(): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    json
+      .clear()
+      .literal(this.#succeeded ? SUCCEEDED : FAILED)
+      .int(this.revision)
+      .literal(RESULTS);
+    let begin = TYPE;
+    for (const { key, result, entry } of this.#operations) {
+      if (json.length >= PIECE_BYTES) {
+        pieces.push(json.finish());
+        await yieldToEventLoop();
+        json.clear();
+      }
+      json.literal(begin).text(TYPES[result.kind]).literal(KEY).text(key);
+      if (result.kind === 'deleted') json.literal(result.existed ? EXISTED : DID_NOT_EXIST);
+      else if (result.kind !== 'got') json.literal(VERSION).int(result.version);
+      if (result.kind === 'added') json.literal(NUMBER).int(result.value);
+      if (entry !== undefined) writeEntryJson(json.literal(ENTRY), this.#namespace, key, entry);
+      json.literal(RESULT_END);
+      begin = NEXT_TYPE;
+    }
+    const last = json.literal(END).finish();
+    return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
+  }
+
+  /** Field numbers are those of `TransactionResponse` and `TransactionResult`. */
+  protobuf(): Buffer {
+    proto.clear().bool(1, this.#succeeded).uint(2, this.revision);
+    for (const { key, result, entry } of this.#operations) {
+      // Most entries need two bytes for their length. With the right room, nothing is moved.
+      const room = entry === undefined ? 1 : 2;
+      const start = proto.open(3, room);
+      proto.text(1, TYPES[result.kind]).text(2, key);
+      if (result.kind === 'deleted') proto.entryBool(4, result.existed);
+      else if (result.kind !== 'got') proto.entryInt(3, result.version);
+      if (result.kind === 'added') proto.entryInt(5, result.value);
+      if (entry !== undefined) {
+        const entryStart = proto.open(6, room);
+        writeEntryFields(proto, this.#namespace, key, entry);
+        proto.close(entryStart, room);
+      }
+      proto.close(start, room);
+    }
+    return proto.finish();
+  }
+}

@@ -1,0 +1,74 @@
+/**
+ * Finds the values that the gets of a transaction have read. Every replica stores the outcome, so it
+ * has only the small values, and the revisions of the others. These are read here at their revision.
+ */
+import type { TransactionOperation } from '@kvstore/api';
+import { followUp } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
+import { decodeRecord, type TransactionOutcome } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import type { KvApi } from '../../kv/kv-api.ts';
+import { bytesOf } from '../fields.ts';
+import type { TimeLeft } from '../time-left.ts';
+import type { DoneOperation } from './transaction-answer.ts';
+
+/** Number of values that are read at a time. */
+const READS_AT_ONCE = 64;
+
+/** Pairs each operation with its result, including the small values that the outcome contains. */
+export function doneOperations(
+  operations: readonly TransactionOperation[],
+  { results }: TransactionOutcome,
+): readonly DoneOperation[] {
+  return results.map((result, place) => {
+    const { key } = operations[place] as TransactionOperation;
+    const record = result.kind === 'got' ? result.record && decodeRecord(result.record) : undefined;
+    return { key, result, entry: record?.kind === 'value' ? record : undefined };
+  });
+}
+
+/** The revision of a value that has to be read. 0: there is none. */
+export function unreadAt({ result }: DoneOperation): Revision {
+  return result.kind === 'got' && result.record === undefined
+    ? result.modRevision
+    : (0 as Revision);
+}
+
+/**
+ * Adds the other values to `done`. Throws `FailureException` if one cannot be read. The writes of
+ * the transaction are applied all the same.
+ */
+export async function readLargeValues(
+  done: readonly DoneOperation[],
+  revision: Revision,
+  namespace: string,
+  kv: KvApi,
+  time: TimeLeft,
+): Promise<void> {
+  const onlyReads = done.every(({ result }) => result.kind === 'got');
+  const unread = (found: Failure): FailureException =>
+    new FailureException(onlyReads ? found : appliedUnread(revision, found));
+  const read = async (operation: DoneOperation): Promise<void> => {
+    const [key, atRevision] = [bytesOf(operation.key), unreadAt(operation)];
+    const get = { namespace, key, atRevision, ...followUp(revision) };
+    const found = await kv.get(get, Math.max(time.ms, 1));
+    if (isFailure(found)) throw unread(found);
+    operation.entry = found.entry;
+  };
+  let bytes = 0;
+  for (let at = 0; at < done.length; at += READS_AT_ONCE) {
+    const part = done.slice(at, at + READS_AT_ONCE);
+    await Promise.all(part.filter(unreadAt).map(read));
+    for (const { entry } of part) bytes += entry?.value.length ?? 0;
+    if (bytes > Limits.answerBytesMax) {
+      const detail = 'The values that the transaction reads pass 3.5 MiB: ask for fewer.';
+      throw unread(failure('INVALID_ARGUMENT', detail));
+    }
+  }
+}
+
+/** Reports a failed read after the commit. Its own failure would claim that nothing was written. */
+export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
+  const detail = `The transaction is applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
+  return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });
+}

@@ -1,0 +1,158 @@
+/**
+ * `Transaction`: all of its changes or none. The conditions of `operations` must hold, otherwise
+ * the transaction fails. `compare` decides between `success` and `failure`, and both are successful
+ * answers.
+ */
+import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
+import {
+  type Compare,
+  type Operation,
+  putOperation,
+  type TransactionOutcome,
+} from '@kvstore/state-machine';
+import { keyState } from '../../kv/rejection.ts';
+import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from '../fields.ts';
+import type { Handler } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+import { TransactionAnswer } from './transaction-answer.ts';
+import { checkForm } from './transaction-form.ts';
+import { doneOperations, readLargeValues, unreadAt } from './transaction-results.ts';
+
+export const transaction: Handler<'Transaction'> = async (request, context) => {
+  const { kv, principal, timeoutMs } = context;
+  const time = new TimeLeft(timeoutMs);
+  checkForm(request);
+  const isBranching = request.operations.length === 0;
+  const conditions = conditionsOf(request.operations);
+  const onSuccess = isBranching ? request.success : request.operations;
+  const command = {
+    kind: 'transaction' as const,
+    namespace: namespaceOf(request),
+    principal,
+    idempotencyKey: request.idempotency_key || undefined,
+    compares: isBranching ? request.compare.map(compareOf) : conditions.map((each) => each.compare),
+    success: onSuccess.map(operationOf),
+    failure: request.failure.map(operationOf),
+  };
+  const outcome = await kv.transact(command, timeoutMs);
+  if (isFailure(outcome)) {
+    return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: CONFLICT } : outcome;
+  }
+  const { succeeded, revision } = outcome;
+  if (!succeeded && !isBranching) return conflict(outcome, conditions);
+  const done = doneOperations(succeeded ? onSuccess : request.failure, outcome);
+  if (done.some(unreadAt)) await readLargeValues(done, revision, command.namespace, kv, time);
+  return new TransactionAnswer(command.namespace, outcome, done);
+};
+
+const CONFLICT = 409;
+
+/** A condition of the operation at `place`. */
+interface Condition {
+  readonly place: number;
+  readonly key: string;
+  /** Its name in the request. */
+  readonly name: string;
+  readonly compare: Compare;
+}
+
+function conditionsOf(operations: readonly TransactionOperation[]): readonly Condition[] {
+  const all: Condition[] = [];
+  operations.forEach(({ key, conditions }, place) => {
+    for (const condition of conditions) {
+      for (const [name, target] of CONDITIONS) {
+        const given = condition[name];
+        if (given === undefined) continue;
+        const operand = typeof given === 'boolean' ? Number(given) : given;
+        const compare = { key: bytesOf(key), relation: 'equal', target, operand } as Compare;
+        all.push({ place, key, name, compare });
+      }
+    }
+  });
+  return all;
+}
+
+/** What each field of a condition compares. */
+const CONDITIONS = [
+  ['if_version_match', 'version'],
+  ['if_revision_match', 'mod-revision'],
+  ['if_exists', 'exists'],
+  ['if_value_match', 'value'],
+] as const;
+
+/** The conditions that failed, with the present state of their keys. */
+function conflict(
+  { failed, revision }: TransactionOutcome,
+  conditions: readonly Condition[],
+): Failure {
+  const violations = failed.flatMap(({ place, version, modRevision }) => {
+    const condition = conditions[place];
+    if (condition === undefined) return [];
+    const { name, key } = condition;
+    const actual = actualOf(name, version, modRevision);
+    const current = { version, mod_revision: modRevision };
+    return [{ operation: condition.place, key, condition: name, actual, ...current }];
+  });
+  const places = violations.map(({ operation }) => operation).join(', ');
+  const only = violations.length === 1 ? violations[0] : undefined;
+  const state = only === undefined ? '' : `: ${keyState(only.version, only.mod_revision)}`;
+  const detail = `Nothing was changed: a condition of operation ${places} does not hold${state}.`;
+  return failure('CONDITION_FAILED', detail, {
+    extra: { failed: violations, revision },
+    http: CONFLICT,
+  });
+}
+
+function actualOf(name: string, version: number, modRevision: number): number | boolean {
+  if (name === 'if_version_match') return version;
+  return name === 'if_exists' ? version > 0 : modRevision;
+}
+
+const TARGETS = {
+  VERSION: 'version',
+  CREATE_REVISION: 'create-revision',
+  MOD_REVISION: 'mod-revision',
+  EXISTS: 'exists',
+} as const;
+const RELATIONS = {
+  COMPARE_OP_UNSPECIFIED: 'equal',
+  EQUAL: 'equal',
+  NOT_EQUAL: 'not-equal',
+  LESS: 'less',
+  GREATER: 'greater',
+} as const;
+
+function compareOf({ key, target, op, value, number }: CompareMessage, place: number): Compare {
+  const relation = RELATIONS[op];
+  if (target === 'COMPARE_TARGET_UNSPECIFIED') {
+    return refuseField(`compare[${place}].target is missing`);
+  }
+  if (target === 'VALUE') {
+    if (value === undefined) {
+      return refuseField(`compare[${place}] compares a value: it needs a text or bytes`);
+    }
+    return { key: bytesOf(key), relation, target: 'value', operand: value };
+  }
+  if (number === undefined || (target === 'EXISTS' && number > 1)) {
+    const needed = target === 'EXISTS' ? 'true or false, or 1 or 0' : 'a number';
+    return refuseField(`compare[${place}] compares ${target}: it needs ${needed}`);
+  }
+  return { key: bytesOf(key), relation, target: TARGETS[target], operand: number };
+}
+
+function operationOf(operation: TransactionOperation, place: number): Operation {
+  const key = bytesOf(operation.key);
+  switch (operation.type) {
+    case 'PUT':
+      return putOperation(key, contentOf(operation));
+    case 'DELETE':
+      return { kind: 'delete', key };
+    case 'GET':
+      return { kind: 'get', key };
+    case 'ADD':
+      return { kind: 'add', key, by: operation.by, ttlMs: ttlOf(operation) };
+    case 'OPERATION_TYPE_UNSPECIFIED':
+      return refuseField(`type of operation ${place} is missing`);
+  }
+}
