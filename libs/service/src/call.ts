@@ -141,13 +141,12 @@ export class Calls {
     route: Route<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
     const { monitor, hooks } = this.#parts;
-    const run: Endpoint<C, Answer> =
-      monitor.tracer === undefined
-        ? (call) => this.#run(route, call, undefined)
-        : (call) =>
-            isTraceable(call)
-              ? this.#traced(call, (trace) => this.#run(route, call, trace))
-              : this.#run(route, call, undefined);
+    const untraced: Endpoint<C, Answer> = (call) => this.#run(route, call, undefined);
+    const traced: Endpoint<C, Answer> = (call) => {
+      if (!isTraceable(call)) return untraced(call);
+      return this.#traced(call, (trace) => this.#run(route, call, trace));
+    };
+    const run = monitor.tracer === undefined ? untraced : traced;
     return hooks.reduce((inner, each) => each.wrapEndpoint?.(inner) ?? inner, run);
   }
 
@@ -164,7 +163,7 @@ export class Calls {
     });
   }
 
-  /** Also for what has to know its caller before any call: a connection, or a request's header. */
+  /** Protocols also use this before any call, for a connection or for the header of a request. */
   authenticate(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { authenticator } = this.#parts;
     return (
@@ -179,19 +178,22 @@ export class Calls {
    */
   async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
     const caller = await this.authenticate(credentials);
-    if (caller.kind === 'failure' || caller.verify === undefined) return caller;
+    if (isFailure(caller) || caller.verify === undefined) return caller;
     const outage = await this.#parts.stores.access.confirm(Limits.timeoutMsDefault);
     return outage ?? this.authenticate(credentials);
   }
 
-  /** Counts a request that was refused before any call for the rate limit of its user. Returns the refusal of that limit. */
+  /**
+   * Counts a request that was refused before it became a call against its user's rate limit.
+   * Returns a failure if that limit is exceeded.
+   */
   async countRefused(credentials: Credentials): Promise<Failure | undefined> {
     const caller = await this.authenticate(credentials);
-    const store = caller.kind === 'failure' ? undefined : this.#parts.stores.enter(caller);
-    return store !== undefined && 'code' in store ? store : undefined;
+    const store = isFailure(caller) ? undefined : this.#parts.stores.enter(caller);
+    return isFailure(store) ? store : undefined;
   }
 
-  /** What a client is told about an exception. Any but a refusal is a bug, and is logged. */
+  /** Converts an exception for the client. Anything but a refusal is a bug, and is logged. */
   failureOf(error: unknown, requestId: string, operation?: string): Failure {
     if (error instanceof FailureException) return error.failure;
     if (error instanceof FieldError) return failure('INVALID_ARGUMENT', error.message);
@@ -221,8 +223,8 @@ export class Calls {
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
       audited?.authenticated(caller);
-      const store = caller.kind === 'failure' ? caller : this.#parts.stores.enter(caller);
-      if ('code' in store) return codec.fail(call, (why = store));
+      const store = isFailure(caller) ? caller : this.#parts.stores.enter(caller);
+      if (isFailure(store)) return codec.fail(call, (why = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store);

@@ -1,7 +1,7 @@
 /** Converts between the declared messages and the input and output of handlers. */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
-import { type Failure, FailureException } from '@kvstore/contract';
+import { type Failure, orThrow } from '@kvstore/contract';
 import type { Calls, Codec } from './call.ts';
 import type { Protocol } from './monitoring/request-log.ts';
 import { entryOf, textOf } from './operations/entry.ts';
@@ -100,8 +100,7 @@ const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
       const { entry, revision } = found;
       let { value } = entry;
       if (isApart(entry) && holdValue !== undefined) {
-        const whole = await kv.wholeValueOf(found, timeoutMs);
-        if (whole.kind === 'failure') throw new FailureException(whole);
+        const whole = orThrow(await kv.wholeValueOf(found, timeoutMs));
         holdValue(whole.release);
         value = whole.value;
       }

@@ -1,11 +1,11 @@
 /**
  * The cluster as one caller may use it. Every protocol and operation reaches the store through this.
  *
- * Rules may change between a decision and its effect. A command names the rules that allowed it, and
- * is refused by the store if they are not the present ones: then it is judged anew. A read is judged
- * again if other rules came meanwhile, because its answer may have been read under them.
+ * The rules may change between an authorization and its effect. So a command carries the revision
+ * of the rules that allowed it. The store rejects it if that is outdated, and it is then authorized
+ * again. A read is authorized again if the rules changed while it ran.
  *
- * Invariant: nothing is written or told that the rules forbid which were in force when it was.
+ * Invariant: every write and every read is allowed by the rules in force when it takes effect.
  */
 import {
   type GetRequest,
@@ -65,14 +65,14 @@ import { permissionDenied } from './refused.ts';
 import { allows, type KnownUser } from './rules.ts';
 import type { WriteGate } from './write-gate.ts';
 
-/** As `WhoAmI` tells it. */
+/** The reply to `WhoAmI`. */
 export interface Standing {
   readonly principal: string;
   readonly roles: readonly string[];
   readonly permissions: readonly string[];
   readonly everything_allowed: boolean;
   readonly namespace_prefix: string | undefined;
-  /** None: all. */
+  /** Empty: all namespaces. */
   readonly namespaces: readonly string[];
 }
 
@@ -81,8 +81,8 @@ type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
 /** After this time without a leader, the known rules decide. */
 const CONFIRM_MS = 1_000;
 const RETRY_AFTER_MS = 1_000;
-/** Rules are changed by hand. */
-const CHANGES_MAX = 10;
+/** Limits the attempts of a write. People change the rules, so that happens rarely. */
+const ATTEMPTS_MAX = 10;
 
 export class GuardedClient implements KvClient {
   readonly #client: KvClient;
@@ -108,7 +108,7 @@ export class GuardedClient implements KvClient {
     this.#caller = caller;
   }
 
-  /** It changes when credentials are checked that were not looked at before. */
+  /** Changes when credentials are verified late (`Caller.verify`). */
   get principal(): string {
     return this.#caller.principal;
   }
@@ -131,74 +131,74 @@ export class GuardedClient implements KvClient {
 
   /** Counts a request, whatever it needs of the cluster. */
   refusalOfRequest(): Failure | undefined {
-    const user = this.#known;
+    const user = this.#authorizedUser;
     return user && this.#limits.request(user);
   }
 
-  /** For what tells of the cluster without asking it here. By the rules that are known. */
+  /** Checks `cluster:read` by the cached rules, for status pages that bypass this client. */
   get refusalOfStatus(): Failure | undefined {
     return this.#refusal(needsOfStatus, undefined);
   }
 
-  /** For what the feed has read without this client. By the rules that are known. */
+  /** Authorizes a query that the change feed runs without this client. */
   refusalOfQuery(query: Query): Promise<Failure | undefined> {
-    return this.#judge(needsOfQuery, query);
+    return this.#authorize(needsOfQuery, query);
   }
 
   /** Checks the permission `cluster:write`. */
   refusalOfClusterWrite(timeoutMs: number): Promise<Failure | undefined> {
-    return this.#judgeNow(needsOfClusterWrite, undefined, timeoutMs);
+    return this.#authorizeByCurrentRules(needsOfClusterWrite, undefined, timeoutMs);
   }
 
-  /** For what is answered only to those who have these permissions, but needs no command or query. */
+  /** Checks permissions for an operation that sends no command or query. */
   refusalOfNeeds(needs: readonly Need[], timeoutMs: number): Promise<Failure | undefined> {
-    return this.#judgeNow(() => needs, undefined, timeoutMs);
+    return this.#authorizeByCurrentRules(() => needs, undefined, timeoutMs);
   }
 
   async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
     const endMs = performance.now() + timeoutMs;
-    for (let changes = 0, leftMs = timeoutMs; changes < CHANGES_MAX && leftMs > 0; changes++) {
-      // Why first: the rules may change while the request is judged.
+    for (let attempt = 0, leftMs = timeoutMs; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
+      // Read the revision first: the rules may change during the authorization.
       const { revision } = this.#access;
       if (this.#refusal(needsOfWrite, request) !== undefined) {
-        const refusal = await this.#judge(needsOfWrite, request);
+        const refusal = await this.#authorize(needsOfWrite, request);
         if (refusal !== undefined) return refusal;
       }
       if (isLeaseChange(request)) {
-        const user = this.#known;
+        const user = this.#authorizedUser;
         const refusal = user && (await refusalOfLeaseChange(this.#client, user, request, leftMs));
         if (refusal !== undefined) return refusal;
       }
-      const excess = this.#limits.write(this.#known, request);
-      if (excess !== undefined) return excess;
-      if (changes === 0) this.#keyMonitor.write(request);
-      const signed = this.#signed(request);
-      let result = await this.#gate.write(signed, leftMs, revision);
-      const retried = this.#gate.retry?.(signed, result, endMs, revision);
+      const rateLimited = this.#limits.write(this.#authorizedUser, request);
+      if (rateLimited !== undefined) return rateLimited;
+      if (attempt === 0) this.#keyMonitor.write(request);
+      const command = this.#withPrincipal(request);
+      let result = await this.#gate.write(command, leftMs, revision);
+      const retried = this.#gate.retry?.(command, result, endMs, revision);
       if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
-        // So that the answer comes when the rules are in force here, too.
+        // Answer only when the new rules are in force at this gateway too.
         await this.#access.reach(result.outcome.access);
       }
-      if (!isUnderFormerRules(result)) return result;
+      if (!hadOutdatedRules(result)) return result;
       leftMs = Math.floor(endMs - performance.now());
     }
-    const detail = 'The access rules changed all the time. Nothing was written.';
+    const detail = 'The access rules kept changing. Nothing was written. Try again.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }
 
   async get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
     const { revision } = this.#access;
     if (this.#refusal(needsOfGet, request) !== undefined) {
-      const refusal = await this.#judge(needsOfGet, request);
+      const refusal = await this.#authorize(needsOfGet, request);
       if (refusal !== undefined) return refusal;
     }
-    const excess = this.#limits.read(request.namespace, request);
-    if (excess !== undefined) return excess;
+    const rateLimited = this.#limits.read(request.namespace, request);
+    if (rateLimited !== undefined) return rateLimited;
     this.#keyMonitor.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
     if (this.#access.revision === revision) return result;
-    return (await this.#judge(needsOfGet, request)) ?? result;
+    return (await this.#authorize(needsOfGet, request)) ?? result;
   }
 
   async query<Asked extends Query>(
@@ -206,13 +206,14 @@ export class GuardedClient implements KvClient {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    const refusal = await this.#judge(needsOfQuery, query);
+    const refusal = await this.#authorize(needsOfQuery, query);
     if (refusal !== undefined) return refusal;
-    const excess = 'namespace' in query ? this.#limits.read(query.namespace, options) : undefined;
-    if (excess !== undefined) return excess;
+    const rateLimited =
+      'namespace' in query ? this.#limits.read(query.namespace, options) : undefined;
+    if (rateLimited !== undefined) return rateLimited;
     const answer = await this.#client.query(query, options, timeoutMs);
-    const late = await this.#judge(needsOfQuery, query);
-    if (late !== undefined || isFailure(answer)) return late ?? answer;
+    const lateRefusal = await this.#authorize(needsOfQuery, query);
+    if (lateRefusal !== undefined || isFailure(answer)) return lateRefusal ?? answer;
     if (query.kind === 'index') {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
       return this.#refusal(needs, undefined) ?? answer;
@@ -220,7 +221,7 @@ export class GuardedClient implements KvClient {
     return { ...answer, result: this.#visible(query, answer.result) };
   }
 
-  /** It ends as soon as it is not allowed any more. */
+  /** The watch ends as soon as the caller loses its permission. */
   watch(request: WatchRequest, sink: WatchSink): Watch {
     if (this.#refusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
       return this.#watch(request, sink);
@@ -243,19 +244,20 @@ export class GuardedClient implements KvClient {
 
   #watch(request: WatchRequest, sink: WatchSink): Watch {
     let isOver = false;
-    const counted = this.#known;
-    const excess = counted && this.#limits.watch(counted);
-    const release = this.#access.onChange(() => {
+    const counted = this.#authorizedUser;
+    const rateLimited = counted && this.#limits.watch(counted);
+    const unsubscribe = this.#access.onChange(() => {
       const why = this.#refusal(needsOfWatch, request);
       if (why !== undefined) end(why);
     });
-    const over = (): void => {
-      if (!isOver && counted !== undefined && excess === undefined) this.#limits.release(counted);
+    const cleanUp = (): void => {
+      const holdsSlot = !isOver && counted !== undefined && rateLimited === undefined;
+      if (holdsSlot) this.#limits.release(counted);
       isOver = true;
-      release();
+      unsubscribe();
     };
     const close = (): void => {
-      over();
+      cleanUp();
       watch.close();
     };
     const end = (why: Failure): void => {
@@ -268,12 +270,12 @@ export class GuardedClient implements KvClient {
       open: (revision: Revision) => sink.open(revision),
       deliver: (revision) => sink.deliver(revision),
       end: (why, delivered) => {
-        over();
+        cleanUp();
         sink.end(why, delivered);
       },
     });
-    const refusal = excess ?? this.#refusal(needsOfWatch, request);
-    // Why later: the caller has no watch yet that `end` could be about.
+    const refusal = rateLimited ?? this.#refusal(needsOfWatch, request);
+    // Deferred, so that the caller has the watch before it is told of its end.
     if (refusal !== undefined) queueMicrotask(() => end(refusal));
     return {
       get delivered() {
@@ -294,10 +296,13 @@ export class GuardedClient implements KvClient {
   ): Promise<readonly NodeStatus[] | Failure> {
     const ask = () => this.#client.encryption(request, timeoutMs);
     if (request === 'status') return this.#report(needsOfEncryption, request, ask);
-    return (await this.#judgeNow(needsOfEncryption, request, timeoutMs)) ?? ask();
+    return (await this.#authorizeByCurrentRules(needsOfEncryption, request, timeoutMs)) ?? ask();
   }
 
-  /** Why by the known rules: without a cluster there are no others to ask for, and with one it changes nothing. */
+  /**
+   * Does not confirm the rules: before the cluster is founded there are none to read, and
+   * afterwards `init` changes nothing.
+   */
   async init(timeoutMs: number): Promise<InitResult> {
     return this.#report(needsOfInit, undefined, () => this.#client.init(timeoutMs));
   }
@@ -305,7 +310,7 @@ export class GuardedClient implements KvClient {
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     const ask = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
     if (request.kind === 'list') return this.#report(needsOfMembers, request, ask);
-    return (await this.#judgeNow(needsOfMembers, request, timeoutMs)) ?? ask();
+    return (await this.#authorizeByCurrentRules(needsOfMembers, request, timeoutMs)) ?? ask();
   }
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
@@ -313,7 +318,8 @@ export class GuardedClient implements KvClient {
     const report =
       request.kind === 'list'
         ? await this.#report(needsOfBackups, request, ask)
-        : ((await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? (await ask()));
+        : ((await this.#authorizeByCurrentRules(needsOfBackups, request, timeoutMs)) ??
+          (await ask()));
     return isFailure(report) ? report : this.#visibleReport(report);
   }
 
@@ -322,7 +328,7 @@ export class GuardedClient implements KvClient {
     const report = await this.#report(needsOfStatus, undefined, async () =>
       this.#keyMonitor.report(),
     );
-    const user = this.#known;
+    const user = this.#authorizedUser;
     if (isFailure(report) || user === undefined) return report;
     const keys = report.keys.filter(({ namespace, key }) =>
       allows(user, {
@@ -335,14 +341,14 @@ export class GuardedClient implements KvClient {
     return { ...report, keys };
   }
 
-  /** What this caller is to the store. */
+  /** The caller's principal, roles and permissions. */
   async standing(): Promise<Standing | Failure> {
     const refusal = await this.#report(needsNothing, undefined, async () => undefined);
     return refusal ?? this.#standing;
   }
 
   get #standing(): Standing {
-    const user = this.#known;
+    const user = this.#authorizedUser;
     const { principal } = this.#caller;
     const { roles, allowed: permissions } = user ?? { roles: [], allowed: [] };
     const within = { namespace_prefix: user?.namespace_prefix, namespaces: user?.namespaces ?? [] };
@@ -356,11 +362,12 @@ export class GuardedClient implements KvClient {
     return missing && permissionDenied(user, missing);
   }
 
-  /** Also looks at credentials that nothing has asked for yet, and for newer rules before it denies. */
-  async #judge<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
+  /** Like `#refusal`, but first loads newer rules or verifies deferred credentials if needed. */
+  async #authorize<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
     const refusal = this.#refusal(needsOf, asked);
     if (refusal?.code === 'PERMISSION_DENIED') {
-      // Why: only answers of the store show a grant at another gateway, and a denied request gets none.
+      // Another gateway may have granted the permission. Only an answer of the store would reveal
+      // that, and a denied request gets none.
       await this.#access.confirm(CONFIRM_MS);
       return this.#refusal(needsOf, asked);
     }
@@ -372,55 +379,63 @@ export class GuardedClient implements KvClient {
     return this.#refusal(needsOf, asked);
   }
 
-  /** For what is not asked of storages, whose answers would tell of other rules. */
-  async #judgeNow<Asked>(
+  /**
+   * Confirms the rules first. For requests that reach no storage, whose answer would reveal newer
+   * rules.
+   */
+  async #authorizeByCurrentRules<Asked>(
     needsOf: NeedsOf<Asked>,
     asked: Asked,
     timeoutMs: number,
   ): Promise<Failure | undefined> {
-    const refusal = await this.#judge(needsOf, asked);
+    const refusal = await this.#authorize(needsOf, asked);
     if (refusal !== undefined || this.#caller.isOwner === true) return refusal;
-    return (await this.#access.confirm(timeoutMs)) ?? this.#judge(needsOf, asked);
+    return (await this.#access.confirm(timeoutMs)) ?? this.#authorize(needsOf, asked);
   }
 
-  /** Of the cluster, not of what is stored. The rules are those of a storage (`Access.glance`). */
+  /**
+   * Authorizes and runs a report about the cluster. It needs no majority, because it takes the
+   * rules from one storage (`Access.glance`).
+   */
   async #report<Asked, Report>(
     needsOf: NeedsOf<Asked>,
     asked: Asked,
     ask: () => Promise<Report>,
   ): Promise<Report | Failure> {
-    const refusal = await this.#judge(needsOf, asked);
+    const refusal = await this.#authorize(needsOf, asked);
     if (refusal !== undefined) return refusal;
     if (this.#caller.isOwner === true) return ask();
     const [, report] = await Promise.all([this.#access.glance(), ask()]);
-    return (await this.#judge(needsOf, asked)) ?? report;
+    return (await this.#authorize(needsOf, asked)) ?? report;
   }
 
-  /** The principal is known only after the credentials were looked at. */
-  #signed(request: WriteRequest): WriteRequest {
+  /** Updates the principal, which changes if the credentials are verified late. */
+  #withPrincipal(request: WriteRequest): WriteRequest {
     const { principal } = this.#caller;
     return request.principal === principal ? request : { ...request, principal };
   }
 
-  /** Undefined: it may do everything. */
+  /** Undefined: the caller may do everything. */
   get #user(): KnownUser | Failure | undefined {
     const { isOwner, revoked, principal, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;
     if (mapped !== undefined) return rules.mappedUserOf(mapped) ?? unknownCaller(this.#caller);
     if (isOwner === true || !rules.hasUsers) return undefined;
-    return (isKnown === true ? rules.userOf(principal) : undefined) ?? unknownCaller(this.#caller);
+    const user = isKnown === true ? rules.userOf(principal) : undefined;
+    return user ?? unknownCaller(this.#caller);
   }
 
-  /** Of a request that was not refused. Undefined: it may do everything. */
-  get #known(): KnownUser | undefined {
+  /** The user of a request that has been authorized. Undefined: the caller may do everything. */
+  get #authorizedUser(): KnownUser | undefined {
     const user = this.#user;
     return user === undefined || isFailure(user) ? undefined : user;
   }
 
   /** Leaves out the name of a key that the caller may not list. */
   #visibleReport(report: BackupReport): BackupReport {
-    const [user, { restore }] = [this.#known, report];
+    const user = this.#authorizedUser;
+    const { restore } = report;
     if (user === undefined || restore?.changedKey === undefined) return report;
     const { namespace, key } = restore.changedKey;
     const keys = onlyKey(Buffer.from(key));
@@ -428,9 +443,9 @@ export class GuardedClient implements KvClient {
     return { ...report, restore: { ...restore, changedKey: undefined } };
   }
 
-  /** Leaves out what the caller may not know of. */
+  /** Filters out the namespaces and keys that the caller may not list. */
   #visible<Asked extends Query>(query: Asked, result: ResultOf<Asked>): ResultOf<Asked> {
-    const user = this.#known;
+    const user = this.#authorizedUser;
     if (user === undefined) return result;
     const mayList = (namespace: string, key?: Uint8Array): boolean =>
       allows(user, {
@@ -454,7 +469,7 @@ export class GuardedClient implements KvClient {
 
 const needsNothing = (): readonly Need[] => [];
 
-function isUnderFormerRules(result: WriteResult): boolean {
+function hadOutdatedRules(result: WriteResult): boolean {
   if (isFailure(result) || result.outcome.kind !== 'rejected') return false;
   return result.outcome.code === RejectCode.accessChanged;
 }

@@ -1,6 +1,6 @@
 /**
- * The store as each caller may use it. Edges and operations get it from here, and nowhere else: so
- * nothing reaches the cluster without a judgement.
+ * Gives each caller its own view of the store. Protocols and operations get the store only from
+ * here, so no request reaches the cluster without authorization.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
@@ -25,10 +25,10 @@ export class Stores {
   readonly access: Access;
   readonly #limits: Limits;
   readonly #keyMonitor: KeyMonitor;
-  /** As long as an authenticator keeps its callers. */
-  readonly #known = new WeakMap<Caller, Store>();
+  /** An entry lives as long as the authenticator keeps its caller. */
+  readonly #byCaller = new WeakMap<Caller, Store>();
 
-  /** `kv`: of the gateway itself, whose limits all share. */
+  /** `kv` is the gateway's own. All callers share its limits on large values. */
   constructor(
     client: KvClient,
     kv: KvApi,
@@ -44,14 +44,14 @@ export class Stores {
     this.#keyMonitor = keyMonitor;
   }
 
-  /** For one request, which counts for the limits of its user. */
+  /** Returns the store for one request, and counts that request against the user's rate limit. */
   enter(caller: Caller): Store | Failure {
     const store = this.of(caller);
     return store.client.refusalOfRequest() ?? store;
   }
 
   of(caller: Caller): Store {
-    let store = this.#known.get(caller);
+    let store = this.#byCaller.get(caller);
     if (store === undefined) {
       const client = new GuardedClient(
         this.#client,
@@ -62,7 +62,7 @@ export class Stores {
         caller,
       );
       store = { caller, client, kv: new KvApi(client, this.#kv.values) };
-      this.#known.set(caller, store);
+      this.#byCaller.set(caller, store);
     }
     return store;
   }

@@ -1,10 +1,10 @@
-/** Operations whose durations say nothing about how quick the store is, by their names in metrics. */
+/** Operations whose durations do not reflect the speed of the store, by their names in metrics. */
 import { operationNames, operationOf } from '@kvstore/api';
 
 /** A GET with `?wait=`. */
 export const WAIT = 'wait';
 
-/** They wait for other clients, or scan any number of keys. */
+/** Operations that wait for other clients, or scan any number of keys. */
 export const WAITING: ReadonlySet<string> = new Set([
   WAIT,
   'lockacquire',
@@ -17,7 +17,7 @@ export const WAITING: ReadonlySet<string> = new Set([
   'seriesdelete',
 ]);
 
-/** They are about the cluster, and wait for members that do not answer. */
+/** Operations on the cluster, which may wait for members that do not answer. */
 export const ADMINISTRATIVE: ReadonlySet<string> = new Set(
   operationNames
     .filter((name) => operationOf(name).routes[0]?.path.startsWith('/api/v1/admin/') === true)

@@ -30,7 +30,7 @@ import type { TransactionAnswer } from './transactions/transaction-answer.ts';
 
 export interface Call extends RequestFacts {
   readonly credentials: Credentials;
-  /** As `performance.now()` gave it. */
+  /** The time of arrival, from `performance.now()`. */
   readonly arrivedMs: number;
   /** Time limit of the operation. It is read after `Codec.decode`, which may set it. */
   readonly timeoutMs: number;
