@@ -89,5 +89,5 @@ hostileBytes('series block', {
     encodeBlock(it, 9),
   ),
   decode: decodeBlock,
-  corpus: join(import.meta.dirname, '../../testdata/hostile'),
+  corpus: join(import.meta.dirname, '../../../testdata/hostile'),
 });
