@@ -64,7 +64,10 @@ const importFile: ClientCommand = {
   details: `FILE, or - for standard input, is CSV with a column of times and one of values. Its separator, decimal mark, encoding and header are detected. All of it is checked first. ${TIMES}`,
   options: {
     retention: RETENTION,
-    'time-column': { value: 'COLUMN', text: 'the name or position of the times' },
+    'time-column': {
+      value: 'COLUMN',
+      text: 'the name or position of the times, or several: DATE,TIME',
+    },
     'value-column': { value: 'COLUMN', text: 'the name or position of the values' },
     'skip-empty': { text: 'leaves out rows whose value is empty, NaN, NULL or N/A' },
     'keep-last': { text: 'of rows with the same millisecond, the last one stays' },

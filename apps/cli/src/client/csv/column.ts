@@ -3,6 +3,7 @@ import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Row } from './csv-file.ts';
 import { type DecimalSurvey, isNumber, numberForm, numberText } from './numbers.ts';
+import type { Decimal } from './options.ts';
 
 export type ColumnType = 'text' | 'number' | 'boolean';
 
@@ -19,6 +20,8 @@ export class Column {
   #type: ColumnType | undefined;
   #hasNumbers = false;
   #firstText: string | undefined;
+  #firstRounded: string | undefined;
+  #firstComma: { readonly cell: string; readonly line: number } | undefined;
 
   constructor(name: string, index: number, decimals: DecimalSurvey, type: ColumnType | undefined) {
     this.name = name;
@@ -34,6 +37,8 @@ export class Column {
     if (cell === '') return;
     this.decimals.note(cell, line);
     if (this.#isTypeGiven) return;
+    if (cell.includes(',')) this.#firstComma ??= { cell, line };
+    if (isRoundedCode(cell)) this.#firstRounded ??= `${quoted(cell)} in line ${line}`;
     const type = typeOf(cell);
     this.#type = (this.#type ?? type) === type ? type : 'text';
     this.#hasNumbers ||= isNumber(cell.replace(UNIT_SIGN, ''));
@@ -44,6 +49,34 @@ export class Column {
   get warning(): string | undefined {
     if (!this.#hasNumbers || this.#firstText === undefined) return undefined;
     return `the column ${quoted(this.name)} is stored as text, because of ${this.#firstText}: --text-columns or --number-columns sets its type`;
+  }
+
+  get roundingWarning(): string | undefined {
+    if (this.#firstRounded === undefined) return undefined;
+    return `${this.#firstRounded} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with --number-columns`;
+  }
+
+  /**
+   * `1,2` may be a list. Throws `Unreadable` if another column has decimal points, and returns a warning if
+   * commas also separate the cells.
+   */
+  checkCommas(columns: readonly Column[], separator: string): string | undefined {
+    if (this.#firstComma === undefined || !this.#hasMark('comma')) return undefined;
+    const { cell, line } = this.#firstComma;
+    const remedy = `name ${quoted(this.name)} in --text-columns or --number-columns`;
+    const other = columns.find((each) => each.#hasMark('point'));
+    if (other !== undefined) {
+      throw new Unreadable(
+        `line ${line}`,
+        `${quoted(cell)} may be a list, because ${quoted(other.name)} has decimal points: ${remedy}`,
+      );
+    }
+    if (separator !== ',') return undefined;
+    return `${quoted(cell)} in line ${line} is read as a number with a decimal comma, but may be a list: ${remedy}`;
+  }
+
+  #hasMark(mark: Decimal): boolean {
+    return this.#type === 'number' && this.decimals.mark === mark;
   }
 
   /** `"name":value`. Undefined for an empty cell. Throws `Unreadable`. */
@@ -68,6 +101,11 @@ export class Column {
       `${quoted(this.name)} is ${quoted(cell)}: write ${numberForm(decimal)}, or name the column in --text-columns`,
     );
   }
+}
+
+/** Spreadsheets save an integer of twelve or more digits as `1.23457E+15`. */
+export function isRoundedCode(cell: string): boolean {
+  return /^\d(?:[.,]\d+)?E\+(?:1[1-9]|2\d)$/.test(cell);
 }
 
 function typeOf(cell: string): ColumnType {

@@ -150,9 +150,17 @@ export function checkWidth(row: Row, first: Row, widthMin = 0): void {
   );
 }
 
-/** Joined files have their header more than once. */
+/** The line below a header in Markdown, or in the output of a database's shell. */
+export function isRule(row: Row): boolean {
+  // A row such as `-,-` has missing values.
+  if (row.cells.every((cell) => cell === '-')) return false;
+  return widthOf(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
+}
+
+/** Also true for its rule, and for its repetitions in joined files. */
 export function isHeader(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
+  if (row.line === header.line + 1 && isRule(row)) return true;
   return widthOf(header) > 1 && header.cells.every((name, i) => name === (row.cells[i] ?? ''));
 }
 

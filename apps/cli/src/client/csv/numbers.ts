@@ -59,6 +59,11 @@ export class DecimalSurvey {
     }
   }
 
+  /** The mark that was given, or that a cell has decided. */
+  get mark(): Decimal | undefined {
+    return this.#decimal;
+  }
+
   /** A point is also in doubt if another column of the file has decimal commas. */
   compareWith(others: readonly DecimalSurvey[]): void {
     this.#doubtsPoints ||= others.some((other) => other.#decimal === 'comma');

@@ -71,6 +71,9 @@ test.each([
   ['[{"id":1},{"id":"1"}]', 'item 2: the key "1" is also that of line 1, item 1'],
   ['[{"id":1},{"id":null}]', 'item 2: a record needs one member "id"'],
   ['[{"id":1},', 'ends in the middle'],
+  ['id,price,groups\na,1.5,"1,2"', 'line 2: "1,2" may be a list'],
+  ['id,a,b\nk,x,y\nid,b,a', 'line 3: this header differs'],
+  ['id,a\nk,x\nA,ID', 'line 3: this header differs'],
 ])('%j is refused', async (text, cause) => {
   await expect(read(sourceOf(Buffer.from(text, 'latin1')))).rejects.toThrow(cause);
 });
@@ -81,8 +84,24 @@ test.each([
   ['id,n\na,1\nTotal,1', 'line 3 looks like a row of totals'],
   ['Stock\nid,n\na,1', 'the table begins in line 2'],
   ['id\nTür', 'if "Tür" is wrong'],
+  ['id,groups\na,"1,2"', 'may be a list'],
+  ['id,a\nk,x\nid,b', 'line 3 may be the header of another table'],
+  ['id,n\n1.23457E+15,a', 'the key "1.23457E+15" in line 2 looks rounded'],
+  ['id;ean\na;4,00638E+12', 'looks rounded'],
 ])('%j gets a warning', async (text, warning) => {
   const warn = jest.fn();
   await read(sourceOf(Buffer.from(text, 'latin1')), { warn });
   expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]]);
+});
+
+test('the rule of a Markdown table is not a record', async () => {
+  expect(await read(sourceOf('| id | n |\n| --- | -: |\n| a | 1 |'))).toEqual([
+    'a={"id":"a","n":1}',
+  ]);
+});
+
+test('the type of a column decides between a list and a decimal comma', async () => {
+  const file = sourceOf('id,a,b\nk,1.5,"1,2"');
+  expect(await read(file, { textColumns: ['b'] })).toEqual(['k={"id":"k","a":1.5,"b":"1,2"}']);
+  expect(await read(file, { numberColumns: ['b'] })).toEqual(['k={"id":"k","a":1.5,"b":1.2}']);
 });

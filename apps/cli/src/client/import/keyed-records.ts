@@ -18,6 +18,7 @@ import {
 } from '../csv/csv-file.ts';
 import { DecimalSurvey } from '../csv/numbers.ts';
 import type { CsvOptions } from '../csv/options.ts';
+import { SuspectRows } from '../csv/suspect-rows.ts';
 import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { Input } from './input.ts';
@@ -44,6 +45,9 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
   const repeats = new Repeats<string>();
   const survey = (await isJson(source)) ? surveyJson : surveyCsv;
   const records = await survey(source, options, repeats);
+  await repeats.narrow(async function* () {
+    for await (const { key } of records()) yield key;
+  });
   return async function* () {
     for await (const record of records()) {
       const { key, place } = record;
@@ -133,20 +137,26 @@ async function surveyCsv(
     for await (const rows of file.rows(separator, header.line))
       yield rows.filter((row) => !isHeader(row, header));
   };
+  const suspects = new SuspectRows(header, keyAt);
   let last: Row | undefined;
   for await (const rows of parts()) {
     last = rows.at(-1) ?? last;
     for (const row of rows) {
       checkWidth(row, header);
+      suspects.note(row);
       repeats.note(row.cells[keyAt] ?? '');
       for (const column of columns) column.note(row);
     }
   }
   const surveys = columns.map(({ decimals }) => decimals);
-  for (const { decimals, warning } of columns) {
-    decimals.compareWith(surveys);
-    if (warning !== undefined) options.warn(warning);
+  const warnings: (string | undefined)[] = [...suspects.warnings];
+  for (const column of columns) {
+    column.decimals.compareWith(surveys);
+    warnings.push(column.warning);
+    if (column.name !== header.cells[keyAt]) warnings.push(column.roundingWarning);
+    if (options.decimal === undefined) warnings.push(column.checkCommas(columns, separator));
   }
+  for (const warning of warnings) if (warning !== undefined) options.warn(warning);
   if (last?.cells.some((cell) => TOTAL.test(cell)) === true) {
     options.warn(`line ${last.line} looks like a row of totals, and is imported as a record`);
   }

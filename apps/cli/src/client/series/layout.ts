@@ -5,6 +5,7 @@
  */
 import {
   columnNamed,
+  isRule,
   listOf,
   type Preview,
   requireColumn,
@@ -13,13 +14,13 @@ import {
   widthOf,
 } from '../csv/csv-file.ts';
 import { isNumber } from '../csv/numbers.ts';
-import type { CsvOptions } from '../csv/options.ts';
 import { Unreadable } from '../import/imported.ts';
+import { cellsOf, nameOf, type Table } from './table.ts';
+import { checkTimeParts, type TimePartOptions, timeParts } from './time-parts.ts';
 import { isDate } from './times.ts';
 
-export interface LayoutOptions extends CsvOptions {
+export interface LayoutOptions extends TimePartOptions {
   /** A name, or a position from 1. */
-  readonly timeColumn?: string | undefined;
   readonly valueColumn?: string | undefined;
 }
 
@@ -28,20 +29,15 @@ export interface Layout {
   /** The header, or else the first sample. */
   readonly first: Row;
   readonly hasHeader: boolean;
-  /** One column, or those of the date and of the time of day. */
+  /** The cells of these columns are joined with spaces. */
   readonly time: readonly number[];
   readonly value: number;
 }
 
-interface Table {
-  readonly first: Row;
-  readonly hasHeader: boolean;
-  readonly body: readonly Row[];
-}
+export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 
 const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
 const VALUE_NAME = /^_?value$/i;
-const TIME_OF_DAY = /^\d\d?:\d\d/;
 const POSITION = /^\d+$/;
 
 /** Undefined: no row looks like a sample. Throws `Unreadable`. */
@@ -62,11 +58,11 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
     );
   }
   const given = givenColumn(table, options.valueColumn);
-  const start = givenColumn(table, options.timeColumn) ?? timeColumn(table, given);
-  const time = hasTimeOfDayAfter(table, start) ? [start, start + 1] : [start];
+  const time = timeColumns(table, given, options);
   const value = given ?? valueColumn(table, time);
   if (time.includes(value))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
+  checkTimeParts(table, time, value, options);
   if (given === undefined && widthOf(first) > time.length + 1) {
     options.warn(
       `of ${listOf(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
@@ -121,11 +117,42 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
     rows.find(hasData);
   if (sample === undefined) return undefined;
   const above = rows.slice(0, rows.indexOf(sample));
-  const header = rows.find(hasNames) ?? above.findLast((row) => widthOf(row) > 1 && isHeading(row));
+  const header = rows.find(hasNames) ?? headerAmong(above.filter(isHeading), sample);
   if (header !== undefined)
     return { first: header, hasHeader: true, body: rows.slice(rows.indexOf(header) + 1) };
-  const first = above.find(hasData) ?? sample;
+  const first = above.find((row) => hasData(row) || isFailedSample(row)) ?? sample;
   return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
+}
+
+/** Prefers a row that names a column of times or values, because the rows below it may be bad samples. */
+function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
+  const candidates = headings.filter(
+    (row) => widthOf(row) > 1 && !isFailedSample(row) && !isRule(row),
+  );
+  const isKnownName = (cell: string): boolean => TIME_NAME.test(cell) || VALUE_NAME.test(cell);
+  const named = candidates.findLast(
+    (row) => widthOf(row) >= widthOf(sample) && row.cells.some(isKnownName),
+  );
+  return named ?? candidates.at(-1);
+}
+
+/** Such as `NULL,NULL` or `#REF!,#REF!`. */
+function isFailedSample(row: Row): boolean {
+  return (
+    widthOf(row) > 1 && row.cells.every((cell) => NO_VALUE.test(cell) || /^#.+[!?]$/.test(cell))
+  );
+}
+
+function timeColumns(
+  table: Table,
+  value: number | undefined,
+  options: LayoutOptions,
+): readonly number[] {
+  const { timeColumn: given } = options;
+  if (given?.includes(',') === true && columnNamed(table.first, given) < 0) {
+    return given.split(',').flatMap((name) => givenColumn(table, name) ?? []);
+  }
+  return timeParts(table, givenColumn(table, given) ?? timeColumn(table, value), options);
 }
 
 function givenColumn({ first, hasHeader }: Table, name: string | undefined): number | undefined {
@@ -143,9 +170,7 @@ function timeColumn(table: Table, value: number | undefined): number {
   const all = columnsOf(table).filter((column) => column !== value);
   const withCell = (holds: (cell: string) => boolean) =>
     all.filter((column) => cellsOf(table, column).some(holds));
-  const named = all.filter(
-    (column) => TIME_NAME.test(nameOf(table, column)) && !hasTimeOfDayAfter(table, column - 1),
-  );
+  const named = all.filter((column) => TIME_NAME.test(nameOf(table, column)));
   const dates = withCell(isDate);
   const rules = [
     dates.filter((column) => named.includes(column)),
@@ -178,13 +203,6 @@ function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], rol
   );
 }
 
-function hasTimeOfDayAfter({ body }: Table, column: number): boolean {
-  return body.some(({ cells }) => {
-    const [date = '', next = ''] = [cells[column], cells[column + 1]];
-    return isDate(date) && !date.includes(':') && TIME_OF_DAY.test(next);
-  });
-}
-
 /** Under a header, those with a name or with dates: pandas writes its index without a name. */
 function columnsOf(table: Table): readonly number[] {
   const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);
@@ -193,12 +211,4 @@ function columnsOf(table: Table): readonly number[] {
   return all.filter(
     (column) => nameOf(table, column) !== '' || cellsOf(table, column).some(isUsed),
   );
-}
-
-function nameOf({ first, hasHeader }: Table, column: number): string {
-  return hasHeader ? (first.cells[column] ?? '') : '';
-}
-
-function cellsOf({ body }: Table, column: number): readonly string[] {
-  return body.map(({ cells }) => cells[column] ?? '');
 }

@@ -52,7 +52,7 @@ test.each([
   '2026-01-02 00:00Z,\t-1.500\n7,\t+1.e21',
   '\t2026-01-02 00:00Z\t-1.5\n7\t\t1e21\t',
 ])('the pairs %j are read without a warning', async (text) => {
-  expect(await read(text)).toEqual([
+  expect(await read(text, { unit: 'ms' })).toEqual([
     { time: 7, value: 1e21 },
     { time: Date.UTC(2026, 0, 2), value: -1.5 },
   ]);
@@ -76,6 +76,14 @@ test.each<[string, Options]>([
   [`4,5,${NOON}`, { timeColumn: '3', valueColumn: '2' }],
   [`1,\n2,NaN\n${ISO},5`, { skipsEmpty: true }],
   [`1,2\n${ISO};5,000`, { skipLines: 1, decimal: 'comma' }],
+  ['Date,Day,Time,kg\n2026-12-27,Sun,13:00,5', { zone, valueColumn: 'kg' }],
+  ['Time,Date,value\n13:00,2026-12-27,5', { zone }],
+  ['date,time,value\n2026-12-27,1 p.m.,5', { zone }],
+  ['date,time,half,value\n2026-12-27,1:00,PM,5', { zone }],
+  ['time,half,value\n2026-12-27 1:00,PM,5', { zone }],
+  ['time,shift,value\n2026-12-27 13:00,PM,5', { zone }],
+  ['at,on,tz,value\n14:00,2026-12-27,+02:00,5', { timeColumn: 'on,at,tz' }],
+  [`| time | kg |\n|---|---|\n| ${ISO} | 5 |`, {}],
 ])('%j is 5 at noon', async (text, options) => {
   expect(await read(text, options)).toEqual([{ time: NOON, value: 5 }]);
 });
@@ -102,6 +110,21 @@ test.each<[string, string | RegExp, Options]>([
   ['1767312000000000,1', '--time-unit', {}],
   ['1001,1\n1002,2', '--keep-last', { unit: 'us' }],
   ['time,room,value\n1,a,1\n2,a,1\n1,b,1', 'line 4 has the same millisecond as line 2', {}],
+  ['date,hour,value\n2026-12-27,13,1', 'column 2 looks like a part of the time', { zone }],
+  ['date,value,at\n2026-12-27 00:00:00,1,13:00', '--time-column 1,3 reads it', { zone }],
+  ['time,tz,value\n2026-12-27 13:00,+05:00,1', 'column 2 looks like a part', { zone }],
+  ['date,time,value\n2026-12-27,,1\n2026-12-28,13:00,1', 'line 2: a part of the time', { zone }],
+  [`time,value\nerror,offline\n${ISO},1`, 'line 2: the time', {}],
+  [`Zeit,Wert\nNULL,NULL\n${ISO},1`, 'line 2: the time', {}],
+  [`#REF!,#REF!\n${ISO},1`, 'line 1: the time', {}],
+  [`time,a,value\n${ISO},1,2\ntime,value,a`, 'line 3: the time', {}],
+  ['12/27/26 13:00,1', 'four digits', { zone, dateOrder: 'mdy' }],
+  ['2026-02-30,1', 'no day 2026-02-30', { zone }],
+  ['2026-02-03 25:00,1', 'no such time of day', { zone }],
+  ['2026-02-03 13,1', 'with a colon', { zone }],
+  ['2026-07-01 12:00 BST,1', 'not an offset', {}],
+  ['1969-07-20T20:17Z,1', 'after 1970', {}],
+  ['1.79837E+12,1', 'rounded', {}],
 ])('%j is refused before the first append', async (text, cause, options) => {
   const first = appends(text, options).next();
   await expect(first).rejects.toThrow(cause);
@@ -136,3 +159,21 @@ test('samples are cut at both limits of an append', async () => {
   expect(await sizes(20_001, 1)).toEqual([10_000, 10_000, 1]);
   expect(await sizes(1_001, 3_600_000)).toEqual([500, 500, 1]);
 });
+
+test.each<[string, string, Options]>([
+  ['year,value\n2024,1', 'a year, a month', {}],
+  ['date,value\n202611,1', 'a year, a month', {}],
+  ['date,sleep,value\n2026-12-27,7:30,1', 'column 2 is read as the time of day', { zone }],
+  ['date,sleep,value\n2026-12-27,7:30,1', 'is left out', { zone, timeColumn: 'date' }],
+  ['date,klo,value\n2026-12-27,13.00,1', 'read as 00:00', { zone }],
+])('%j gets the warning %j', async (text, warning, options) => {
+  await read(text, { ...options, valueColumn: 'value' });
+  expect(warnings).toEqual([expect.stringContaining(warning)]);
+});
+
+test.each(['BST', 'ast', 'IST', 'EST', 'CEST'])(
+  'the abbreviation %s is refused as a zone',
+  (name) => {
+    expect(() => new TimeZone(name)).toThrow('ambiguous');
+  },
+);

@@ -12,7 +12,7 @@ import { Unreadable } from '../import/imported.ts';
 import { Repeats } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
-import { type Layout, layoutOf, type LayoutOptions, splitPair } from './layout.ts';
+import { type Layout, layoutOf, type LayoutOptions, NO_VALUE, splitPair } from './layout.ts';
 import { type TimeOptions, TimeReader } from './times.ts';
 
 export interface SampleOptions extends LayoutOptions, TimeOptions {
@@ -29,7 +29,6 @@ interface SampleRow {
 const HOUR_MS = 3_600_000;
 /** Samples that are sorted together, so that a file in another order still gives large blocks. */
 const SORTED_MAX = 100_000;
-const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 
 /** Checks the whole file before the first append. `name` is for messages. Throws `UsageError`. */
 export async function* appendsIn(
@@ -101,6 +100,7 @@ class SampleFile {
 
   async #check(decimal: Decimal): Promise<void> {
     let isRepeatKnown = this.#options.keepsLast === true;
+    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#timeTexts());
     for await (const rows of this.#rows()) {
       for (const row of rows) {
         valueOf(row, decimal);
@@ -119,10 +119,14 @@ class SampleFile {
     const cause = `line ${line} has the same millisecond as line ${earlier}`;
     if (widthOf(this.#layout.first) > 2 || this.#times.hasTruncated) {
       throw new UsageError(
-        `${cause}, and would replace it: split the file into several series, or add --keep-last`,
+        `${cause}, and would replace it: name all columns of the time in --time-column, split the file into several series, or discard the earlier sample with --keep-last`,
       );
     }
     this.#options.warn(`${cause}: of equal times, only the last sample stays`);
+  }
+
+  async *#timeTexts(): AsyncGenerator<string, void> {
+    for await (const rows of this.#rows()) yield* rows.map(({ time }) => String(time));
   }
 
   async *#rows(): AsyncGenerator<readonly SampleRow[], void> {
@@ -132,8 +136,13 @@ class SampleFile {
         if (hasHeader && isHeader(row, first)) return [];
         checkWidth(row, first, valueColumn + 1);
         const { line, cells } = row;
-        const text = timeColumns.map((column) => cells[column]).join(' ');
-        const time = this.#times.read(text, `line ${line}: the time`);
+        const parts = timeColumns.map((column) => cells[column] ?? '');
+        if (parts.length > 1 && parts.includes(''))
+          throw new Unreadable(
+            `line ${line}`,
+            'a part of the time is empty: complete or remove the row',
+          );
+        const time = this.#times.read(parts.join(' '), `line ${line}: the time`);
         const value = cells[valueColumn] ?? '';
         if (this.#options.skipsEmpty !== true || !NO_VALUE.test(value))
           return { line, time, value };

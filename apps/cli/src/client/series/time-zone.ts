@@ -4,6 +4,8 @@ import { quoted } from '../json-scanner.ts';
 
 const DAY_MS = 86_400_000;
 const DAYS_MAX = 50_000;
+/** `Intl` takes BST for Bangladesh, and applies summer time to PST but not to EST. */
+const ABBREVIATION = /^(?!UTC|GMT)[a-z]{2,3}T$/i;
 
 export class TimeZone {
   readonly #format: Intl.DateTimeFormat;
@@ -12,6 +14,11 @@ export class TimeZone {
 
   /** Throws `UsageError`. */
   constructor(timeZone: string) {
+    if (ABBREVIATION.test(timeZone)) {
+      throw new UsageError(
+        `--time-zone ${quoted(timeZone)} is ambiguous: write UTC, a name such as Europe/London, or +01:00`,
+      );
+    }
     try {
       this.#format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
     } catch {

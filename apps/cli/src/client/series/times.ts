@@ -32,8 +32,13 @@ const DATES = [
   /^(?<day>\d\d?)[ -](?<month>[a-z]{3,9})[ -](?<year>\d{4})/i,
   /^(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})/i,
 ];
-const CLOCK = /^(?:T|,?\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:\s?([AP])M)?\s?(.*)$/i;
+const CLOCK =
+  /^(?:T|,?\s+)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?:\s?([AP])\.?M\.?)?\s?(.*)$/i;
 const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
+const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
+const EXPONENT = /^\d(?:[.,]\d+)?e\+?\d+$/i;
+/** Milliseconds have this many digits from 2001 to 2286. */
+const MILLISECOND_DIGITS = 13;
 const FORM = 'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
 
 export function isDate(text: string): boolean {
@@ -62,7 +67,11 @@ export class TimeReader {
       const time =
         whole === undefined ? this.#date(text.trim()) : this.#number(whole, fraction, what);
       if (time > 0 && time < Limits.seriesTimeEndMs) return time;
-      throw new BadTime(whole === undefined ? FORM : `${FORM}, or name its unit with --time-unit`);
+      throw new BadTime(
+        whole === undefined
+          ? 'a series holds only times after 1970-01-01T00:00Z and before the year 10000'
+          : `${FORM}, or name its unit with --time-unit`,
+      );
     } catch (error) {
       throw error instanceof BadTime
         ? new UsageError(`${what} is ${quoted(text)}: ${error.message}`)
@@ -113,12 +122,26 @@ export class TimeReader {
   #date(text: string): number {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
     const clock = date && CLOCK.exec(text.slice(date[0].length) || 'T00:00');
-    if (!clock) return NaN;
+    if (!clock) throw new BadTime(remedyFor(text));
     const [, hour = '', minute, second = '00', fraction = '', half, offset = ''] = clock;
-    const iso = `${this.#day(date.groups ?? {})}T${padded(hourOf(Number(hour), half))}:${minute}:${second}Z`;
-    const local = (parseTime(iso) ?? NaN) + this.#shifted('0', fraction, SHIFTS.s);
+    if (minute === undefined && half === undefined)
+      throw new BadTime('write the time of day with a colon, as in 13:00');
+    const day = this.#day(date.groups ?? {});
+    const whole = parseTime(
+      `${day}T${padded(hourOf(Number(hour), half))}:${minute ?? '00'}:${second}Z`,
+    );
+    if (whole === undefined) {
+      const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
+      throw new BadTime(
+        isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
+      );
+    }
+    const local = whole + this.#shifted('0', fraction, SHIFTS.s);
     if (offset === '') return this.#local(local);
-    return OFFSET.test(offset) ? local - offsetMs(offset) : NaN;
+    if (OFFSET.test(offset)) return local - offsetMs(offset);
+    throw new BadTime(
+      `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
+    );
   }
 
   /** In ISO 8601. */
@@ -150,19 +173,26 @@ export class TimeReader {
   }
 }
 
-function doubtAbout(number: string, what: string): string | undefined {
-  const lookalike = lookalikeOf(number);
-  if (lookalike === undefined) return undefined;
-  const read = new Date(Number(number)).toISOString();
-  return `${what} is ${number}, which as milliseconds is ${read}: ${lookalike}, or confirm it with --time-unit ms`;
+function remedyFor(text: string): string {
+  if (SHORT_YEAR.test(text)) return 'write the year with four digits';
+  if (EXPONENT.test(text))
+    return 'a spreadsheet has probably rounded it, so save the column with all its digits';
+  return FORM;
 }
 
-function lookalikeOf(number: string): string | undefined {
+function doubtAbout(number: string, what: string): string | undefined {
+  if (number.length === MILLISECOND_DIGITS || Number(number) >= Limits.seriesTimeEndMs)
+    return undefined;
+  const read = new Date(Number(number)).toISOString();
+  return `${what} is ${number}, which as milliseconds is ${read}: ${lookalikeOf(number)}, or confirm it with --time-unit ms`;
+}
+
+function lookalikeOf(number: string): string {
   if (/^\d{9,10}$/.test(number)) return 'it looks like seconds, so add --time-unit s';
   if (COMPACT_DATE.test(number)) return 'it looks like a date, so add --time-unit date';
   return /^4\d{4}$/.test(number)
     ? 'it looks like the date of a spreadsheet, so add --time-unit excel'
-    : undefined;
+    : 'if it is a year, a month or a count, write a full date';
 }
 
 /** `half` is the A of AM, or the P of PM. */

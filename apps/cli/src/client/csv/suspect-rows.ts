@@ -1,0 +1,48 @@
+/** Finds rows that can be read as records, but probably not as their author meant them. */
+import { Unreadable } from '../import/imported.ts';
+import { quoted } from '../json-scanner.ts';
+import { isRoundedCode } from './column.ts';
+import type { Row } from './csv-file.ts';
+
+export class SuspectRows {
+  readonly #header: Row;
+  readonly #keyAt: number;
+  readonly #keyName: string;
+  readonly #names: readonly string[];
+  #otherHeader: string | undefined;
+  #roundedKey: string | undefined;
+
+  constructor(header: Row, keyAt: number) {
+    this.#header = header;
+    this.#keyAt = keyAt;
+    this.#keyName = folded(header.cells[keyAt] ?? '');
+    this.#names = header.cells.filter((name) => name !== '').map(folded);
+  }
+
+  /** Names the first row of each kind. */
+  get warnings(): readonly string[] {
+    return [this.#otherHeader, this.#roundedKey].filter((each) => each !== undefined);
+  }
+
+  /** Throws `Unreadable` at a header that has the same columns in another order. */
+  note({ cells, line }: Row): void {
+    const key = cells[this.#keyAt] ?? '';
+    if (isRoundedCode(key)) {
+      this.#roundedKey ??= `the key ${quoted(key)} in line ${line} looks rounded by a spreadsheet: save the column with all its digits`;
+    }
+    const texts = cells.map(folded);
+    if (!texts.includes(this.#keyName)) return;
+    if (this.#names.length > 1 && this.#names.every((name) => texts.includes(name))) {
+      throw new Unreadable(
+        `line ${line}`,
+        `this header differs from that of line ${this.#header.line} in order or spelling: import each table separately`,
+      );
+    }
+    // It may be a record: `id` is also the code of Indonesia.
+    this.#otherHeader ??= `line ${line} may be the header of another table, and is imported as a record`;
+  }
+}
+
+function folded(text: string): string {
+  return text.trim().toLowerCase();
+}

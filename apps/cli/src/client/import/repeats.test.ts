@@ -1,0 +1,17 @@
+import { Repeats } from './repeats.ts';
+
+async function repeatsIn(texts: readonly string[]): Promise<readonly number[]> {
+  const repeats = new Repeats<number>(32, 3);
+  for (const text of texts) repeats.note(text);
+  await repeats.narrow(async function* () {
+    yield* texts;
+  });
+  return texts.flatMap((text, place) => repeats.earlier(text, place) ?? []);
+}
+
+test('any repeat is found although more hashes collide than one pass can compare', async () => {
+  const texts = Array.from({ length: 60 }, (_, n) => `key ${n}`);
+  expect(await repeatsIn(texts)).toEqual([]);
+  for (const [place, text] of texts.entries())
+    expect(await repeatsIn([...texts, text])).toEqual([place]);
+});

@@ -1,0 +1,113 @@
+/**
+ * A time may be spread over several columns: the date, the time of day, and AM or PM.
+ *
+ * Invariant: a column that looks like such a part is either read or reported.
+ */
+import { widthOf } from '../csv/csv-file.ts';
+import type { CsvOptions } from '../csv/options.ts';
+import { Unreadable } from '../import/imported.ts';
+import { cellsOf, nameOf, type Table } from './table.ts';
+import { isDate } from './times.ts';
+
+export interface TimePartOptions extends CsvOptions {
+  /** A name or a position from 1, or several with commas between them. */
+  readonly timeColumn?: string | undefined;
+}
+
+const TIME_OF_DAY = /^\d\d?(?::\d\d|\s?[AP]\.?M\b)/i;
+const HAS_TIME_OF_DAY = /:|\d\s?[AP]\.?M\b/i;
+const TWELVE_HOUR_END = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
+const LOCAL_END = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
+const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
+const HALF_OF_DAY = /^[AP]\.?M\.?$/i;
+/** 20261227, or the serial number of a spreadsheet. */
+const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
+const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
+const DETAIL_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
+
+/** Returns `start` and the columns that complete its times, in the order in which they are joined. */
+export function timeParts(
+  table: Table,
+  start: number,
+  options: TimePartOptions,
+): readonly number[] {
+  const clock = clockColumn(table, start, options);
+  const parts = clock === undefined ? [start] : [start, clock];
+  const times = cellsOf(table, clock ?? start).filter((cell) => cell.includes(':'));
+  if (times.length === 0 || !times.every((cell) => TWELVE_HOUR_END.test(cell))) return parts;
+  const halves = columnsBeside(table, parts).filter((column) =>
+    hasCell(table, column, HALF_OF_DAY),
+  );
+  const half = halves.find((column) => column > (clock ?? start)) ?? halves[0];
+  return half === undefined ? parts : [...parts, half];
+}
+
+/** Throws `Unreadable` if a part seems to be left out. If the user has chosen the columns, it only warns. */
+export function checkTimeParts(
+  table: Table,
+  time: readonly number[],
+  value: number,
+  options: TimePartOptions,
+): void {
+  const unused = columnsBeside(table, [...time, value]);
+  const hasOnlyDays = time.every((column) => areDays(cellsOf(table, column)));
+  const isLocal = time.some((column) => hasCell(table, column, LOCAL_END));
+  const missed = unused.find((column) => {
+    const name = nameOf(table, column);
+    if (hasOnlyDays) return CLOCK_NAME.test(name) || hasCell(table, column, TIME_OF_DAY);
+    return isLocal && DETAIL_NAME.test(name);
+  });
+  if (missed === undefined) {
+    if (hasOnlyDays && unused.length > 0)
+      options.warn(
+        'dates are read as 00:00: if another column has the time of day, add --time-column DATE,TIME',
+      );
+    return;
+  }
+  const chosen = time.map((column) => column + 1).join(',');
+  const cause = `column ${missed + 1} looks like a part of the time`;
+  const remedy = `--time-column ${chosen},${missed + 1} reads it`;
+  if (options.timeColumn === undefined) {
+    throw new Unreadable(
+      `line ${table.first.line}`,
+      `${cause}: ${remedy}, and --time-column ${chosen} leaves it out`,
+    );
+  }
+  options.warn(`${cause}, and is left out: ${remedy}`);
+}
+
+/** A duration looks like a time of day, so the name or the position of the column has to agree. */
+function clockColumn(table: Table, date: number, options: TimePartOptions): number | undefined {
+  if (!cellsOf(table, date).some(isPlainDate)) return undefined;
+  const clocks = columnsBeside(table, [date]).filter((column) =>
+    hasCell(table, column, TIME_OF_DAY),
+  );
+  const named = clocks.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
+  if (named.length === 1) return named[0];
+  const next = date + 1;
+  if (!clocks.includes(next) || options.timeColumn !== undefined) return undefined;
+  if (table.hasHeader)
+    options.warn(
+      `column ${next + 1} is read as the time of day: --time-column ${date + 1} leaves it out`,
+    );
+  return next;
+}
+
+function isPlainDate(cell: string): boolean {
+  return isDate(cell) && !HAS_TIME_OF_DAY.test(cell);
+}
+
+/** Spreadsheets and databases also write a day as its midnight. */
+function areDays(cells: readonly string[]): boolean {
+  if (cells.every((cell) => MIDNIGHT.test(cell))) return true;
+  return cells.some((cell) => isPlainDate(cell) || DAY_NUMBER.test(cell));
+}
+
+function hasCell(table: Table, column: number, pattern: RegExp): boolean {
+  return cellsOf(table, column).some((cell) => pattern.test(cell));
+}
+
+function columnsBeside({ first }: Table, used: readonly number[]): readonly number[] {
+  const all = Array.from({ length: widthOf(first) }, (_, column) => column);
+  return all.filter((column) => !used.includes(column));
+}
