@@ -1,4 +1,4 @@
-import { statusRow } from './overview.ts';
+import { memberRows, statusRow } from './overview.ts';
 
 test('the status names what is wrong with each member, in the order of their names', () => {
   const storage = { healthy: true, bytes: 1_536 };
@@ -19,4 +19,17 @@ test('the status names what is wrong with each member, in the order of their nam
       { node: 'node-10', health: 'storage does not answer' },
     ],
   });
+});
+
+test('a member whose storage is down is not listed as healthy', () => {
+  const up = { node: 'node-1', healthy: true };
+  const down = { node: 'node-2', healthy: true };
+  const members = [
+    { ...up, raft_state: 'leader', storage: { healthy: true } },
+    { ...down, raft_state: 'follower' },
+  ];
+  expect(memberRows([up, down], { groups: [{ members }] })).toEqual([
+    up,
+    { node: 'node-2', healthy: false, fault: 'storage does not answer' },
+  ]);
 });

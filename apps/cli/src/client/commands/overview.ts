@@ -1,7 +1,8 @@
-/** `status` and `metrics`: what a person looks for, within the width of a terminal. `-o json` has the whole answer. */
+/** `status`, `metrics` and `member list`: what a person looks for, within the width of a terminal. `-o json` has the whole answer. */
 import type { ReplyOf } from '@kvstore/client';
 import { faultsOf } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { activeRow } from './active.ts';
@@ -36,7 +37,36 @@ const metrics: ClientCommand = {
   },
 };
 
-export const overviewCommands: readonly ClientCommand[] = [status, metrics];
+const memberList: ClientCommand = {
+  name: 'member list',
+  usage: '',
+  operations: ['MemberList'],
+  details: 'With -o json, healthy refers only to the consensus service of a member.',
+  async run({ kv, output }) {
+    const { members: list = {} } = await kv.call('MemberList', {});
+    const { warning, ...listed } = list;
+    const members = output.isJson
+      ? list.members
+      : memberRows(list.members ?? [], await kv.call('Status', {}));
+    await output.document({ ...listed, members });
+    if (warning) notice(warning);
+  },
+};
+
+export const overviewCommands: readonly ClientCommand[] = [status, metrics, memberList];
+
+/** The leader lists the members, and knows only their consensus services. The status covers their storages too. */
+export function memberRows(
+  members: readonly Pick<Member, 'node' | 'healthy'>[],
+  reply: Status,
+): readonly Row[] {
+  const reports = reply.groups?.[0]?.members ?? [];
+  return members.map((member) => {
+    const report = reports.find(({ node }) => node === member.node);
+    const fault = healthOf(report ?? {});
+    return fault === 'ok' ? member : { ...member, healthy: false, fault };
+  });
+}
 
 export function statusRow(reply: Status): Row {
   const { leader, term, commit_index, members = [] } = reply.groups?.[0] ?? {};
