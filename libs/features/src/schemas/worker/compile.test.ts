@@ -34,6 +34,9 @@ test.each<[string, Json, RegExp]>([
     { items: { $ref: 'https://example.com/a.json' } },
     /#\/items.*not fetched/,
   ],
+  ['a POSIX class', { pattern: '[[:alpha:]]' }, /syntax of JavaScript/],
+  ['a bare script name', { pattern: '\\p{Greek}' }, /Script=Greek/],
+  ['an empty tuple', { prefixItems: [] }, /"maxItems": 0/],
   ['a reference to nothing', { $ref: '#/$defs/a' }, /not a pointer to a part/],
   ['a reference to itself', { $ref: '#' }, /cycle/],
   [
@@ -291,3 +294,11 @@ test.each(['draft-2020-12', 'draft-7'] as const)(
     }
   },
 );
+
+test.each([
+  ['date-time', '2026-12-27T12:00:00', 'iso-date-time'],
+  ['time', '12:00:00', 'iso-time'],
+  ['uri', 'https://example.org/Köln', 'percent-encode'],
+])('the format %s refuses %s with a remedy', (format, value, remedy) => {
+  expect(compiled({ format })(value)?.detail).toContain(remedy);
+});

@@ -4,7 +4,7 @@ import type { Options, ValidateFunction } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { below, type Json, type JsonObject, shortName, shortPointer } from './json.ts';
 import { duplicateIn, enumCheck } from './keywords/equality.ts';
-import { FORMATS } from './keywords/formats.ts';
+import { FORMAT_HINTS, FORMATS } from './keywords/formats.ts';
 import { isMultiple } from './keywords/multiple-of.ts';
 import { compilePattern } from './keywords/pattern.ts';
 import { type Fault, replaceKeyword } from './keywords/replace-keyword.ts';
@@ -123,6 +123,8 @@ function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }
   if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
   else if (typeof unknown === 'string') [path, why] = [below(path, unknown), 'is not allowed'];
   else if (message === 'boolean schema is false') why = 'is not allowed';
+  const hint = FORMAT_HINTS.get(given['format']);
+  if (hint !== undefined) why += ` (${hint})`;
   const pointer = shortPointer(path);
   return { pointer, detail: `${pointer || 'the value'} ${shortName(why, TEXT_SHOWN_MAX)}` };
 }

@@ -11,3 +11,14 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   ...fullFormats,
   ...Object.fromEntries(UUIDS),
 };
+
+const PERCENT_ENCODE = 'percent-encode spaces, brackets, | and characters outside ASCII';
+
+/** Advice for the formats that are stricter than zod and pydantic. */
+export const FORMAT_HINTS: ReadonlyMap<unknown, string> = new Map([
+  ['date-time', 'it needs seconds and an offset; the format iso-date-time needs no offset'],
+  ['time', 'it needs seconds and an offset; the format iso-time needs no offset'],
+  ['duration', 'such as PT90S, without a sign or a fraction'],
+  ['uri', `it needs a scheme; ${PERCENT_ENCODE}`],
+  ['uri-reference', PERCENT_ENCODE],
+]);

@@ -24,8 +24,17 @@ export function compilePattern(source: string): RegExp {
   try {
     return new RegExp(source, 'u');
   } catch {
-    const flags = LEADING_FLAGS.exec(source)?.[1] ?? '';
+    return compileTranslated(source);
+  }
+}
+
+function compileTranslated(source: string): RegExp {
+  const flags = LEADING_FLAGS.exec(source)?.[1] ?? '';
+  try {
     return new RegExp(source.replace(LEADING_FLAGS, '').replaceAll(TOKENS, translate), `${flags}u`);
+  } catch (cause) {
+    const remedy = String.raw`Use the syntax of JavaScript, such as [A-Za-z] for [[:alpha:]] and \p{Script=Greek} for \p{Greek}`;
+    throw new SyntaxError(`${(cause as Error).message}. ${remedy}`, { cause });
   }
 }
 

@@ -37,8 +37,10 @@ export function checkSyntax(schema: Json): void {
   const ajv = new AJV_OF_DRAFT[draft]({ logger: false, validateSchema: false });
   if (!('$schema' in schema)) allowTuples(ajv);
   if (ajv.validate(URIS[draft], schema)) return;
-  const { instancePath = '', message = 'is not valid' } = ajv.errors?.[0] ?? {};
-  throw new UnusableSchema(`${shortPointer(instancePath)} ${message}`);
+  const { instancePath = '', keyword, message = 'is not valid' } = ajv.errors?.[0] ?? {};
+  const isEmptyTuple = keyword === 'minItems' && instancePath.endsWith('/prefixItems');
+  const remedy = isEmptyTuple ? ': write an empty tuple as "maxItems": 0' : '';
+  throw new UnusableSchema(`${shortPointer(instancePath)} ${message}${remedy}`);
 }
 
 /** TypeBox writes a list in `items` beside keywords of 2020-12, and names no draft. */
