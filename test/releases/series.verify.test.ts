@@ -16,6 +16,6 @@ test('0.2.0 takes samples without a time, and refuses a descending read and a ra
   const series = new KvClient(rest, { timeout: '60s' }).series('s');
   await series.append([{ value: 1 }, { value: 2 }]);
   await expect(series.latest()).rejects.toThrow('reverse');
-  await expect(series.deleteRange({ from: 1 })).rejects.toThrow('has the methods');
+  await expect(series.deleteRange({ from: 1 })).rejects.toThrow('upgrade the gateway');
   expect(await Array.fromAsync(series.read(), ({ value }) => value)).toEqual([1, 2]);
 }, 120_000);

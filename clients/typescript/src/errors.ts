@@ -81,8 +81,18 @@ export class KvError extends Error {
 
 export function errorOf(problem: Problem): KvError {
   const { code, detail, retryable } = problem;
-  return new KvError(code as KvErrorCode, String(detail), {
+  const hint = isUnknownToGateway(problem)
+    ? ' If the gateway is older than this client, upgrade the gateway.'
+    : '';
+  return new KvError(code as KvErrorCode, String(detail) + hint, {
     retryable: retryable === true,
     problem,
   });
+}
+
+/** An unknown parameter, field or option of an index has no error code of its own. */
+function isUnknownToGateway({ code, detail }: Problem): boolean {
+  if (code === 'ROUTE_NOT_FOUND' || code === 'METHOD_NOT_ALLOWED') return true;
+  const unknown = /Unknown query parameter "|has no field "|fields has "(?:nocase|each):/;
+  return code === 'INVALID_ARGUMENT' && unknown.test(String(detail));
 }

@@ -1,5 +1,5 @@
 import { lacksField } from '../src/earlier-release.ts';
-import { KvError } from '../src/errors.ts';
+import { errorOf, KvError } from '../src/errors.ts';
 
 test.each([
   ['Unknown query parameter "prefix"; it takes limit.', 'prefix', true],
@@ -8,4 +8,13 @@ test.each([
   ['"prefix" is too long.', 'prefix', false],
 ])('the refusal %j means that the gateway lacks %s: %s', (message, field, expected) => {
   expect(lacksField(new KvError('INVALID_ARGUMENT', message), field)).toBe(expected);
+});
+
+test.each([
+  ['METHOD_NOT_ALLOWED', 'This route has the methods GET, HEAD, POST.', true],
+  ['INVALID_ARGUMENT', 'Unknown query parameter "reverse".', true],
+  ['INVALID_ARGUMENT', 'The field fields has "nocase:/m": write /name.', true],
+  ['INVALID_ARGUMENT', 'The key is empty.', false],
+])('%s with %j suggests an upgrade: %s', (code, detail, expected) => {
+  expect(errorOf({ code, detail }).message.includes('upgrade the gateway')).toBe(expected);
 });
