@@ -181,7 +181,12 @@ export class Series {
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     checkMembers(range, 'the range', RANGE_RULES);
     checkMembers(options, 'options', CALL_RULES);
-    const request = { name: this.name, from: boundOf(range.from), to: boundOf(range.to) };
+    const { from, to } = range;
+    const request = {
+      name: this.name,
+      ...(from !== undefined && { from: boundOf(from) }),
+      ...(to !== undefined && { to: boundOf(to) }),
+    };
     const { deleted = 0, revision = 0 } = await this.#kv.call('SeriesDelete', request, options);
     return { deleted, revision };
   }
@@ -201,8 +206,8 @@ export class Series {
   }
 }
 
-function boundOf(time: Date | number | undefined): string {
-  return typeof time === 'object' ? time.toISOString() : String(time ?? '');
+function boundOf(time: Date | number): string {
+  return typeof time === 'object' ? time.toISOString() : String(time);
 }
 
 /** As seconds, these numbers are of the years 2001 to 2096. */

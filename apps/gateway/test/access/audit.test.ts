@@ -295,13 +295,13 @@ test('a refusal has the id of its answer, and no name that may be a secret', asy
 });
 
 test('a deletion of samples has its series and its range of time', async () => {
-  await clientOf('ann').series('own/load').deleteRange({ from: 1, to: 2 });
+  await clientOf('ann').series('own/load').deleteRange({ from: 0, to: 1798372800000 });
   expect(await entries()).toMatchObject([
     {
       operation: 'SeriesDelete',
       result: 'OK',
       keys: ['own/load'],
-      parameters: { from: '1', to: '2' },
+      parameters: { from: '0', to: '1798372800000' },
     },
   ]);
 });

@@ -45,9 +45,9 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     request: { name: key, samples: [{ time_ms: 1, value: 1 }] },
     needs: ['kvstore:write'],
   },
-  SeriesGet: { request: { name: key, from: '1' }, needs: ['kvstore:list', 'kvstore:read'] },
+  SeriesGet: { request: { name: key, from: '0' }, needs: ['kvstore:list', 'kvstore:read'] },
   SeriesDelete: {
-    request: { name: key, from: '1' },
+    request: { name: key, from: '0' },
     needs: ['kvstore:write', 'kvstore:list', 'kvstore:read'],
   },
   Patch: { request: { key, patch: '{}' }, needs: ['kvstore:write', 'kvstore:read'] },
@@ -152,7 +152,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   aggregate: ['Aggregate', 'aggregate(prefix: "own/") { count }'],
   hotKeys: ['HotKeys', 'hotKeys { keys { key } }'],
   series: ['SeriesGet', 'series(name: "own/a") { revision }'],
-  seriesDelete: ['SeriesDelete', 'seriesDelete(input: {name: "own/a", from: "1"}) { deleted }'],
+  seriesDelete: ['SeriesDelete', 'seriesDelete(input: {name: "own/a", from: "0"}) { deleted }'],
   seriesAppend: [
     'SeriesAppend',
     'seriesAppend(input: {name: "own/a", samples: [{timeMs: 1, value: 1}]}) { revision }',

@@ -284,3 +284,22 @@ test('a deletion does not bring back what another one has deleted from the same 
   expect(await series.deleteRange({ from: MIDNIGHT + 3 })).toMatchObject({ deleted: 1 });
   expect(await valuesOf()).toEqual([2]);
 });
+
+test('an empty bound is not taken for an open range', async () => {
+  await expect(harness.kv.call('SeriesDelete', { name: 's', from: '0', to: '' })).rejects.toThrow(
+    'is empty',
+  );
+});
+
+test.each([
+  ['quota', () => harness.kv.call('QuotaSet', { namespace: 'default', bytes: 1 })],
+  ['schema', () => harness.kv.call('SchemaSet', { prefix: 's', schema: '{}' })],
+])('if a %s refuses the rest of a block, its whole hour can be deleted', async (rule, setRule) => {
+  const series = harness.kv.series('s');
+  await series.append([1, 2, 3].map((value) => ({ time: MIDNIGHT + value, value })));
+  await setRule();
+  await expect(series.deleteRange({ to: MIDNIGHT + 2 })).rejects.toThrow(
+    new RegExp(`the ${rule} of .*Delete whole hours`),
+  );
+  expect(await series.deleteRange({ to: MIDNIGHT + 3_600_000 })).toMatchObject({ deleted: 3 });
+});

@@ -989,9 +989,9 @@ export interface SeriesAppendResponse {
 export interface SeriesDeleteRequest {
   readonly namespace?: string;
   readonly name?: string;
-  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  /** Milliseconds since 1970 (13 digits, or 0), or a time with its zone in ISO 8601; unset: from the first sample. */
   readonly from?: string;
-  /** The same, and excluded; empty: up to the last sample. */
+  /** The same, and excluded; unset: up to the last sample. */
   readonly to?: string;
 }
 

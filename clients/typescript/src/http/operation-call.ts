@@ -212,6 +212,9 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
     );
     if (!isNone || operation === 'SetTtl' || operation === 'Patch')
       query.append('ttl', isNone ? 'none' : `${ms}ms`);
+  } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
+    // Dropping an empty bound would widen the range.
+    query.set(name, scalarText(value, name));
   } else if (value !== '' && value !== 0 && value !== false) {
     if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);
     else query.set(name, scalarText(value, name));

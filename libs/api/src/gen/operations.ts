@@ -652,8 +652,8 @@ const SeriesAppendResponse = message('SeriesAppendResponse', [
 const SeriesDeleteRequest = message('SeriesDeleteRequest', [
   ['namespace', 1, 'text', 'one'],
   ['name', 2, 'text', 'one'],
-  ['from', 3, 'text', 'one'],
-  ['to', 4, 'text', 'one'],
+  ['from', 3, 'text', 'optional'],
+  ['to', 4, 'text', 'optional'],
 ]);
 const SeriesDeleteResponse = message('SeriesDeleteResponse', [
   ['deleted', 1, 'uint64', 'one'],

@@ -126,7 +126,10 @@ export const seriesDelete: OperationCases = {
     ],
     'a range that is missing, empty or in seconds is refused': [
       { ask: { name }, reply: 'INVALID_ARGUMENT', says: /give one of them/ },
-      { ask: { name, from: '5', to: '5' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, from: `${T}`, to: `${T}` }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, from: `${T}`, to: '' }, reply: 'INVALID_ARGUMENT', says: /is empty/ },
+      { ask: { name, from: '2027' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },
+      { ask: { name, to: '20200101000000' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },
       { ask: { name, from: `${T / 1_000}` }, reply: 'INVALID_ARGUMENT', says: /like seconds/ },
     ],
   },

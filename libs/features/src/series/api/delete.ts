@@ -33,7 +33,7 @@ import { blockKey, HOUR_MS, prefixOf, spanOf } from './block-key.ts';
 import { BlockScan, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
-import { appendRefusal } from './refusal.ts';
+import { deletionRefusal } from './refusal.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
 /** A change has up to two operations. */
@@ -41,6 +41,8 @@ const STEP_CHANGES_MAX = Limits.transactionOperationsMax / 2;
 /** Bytes of blocks that are decoded before other requests run. */
 const BYTES_PER_TURN = 64 * 1024;
 const PASSES_MAX = 32;
+/** Zero, or a time from 2001 to 2286. */
+const PLAUSIBLE_MILLISECONDS = /^(?:0|[1-9]\d{12})$/;
 const LINEARIZABLE = { consistency: 'CONSISTENCY_UNSPECIFIED', min_revision: 0 } as const;
 
 /** What happens to one block. */
@@ -62,23 +64,28 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
   } catch (error) {
     if (!(error instanceof FailureException)) throw error;
     const { deleted } = deletion;
-    if (deleted === 0) return appendRefusal(request.name, error.failure);
+    if (deleted === 0) return deletionRefusal(request.name, error.failure);
     // Why not the original failure: it would say that nothing was written.
     const detail = `${deleted} samples are deleted, and others may be left: send the request again. ${error.failure.detail}`;
     return failure('COMMIT_UNKNOWN', detail, { extra: { deleted } });
   }
 };
 
-/** Seconds or a date, read as milliseconds, are in January 1970: as `from`, they would delete everything. */
+/** An unset shell variable, or a year or seconds read as milliseconds, would delete far more than was meant. */
 function checkBounds(request: RangeFields): void {
-  if (request.from === '' && request.to === '') {
-    refuseField('from and to are empty: give one of them; from=0 deletes all samples');
+  if (request.from === undefined && request.to === undefined) {
+    refuseField('from and to are missing: give one of them; from=0 deletes all samples');
   }
   for (const field of ['from', 'to'] as const) {
-    if (!/^\d{8,10}$/.test(request[field])) continue;
-    refuseField(
-      `${field} is ${request[field]}, which looks like seconds or a date: write milliseconds since 1970, or a time in ISO 8601`,
-    );
+    const text = request[field];
+    if (text === undefined) continue;
+    if (text === '')
+      refuseField(`${field} is empty: give a time, or leave it out for an open range`);
+    if (/^\d+$/.test(text) && !PLAUSIBLE_MILLISECONDS.test(text)) {
+      refuseField(
+        `${field} is ${text.slice(0, 32)}, which looks like seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,
+      );
+    }
   }
 }
 

@@ -1,18 +1,32 @@
-/** Schemas and indexes refuse the blocks of an append. Its caller has sent samples, and knows of no block. */
+/** Explains why a block was refused to a caller who knows only of samples. Other failures pass unchanged. */
 import type { Failure } from '@kvstore/contract';
 import { NOT_INDEXABLE } from '@kvstore/service';
 
-/** Any other failure stays as it is. */
 export function appendRefusal(name: string, refusal: Failure): Failure {
-  const { code, extra } = refusal;
-  const because = (rule: string, remedy: string): Failure => ({
+  const cause = jsonRuleOf(name, refusal);
+  if (cause === undefined) return refusal;
+  const hint = refusal.code === 'SCHEMA_VIOLATION' ? '' : ', which `kvstore index list` shows';
+  return {
     ...refusal,
-    detail: `Nothing was changed: ${rule} covers the series ${JSON.stringify(name)}, and samples are not stored as JSON. Use another namespace, or a name outside its prefix${remedy}.`,
-  });
-  if (code === 'SCHEMA_VIOLATION') {
-    return because(`the schema of ${JSON.stringify(extra?.['prefix'])}`, '');
-  }
-  return extra?.['reason'] === NOT_INDEXABLE
-    ? because('an index of JSON fields', ', which `kvstore index list` shows')
-    : refusal;
+    detail: `Nothing was changed: ${cause}. Use another namespace, or a name outside its prefix${hint}.`,
+  };
+}
+
+export function deletionRefusal(name: string, refusal: Failure): Failure {
+  const cause =
+    refusal.code === 'QUOTA_EXCEEDED'
+      ? 'the quota of the namespace has no room for its new encoding'
+      : jsonRuleOf(name, refusal);
+  if (cause === undefined) return refusal;
+  return {
+    ...refusal,
+    detail: `Nothing was changed: deleting a part of a block rewrites the rest, but ${cause}. Delete whole hours of UTC, which writes nothing.`,
+  };
+}
+
+function jsonRuleOf(name: string, { code, extra }: Failure): string | undefined {
+  const covers = `covers the series ${JSON.stringify(name)}, and samples are not stored as JSON`;
+  if (code === 'SCHEMA_VIOLATION')
+    return `the schema of ${JSON.stringify(extra?.['prefix'])} ${covers}`;
+  return extra?.['reason'] === NOT_INDEXABLE ? `an index of JSON fields ${covers}` : undefined;
 }

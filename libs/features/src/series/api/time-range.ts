@@ -2,7 +2,10 @@
 import { refuseField, timeOf } from '@kvstore/service';
 import { TIME_END_MS } from './block-key.ts';
 
-export type RangeFields = Readonly<Record<'from' | 'to', string>>;
+export interface RangeFields {
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+}
 
 /** `to` is excluded. */
 export interface TimeRange {
@@ -17,7 +20,7 @@ export function rangeOf(request: RangeFields): TimeRange {
 }
 
 function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined {
-  const text = request[field];
+  const text = request[field] ?? '';
   if (text === '') return undefined;
   const time = /^\d+$/.test(text) ? Number(text) : timeOf(text, field);
   if (time >= 0 && time < TIME_END_MS) return time;
