@@ -71,6 +71,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
 };
 
 function sampleOf([name, { value }]: readonly [string, Option]): readonly string[] {
+  if (value === 'TIME') return [`--${name}`, '2026-12-27T12:00:00Z'];
   return value === undefined ? [`--${name}`] : [`--${name}`, SAMPLES[name] ?? '7'];
 }
 
