@@ -1,5 +1,5 @@
 /** Puts each handler of etcd's API behind the pipeline of calls, for gRPC and JSON alike. */
-import { type Failure, isFailure, Limits } from '@kvstore/contract';
+import { type Failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
   EtcdErrors,
   type EtcdHandler,
@@ -15,7 +15,6 @@ import {
   type Message,
   type MethodName,
   methods,
-  raise,
   type RequestOf,
   type ResponseOf,
   type SpaceAlarm,
@@ -231,7 +230,8 @@ export class EtcdRoutes implements EtcdRegistry {
   }
 
   #requestOf(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
-    if (!this.keyspace.hasLeader && exchange.requiresLeader) raise(EtcdErrors.noLeader);
+    if (!this.keyspace.hasLeader && exchange.requiresLeader)
+      throw new FailureException(EtcdErrors.noLeader);
     const request = layout === undefined ? NOTHING : exchange.request(layout);
     return this.#first.isReached ? request : this.#first.reach().then(() => request);
   }

@@ -1,7 +1,7 @@
 /** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { failure, type Failure, GrpcStatus } from '@kvstore/contract';
-import { decodeJson, EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
+import { failure, type Failure, FailureException, GrpcStatus } from '@kvstore/contract';
+import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import type { Inbox } from '../exchange.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
@@ -90,13 +90,10 @@ function callKindOf(path: string, { kind }: Route): CallKind {
 function readMessages(request: IncomingMessage, inbox: Inbox): void {
   const splitter = new JsonSplitter();
   const deliver = (text: string): void =>
-    inbox.message(
-      (layout) =>
-        text.length > STREAM_MESSAGE_BYTES_MAX
-          ? raise(EtcdErrors.tooLarge)
-          : decodeJson(layout, text),
-      text.length,
-    );
+    inbox.message((layout) => {
+      if (text.length > STREAM_MESSAGE_BYTES_MAX) throw new FailureException(EtcdErrors.tooLarge);
+      return decodeJson(layout, text);
+    }, text.length);
   request.on('data', (chunk: Buffer) => {
     for (const text of splitter.push(chunk)) deliver(text);
     if (splitter.pendingBytes > STREAM_MESSAGE_BYTES_MAX) deliver(splitter.rest());

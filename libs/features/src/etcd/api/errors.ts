@@ -2,14 +2,7 @@
  * etcd's errors. Its clients recognise them by their exact text, so that text is the detail of the
  * `Failure`. The code of the `Failure` is ours, for metrics and the audit log.
  */
-import {
-  type ErrorCode,
-  errorRow,
-  type Failure,
-  failure,
-  FailureException,
-  GrpcStatus,
-} from '@kvstore/contract';
+import { type ErrorCode, errorRow, type Failure, failure, GrpcStatus } from '@kvstore/contract';
 
 export interface EtcdStatus {
   /** The gRPC status code. */
@@ -108,8 +101,4 @@ export function cancelReasonOf(why: Failure): string {
   const { message } = etcdStatusOf(why);
   const name = ACCESS_STATUS_NAMES.get(message);
   return name === undefined ? message : `rpc error: code = ${name} desc = ${message}`;
-}
-
-export function raise(why: Failure): never {
-  throw new FailureException(why);
 }

@@ -4,10 +4,16 @@
  * another namespace. No call is served before the cluster has the feature level of this API.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
-import { ETCD_PORT_NAMESPACE, failure, isFailure, Limits, orThrow } from '@kvstore/contract';
+import {
+  ETCD_PORT_NAMESPACE,
+  failure,
+  FailureException,
+  isFailure,
+  Limits,
+  orThrow,
+} from '@kvstore/contract';
 import { KvApi } from '@kvstore/service';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
-import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
@@ -52,7 +58,10 @@ export class FirstRevision {
       if (!isFailure(done)) ({ revision } = done);
       // A standby serves reads as it is.
       else if (done.code === 'NOT_PRIMARY') return;
-      else raise(failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`));
+      else
+        throw new FailureException(
+          failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`),
+        );
     }
     this.#keyspace.header(revision);
     this.isReached = true;

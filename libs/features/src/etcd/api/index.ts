@@ -11,7 +11,7 @@ export {
   protobufLength,
   protobufPieces,
 } from './codec/protobuf.ts';
-export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
+export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf } from './errors.ts';
 export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
 export { CompareTarget, EventType, KeyValue, type RequestOp } from './messages.ts';

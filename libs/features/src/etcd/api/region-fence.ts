@@ -9,7 +9,6 @@ import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, orThrow } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
 import { regionOf, type RegionParts } from '../../regions/api/region-worker.ts';
-import { raise } from './errors.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
@@ -38,7 +37,8 @@ export function ifCurrent<Result>(
     const refusal = refusalFor(
       mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined),
     );
-    return refusal === undefined ? result : raise(refusal);
+    orThrow(refusal);
+    return result;
   });
 }
 

@@ -1,6 +1,6 @@
 /**
  * How a method is served. Its handler is registered once, and knows neither gRPC nor JSON. Every
- * call goes through the pipeline of `call.ts`. A handler returns a `Failure`, or throws it by `raise`.
+ * call goes through the pipeline of `call.ts`. A handler returns a `Failure`, or throws it as a `FailureException`.
  */
 import type { Failure } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';

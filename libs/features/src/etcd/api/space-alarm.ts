@@ -3,9 +3,8 @@
  * is also on after this gateway has had a write refused, until there is more room than there was then.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
-import { type Failure, isFailure } from '@kvstore/contract';
+import { type Failure, isFailure, orThrow } from '@kvstore/contract';
 import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '../../quotas/apply/index.ts';
-import { raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 
 const READ_MS = 2_000;
@@ -40,8 +39,7 @@ export class SpaceAlarm {
   /** Throws `FailureException`. */
   async isOn(timeoutMs: number): Promise<boolean> {
     await this.#noting;
-    const quota = await this.quota(timeoutMs);
-    if (isFailure(quota)) raise(quota);
+    const quota = orThrow(await this.quota(timeoutMs));
     if (quota === undefined || hasMoreRoom(quota, this.#atRefusal ?? quota)) this.disarm();
     return quota !== undefined && (this.#atRefusal !== undefined || usedPercent(quota) >= 100);
   }

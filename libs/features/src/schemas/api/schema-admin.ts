@@ -1,14 +1,7 @@
 /** Sets, shows and deletes schemas. A gateway learns of a change by its next write in that namespace. */
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
-import {
-  failure,
-  type Failure,
-  FailureException,
-  isFailure,
-  orThrow,
-  refuse,
-} from '@kvstore/contract';
+import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
   type Handler,
   knownNamespace,
@@ -143,7 +136,7 @@ export async function storedVersions(
   const found = await definitionsOf(context).get(id, context.timeoutMs);
   if (found === undefined) {
     const detail = `The prefix ${JSON.stringify(id.name)} has no schema in the namespace ${id.namespace}.`;
-    fail(failure('KEY_NOT_FOUND', detail));
+    throw new FailureException(failure('KEY_NOT_FOUND', detail));
   }
   return decodeVersions(orThrow(found));
 }
@@ -156,14 +149,13 @@ export async function vetted(
 ): Promise<Accepted> {
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
   const { validator } = await featureState.get(SchemaGate).open();
-  const result = await validator.vet(task, performance.now() + time.ms);
-  if (isFailure(result)) fail(result);
+  const result = orThrow(await validator.vet(task, performance.now() + time.ms));
   if (result.kind === 'accepted') {
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
   if (result.kind === 'invalid') refuse(`The schema cannot be used: ${result.why}.`);
   const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values with it, then set it with force, which skips the comparison once.`;
-  return fail(failure('CONDITION_FAILED', detail));
+  throw new FailureException(failure('CONDITION_FAILED', detail));
 }
 
 async function warningsOfChange(
@@ -179,10 +171,6 @@ async function warningsOfChange(
     warnings.push(STOPS_OLD_STANDBYS);
   }
   return warnings;
-}
-
-function fail(why: Failure): never {
-  throw new FailureException(why);
 }
 
 function definitionsOf({ client, principal }: OperationContext): Definitions {

@@ -1,5 +1,6 @@
 /** The declaration of a message, prepared for the codecs. */
-import { EtcdErrors, raise } from '../errors.ts';
+import { FailureException } from '@kvstore/contract';
+import { EtcdErrors } from '../errors.ts';
 import { blank, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
@@ -83,7 +84,8 @@ export class NestingLimit {
 
   /** Counts one nested message. Throws `FailureException`. */
   count(depth: number): void {
-    if (depth > DEPTH_MAX || ++this.#count > this.#messagesMax) raise(EtcdErrors.tooManyOperations);
+    if (depth > DEPTH_MAX || ++this.#count > this.#messagesMax)
+      throw new FailureException(EtcdErrors.tooManyOperations);
   }
 }
 

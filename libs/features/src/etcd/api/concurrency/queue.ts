@@ -10,7 +10,6 @@ import { type Failure, failure, FailureException, orThrow } from '@kvstore/contr
 import { isRemoval, type OperationContext } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
-import { raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import { blank } from '../schema.ts';
@@ -87,7 +86,7 @@ export class Queue {
   ): Promise<number> {
     const { client, timeoutMs } = this.#context;
     const whyAborted = (): Failure => client.caller.revoked ?? CANCELLED;
-    if (signal.aborted) raise(whyAborted());
+    if (signal.aborted) throw new FailureException(whyAborted());
     const { namespace } = this.#keyspace;
     const range = { namespace, kind: 'prefix', prefix: this.#oldestFirst.key } as const;
     const { promise, resolve } = Promise.withResolvers<number | Failure>();
@@ -107,7 +106,8 @@ export class Queue {
     const result = await promise;
     signal.removeEventListener('abort', cancel);
     watch.close();
-    return typeof result === 'number' ? result : raise(result);
+    if (typeof result !== 'number') throw new FailureException(result);
+    return result;
   }
 
   async #grant(): Promise<bigint> {

@@ -2,9 +2,10 @@
  * etcd refuses a Txn in which a put and another write of its key could both run, even in a branch that is
  * not taken. Deletes may overlap. A set of keys is a bit mask here, over the sorted keys of all puts.
  */
+import { FailureException } from '@kvstore/contract';
 import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 
 interface Written {
   readonly put: bigint;
@@ -46,7 +47,7 @@ function writtenByAll(
     const next = writtenBy(operation, keys);
     const putsWrittenKey = (next.put & (all.put | all.deleted)) !== 0n;
     const deletesPutKey = (next.deleted & all.put) !== 0n;
-    if (putsWrittenKey || deletesPutKey) raise(EtcdErrors.duplicateKey);
+    if (putsWrittenKey || deletesPutKey) throw new FailureException(EtcdErrors.duplicateKey);
     all = union(all, next);
   }
   return all;

@@ -1,8 +1,8 @@
 /** The revisions at which the namespace can be read. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { orThrow } from '@kvstore/contract';
+import { FailureException, orThrow } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { History } from '../watch/watch-source.ts';
 
@@ -18,6 +18,7 @@ export async function historyOf(
 
 /** A revision below 1 stands for the present. Throws `FailureException`. */
 export function checkReadable(revision: number, { present, oldest }: History): void {
-  if (revision > present) raise(EtcdErrors.futureRevision);
-  if (revision > 0 && revision < Math.min(oldest, present)) raise(EtcdErrors.compacted);
+  if (revision > present) throw new FailureException(EtcdErrors.futureRevision);
+  if (revision > 0 && revision < Math.min(oldest, present))
+    throw new FailureException(EtcdErrors.compacted);
 }

@@ -10,7 +10,7 @@ import {
 } from '@kvstore/service';
 import type { Branch } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import { ifCurrent } from '../region-fence.ts';
 import { decisionOf, flatOf } from './flat-txn.ts';
@@ -100,7 +100,7 @@ export class KvService {
       return await new TxnAnswer(decision, reads).to(request, this.#keyspace.header(revision));
     } catch (error) {
       if (!(error instanceof FailureException) || revision === before.revision) throw error;
-      return raise(appliedUnread(revision, error.failure));
+      throw new FailureException(appliedUnread(revision, error.failure));
     } finally {
       reads.close();
     }
@@ -108,7 +108,7 @@ export class KvService {
 
   /** Marks revisions as compacted, without deleting history: see `compaction-marks.ts` of the state machine. */
   async compact(request: m.CompactionRequest, context: OperationContext): Promise<m.HeaderOnly> {
-    if (request.revision < 0) raise(EtcdErrors.compacted);
+    if (request.revision < 0) throw new FailureException(EtcdErrors.compacted);
     const revision = safe(request.revision) as Revision;
     const mark = { kind: 'mark-compacted', ...this.#keyspace.writeBy(context), revision } as const;
     const marked = orThrow(await context.kv.write(mark, context.timeoutMs));

@@ -1,7 +1,8 @@
 /** etcd's Range: what to read for it, and its filters, order and limit. */
+import { FailureException } from '@kvstore/contract';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 import {
   type RangeRequest,
   type RangeResponse,
@@ -28,8 +29,9 @@ const ORDERS: Readonly<Record<number, Order>> = {
 
 /** Throws `FailureException`. */
 export function checkRange({ key, sort_order: order, sort_target: target }: RangeRequest): void {
-  if (key.length === 0) raise(EtcdErrors.emptyKey);
-  if (order < 0 || order > SortOrder.DESCEND || !(target in ORDERS)) raise(EtcdErrors.invalidSort);
+  if (key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
+  if (order < 0 || order > SortOrder.DESCEND || !(target in ORDERS))
+    throw new FailureException(EtcdErrors.invalidSort);
 }
 
 export function scanOf(request: RangeRequest): Scan {

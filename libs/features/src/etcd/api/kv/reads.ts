@@ -16,7 +16,7 @@ import {
   type Span,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
 import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';
 import { keyValueOf, wholeValue } from './key-value.ts';
@@ -153,11 +153,12 @@ export class Reads {
   async paged(read: () => AsyncIterable<readonly Row[]>): Promise<PagedRows> {
     let protobufBytes = 0;
     for await (const rows of read()) {
-      if (this.#isClosed) raise(TOO_LATE);
+      if (this.#isClosed) throw new FailureException(TOO_LATE);
       const bytes = sentBytesOf(rows);
       protobufBytes += bytes;
       this.#pagedBytes += bytes;
-      if (this.#pagedBytes + this.#bytes > RESPONSE_BYTES_MAX) raise(RESPONSE_TOO_LARGE);
+      if (this.#pagedBytes + this.#bytes > RESPONSE_BYTES_MAX)
+        throw new FailureException(RESPONSE_TOO_LARGE);
     }
     return { protobufBytes, pages: () => this.#readAgain(read, protobufBytes) };
   }
@@ -245,19 +246,24 @@ export class Reads {
 
   get #leftMs(): number {
     const { call, timeoutMs } = this.#context;
-    if (this.#isLarge) return call.hasLeft() ? raise(TOO_LATE) : timeoutMs;
+    if (this.#isLarge) {
+      if (call.hasLeft()) throw new FailureException(TOO_LATE);
+      return timeoutMs;
+    }
     const { ms } = this.#time;
-    return ms < 1 ? raise(TOO_LATE) : ms;
+    if (ms < 1) throw new FailureException(TOO_LATE);
+    return ms;
   }
 
   /** Counts memory until `close`. */
   #hold(bytes: number): void {
     // A read may still be under way when another one has failed the request.
-    if (this.#isClosed) raise(TOO_LATE);
+    if (this.#isClosed) throw new FailureException(TOO_LATE);
     this.#bytes += bytes;
     this.#shared.bytes += bytes;
-    if (this.#bytes > ANSWERS_BYTES_MAX) raise(TOO_LARGE);
-    if (this.#shared.bytes > ANSWERS_BYTES_MAX) raise(EtcdErrors.tooManyRequests);
+    if (this.#bytes > ANSWERS_BYTES_MAX) throw new FailureException(TOO_LARGE);
+    if (this.#shared.bytes > ANSWERS_BYTES_MAX)
+      throw new FailureException(EtcdErrors.tooManyRequests);
   }
 
   async #withValue(row: Row, entry: KvEntry): Promise<Row> {
@@ -289,7 +295,7 @@ export class Reads {
       }
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
-      raise(this.lateFailureOf?.(error.failure) ?? error.failure);
+      throw new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
     }
     assert(leftBytes === 0, 'a range has shrunk within one revision');
   }

@@ -2,7 +2,7 @@
  * Checks etcd's Txn, whichever branches it will take, and turns it into a nested transaction of the
  * state machine. Refusals are thrown as `FailureException`.
  */
-import { checkKeyLength, failure } from '@kvstore/contract';
+import { checkKeyLength, failure, FailureException } from '@kvstore/contract';
 import {
   type Branch,
   NestedLimits,
@@ -11,7 +11,7 @@ import {
   partsOf,
   type SpanCompare,
 } from '@kvstore/state-machine';
-import { EtcdErrors, raise } from '../errors.ts';
+import { EtcdErrors } from '../errors.ts';
 import {
   type Compare,
   CompareTarget,
@@ -40,10 +40,10 @@ export function commandOf(request: TxnRequest): {
   const root = branchOf(request);
   const { compares, leaves, branches } = partsOf(root);
   if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax)
-    raise(TOO_MANY);
+    throw new FailureException(TOO_MANY);
   let bytes = 0;
   for (const leaf of leaves) if (leaf.kind === 'put') bytes += leaf.key.length + leaf.value.length;
-  if (bytes > WRITTEN_BYTES_MAX) raise(EtcdErrors.tooLarge);
+  if (bytes > WRITTEN_BYTES_MAX) throw new FailureException(EtcdErrors.tooLarge);
   const writes = leaves.filter(({ kind }) => kind !== 'range');
   if (writes.length > 1) checkDuplicates(root, writes);
   return { root, isWrite: writes.length > 0 };
@@ -63,9 +63,10 @@ function branchOf({ compare, success, failure: otherwise }: TxnRequest): Branch 
 }
 
 function compareOf(compare: Compare): SpanCompare {
-  if (compare.key.length === 0) raise(EtcdErrors.emptyKey);
+  if (compare.key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
   const { key, end } = spanOf(compare);
-  const relation = RELATIONS[compare.result] ?? raise(UNKNOWN_COMPARE);
+  const relation = RELATIONS[compare.result];
+  if (relation === undefined) throw new FailureException(UNKNOWN_COMPARE);
   switch (compare.target) {
     case CompareTarget.VERSION:
       return { key, end, relation, target: 'version', operand: safe(compare.version) };
@@ -84,7 +85,7 @@ function compareOf(compare: Compare): SpanCompare {
     case CompareTarget.LEASE:
       return { key, end, relation, target: 'lease', operand: compare.lease };
     default:
-      return raise(UNKNOWN_COMPARE);
+      throw new FailureException(UNKNOWN_COMPARE);
   }
 }
 
@@ -104,17 +105,17 @@ function operationOf(operation: RequestOp): NestedOperation {
     return { kind: 'range', key, end, revision: Math.max(0, safe(range.revision)), withValues };
   }
   // etcd's answer to an empty operation.
-  if (removal === undefined) raise(EtcdErrors.keyNotFound);
-  if (removal.key.length === 0) raise(EtcdErrors.emptyKey);
+  if (removal === undefined) throw new FailureException(EtcdErrors.keyNotFound);
+  if (removal.key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
   return { kind: 'delete', ...spanOf(removal), withPrevious: removal.prev_kv };
 }
 
 function putOf(put: PutRequest): NestedPut {
   const { key, value, lease, ignore_value: keepsValue, ignore_lease: keepsLease } = put;
-  if (key.length === 0) raise(EtcdErrors.emptyKey);
-  if (keepsValue && value.length > 0) raise(EtcdErrors.valueProvided);
-  if (keepsLease && lease !== 0n) raise(EtcdErrors.leaseProvided);
+  if (key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
+  if (keepsValue && value.length > 0) throw new FailureException(EtcdErrors.valueProvided);
+  if (keepsLease && lease !== 0n) throw new FailureException(EtcdErrors.leaseProvided);
   const tooLong = checkKeyLength(key.length);
-  if (tooLong !== undefined) raise(tooLong);
+  if (tooLong !== undefined) throw new FailureException(tooLong);
   return { kind: 'put', key, value, lease, keepsValue, keepsLease, withPrevious: put.prev_kv };
 }
