@@ -36,3 +36,15 @@ test('until its promotion it is unhealthy, and serves only serializable reads an
   expect(await linearizable()).toEqual([200, 200, 200, 200]);
   await until(async () => (await health()) === 200);
 });
+
+test('a standby goes on following a primary whose revision an import has raised', async () => {
+  const [east, west] = await pair();
+  const url = `http://127.0.0.1:${east.harness.gateway.etcdPort}/v3/migration/revision`;
+  const body = JSON.stringify({ revision: 500, drop_history: true });
+  expect((await fetch(url, { method: 'POST', body })).status).toBe(200);
+  await east.call('PUT', 'keys/imported', '2');
+  await west.catchUp(east);
+  expect(await west.mirror('promote')).toMatchObject({ role: 'primary' });
+  expect([await west.text('first'), await west.text('imported')]).toEqual(['1', '2']);
+  expect(await west.revision()).toBeGreaterThan(await east.revision());
+});

@@ -9,9 +9,11 @@ import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 
+/** A standby counts from the next multiple of this above its primary's revision. */
+const GENERATION = 2 ** 44;
 const STORE_IN_USE = failure(
   'CONDITION_FAILED',
-  "The store is in use. Raising its revision above etcd's drops the history of all namespaces, pauses sinks, and makes mirrors start over. Add --drop-history to accept that, or import into a new store.",
+  "The store is in use. Raising its revision above etcd's drops the history of all namespaces, pauses sinks, and makes mirrors copy all keys again. Add --drop-history to accept that, or import into a new store.",
 );
 const NEGATIVE_REVISION = failure('INVALID_ARGUMENT', 'The revision must not be negative.');
 const INVALID_TIMES = failure(
@@ -30,8 +32,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     if (request.revision === 0 || isFarAhead) return { header: keyspace.header(present) };
     if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
     const revision = safe(request.revision + REVISIONS_AHEAD) as Revision;
-    const skip = { kind: 'skip-ahead', ...keyspace.writeBy(context), revision, idBase: 0 } as const;
-    const { outcome } = orThrow(await context.client.write(skip, context.timeoutMs));
+    const command = { ...keyspace.writeBy(context), ...jumpTo(revision, present) };
+    const { outcome } = orThrow(await context.client.write(command, context.timeoutMs));
     return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
   });
 
@@ -47,6 +49,17 @@ export function serveMigration(registry: EtcdRegistry): void {
     const { wide } = orThrow(await context.kv.write(command, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0) };
   });
+}
+
+/**
+ * The jump keeps the lineage, so mirrors find a gap in the history and copy the keys again by themselves.
+ * Only a jump into another generation stops them: a standby's own revisions must stay above its primary's.
+ */
+function jumpTo(revision: Revision, present: Revision) {
+  const isSameGeneration = Math.floor(revision / GENERATION) === Math.floor(present / GENERATION);
+  return isSameGeneration
+    ? ({ kind: 'mirror-control', action: { kind: 'advance', base: revision } } as const)
+    : ({ kind: 'skip-ahead', revision, idBase: 0 } as const);
 }
 
 /** Whether the store has history, or a sink. A standby holds history by a sink, too. */
