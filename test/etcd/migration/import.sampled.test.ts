@@ -220,3 +220,16 @@ longWithEtcd('the way back leaves no leased key behind, and revisions do not go 
   expect(await etcd.content()).toEqual(await store.content());
   expect(await etcd.isCompacted((await store.revision()) + 1)).toBe(true);
 });
+
+longWithEtcd(
+  'small values are read in large pages, and large values after them arrive too',
+  async () => {
+    const [etcd, store] = await startBoth();
+    await etcd.fillLease('1', 5_200);
+    for (let n = 0; n < 25; n++) await etcd.put(`secrets/${n}`, 'x'.repeat(1_500_000));
+    await startImport(directory.path, etcd, store).result();
+    const metrics = await (await fetch(`${etcd.url}/metrics`)).text();
+    expect(Number(/^etcd_mvcc_range_total (\d+)/m.exec(metrics)?.[1])).toBeLessThan(150);
+    expect(await store.content()).toEqual(await etcd.content());
+  },
+);

@@ -41,6 +41,11 @@ export interface ConnectionOptions {
 /** The revision that a call has asked for is compacted. */
 export class CompactedError extends CommandError {}
 
+/** The response to `page` would exceed `PAGE_BYTES_MAX`. */
+export class PageTooLargeError extends CommandError {}
+
+const PAGE_BYTES_MAX = 32 * 1024 * 1024;
+const UNLIMITED = -1;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 1_000 };
 const TRANSIENT = new Set([
   status.UNAVAILABLE,
@@ -51,7 +56,6 @@ const TRANSIENT = new Set([
 /** etcd tells these from permanent errors only by their text. */
 const TRANSIENT_TEXT = /too many requests|invalid auth token|revision of auth store is old/;
 const CHANNEL = {
-  'grpc.max_receive_message_length': -1,
   'grpc.max_reconnect_backoff_ms': RETRY.pauseMsMax,
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
@@ -62,13 +66,16 @@ const CHANNEL = {
 export class Connection {
   readonly #options: ConnectionOptions;
   readonly #clients: readonly Client[];
+  /** grpc-js limits the size of responses by client, not by call. */
+  readonly #pageClients: readonly Client[];
   #current = 0;
   #metadata: Promise<Metadata> | undefined;
   #hasAnswered = false;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#clients = options.urls.map((url) => clientOf(url, options.security));
+    this.#clients = options.urls.map((url) => clientOf(url, options.security, UNLIMITED));
+    this.#pageClients = options.urls.map((url) => clientOf(url, options.security, PAGE_BYTES_MAX));
   }
 
   /** Throws `CommandError`. */
@@ -77,6 +84,13 @@ export class Connection {
     request: Sparse<RequestOf<Name>>,
   ): Promise<ResponseOf<Name>> {
     return this.#retrying(name, (metadata) => this.#send(name, request, metadata));
+  }
+
+  /** Reads a range in bounded memory. Throws `PageTooLargeError` or another `CommandError`. */
+  page(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
+    return this.#retrying('Range', (metadata) =>
+      this.#send('Range', request, metadata, this.#pageClients[this.#current]),
+    );
   }
 
   /**
@@ -111,7 +125,7 @@ export class Connection {
   }
 
   close(): void {
-    for (const client of this.#clients) client.close();
+    for (const client of [...this.#clients, ...this.#pageClients]) client.close();
   }
 
   get #client(): Client {
@@ -164,15 +178,12 @@ export class Connection {
     name: Name,
     request: unknown,
     metadata: Metadata,
+    client = this.#client,
   ): Promise<ResponseOf<Name>> {
     const options = { deadline: Date.now() + this.#attemptMs };
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(
-        ...methodOf(name),
-        request,
-        metadata,
-        options,
-        (error, response) => (error ? reject(error) : resolve(response as ResponseOf<Name>)),
+      client.makeUnaryRequest(...methodOf(name), request, metadata, options, (error, response) =>
+        error ? reject(error) : resolve(response as ResponseOf<Name>),
       );
     });
   }
@@ -187,6 +198,9 @@ export class Connection {
       ? `${method} failed at ${where}: ${cause}`
       : `cannot use ${where}: ${cause}. ${remedy}`;
     const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
+    if (details.startsWith('Received message larger than max')) {
+      return new PageTooLargeError(message, exitCode, status[code]);
+    }
     return new CommandError(message, exitCode, status[code]);
   }
 
@@ -196,16 +210,21 @@ export class Connection {
   }
 }
 
-function clientOf({ protocol, hostname, port }: URL, security: Security): Client {
+function clientOf(
+  { protocol, hostname, port }: URL,
+  security: Security,
+  responseBytesMax: number,
+): Client {
+  const channel = { ...CHANNEL, 'grpc.max_receive_message_length': responseBytesMax };
   if (protocol === 'http:')
-    return new Client(`dns:${hostname}:${port || 80}`, credentials.createInsecure(), CHANNEL);
+    return new Client(`dns:${hostname}:${port || 80}`, credentials.createInsecure(), channel);
   const host = hostname.replaceAll(/[[\]]/g, '');
   const tls = credentials.createFromSecureContext(createSecureContext(security), {
     checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
   });
   // grpc-js always sends a server name, and TLS allows no IP address there.
   const serverName = isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'etcd.invalid' };
-  return new Client(`dns:${hostname}:${port || 443}`, tls, { ...CHANNEL, ...serverName });
+  return new Client(`dns:${hostname}:${port || 443}`, tls, { ...channel, ...serverName });
 }
 
 function methodOf(name: MethodName) {

@@ -11,6 +11,9 @@ interface Pair extends Partial<Sides<Entry>> {
   readonly key: string;
 }
 
+/** Up to this many unchanged keys between two changed ones are read along, which saves a request. */
+const GAP_KEYS_MAX = 8;
+
 /**
  * Yields the changes that would make the target equal to the source. If both were equal at `verified`,
  * values that neither side has written since are not read. `onListed` gets every key of the source.
@@ -22,15 +25,50 @@ export async function* differences(
 ): AsyncGenerator<Change> {
   for await (const group of inGroups(pairsOf(snapshots))) {
     for (const { source } of group) if (source !== undefined) onListed(source);
-    const unknown = group.filter((pair) => verified === undefined || !isUnchanged(pair, verified));
-    const [wanted, found] = await Promise.all([
-      snapshots.source.read(unknown.filter(({ source }) => source)),
-      snapshots.target.read(unknown.filter(({ source, target }) => source && target)),
-    ]);
-    for (const { key } of unknown) {
-      const entry = wanted.get(key);
-      if (entry === undefined || !isEqual(entry, found.get(key))) yield { key, entry };
+    for (const run of changedRuns(group, verified)) yield* differencesIn(run, snapshots);
+  }
+}
+
+/** Selects the pairs that may differ, in runs of near neighbours. */
+function changedRuns(group: readonly Pair[], verified: Sides<Snapshot> | undefined): Pair[][] {
+  const runs: Pair[][] = [];
+  let gap = Infinity;
+  for (const pair of group) {
+    if (verified !== undefined && isUnchanged(pair, verified)) {
+      gap++;
+      continue;
     }
+    if (gap > GAP_KEYS_MAX) runs.push([]);
+    runs.at(-1)?.push(pair);
+    gap = 0;
+  }
+  return runs;
+}
+
+async function* differencesIn(
+  run: readonly Pair[],
+  snapshots: Sides<Snapshot>,
+): AsyncGenerator<Change> {
+  const wanted = snapshots.source.read(run.filter(({ source }) => source));
+  const stored = snapshots.target.read(run.filter(({ source, target }) => source && target));
+  for (const { key, source, target } of run) {
+    if (source === undefined) {
+      yield { key, entry: undefined };
+      continue;
+    }
+    const [entry, found] = await Promise.all([seek(wanted, key), target && seek(stored, key)]);
+    if (entry === undefined || !isEqual(entry, found)) yield { key, entry };
+  }
+}
+
+/** Advances to the entry of a key that the same snapshot has listed. */
+async function seek(
+  entries: AsyncIterator<Entry, undefined>,
+  key: string,
+): Promise<Entry | undefined> {
+  for (;;) {
+    const { value: entry } = await entries.next();
+    if (entry === undefined || entry.key === key) return entry;
   }
 }
 

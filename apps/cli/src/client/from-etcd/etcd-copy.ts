@@ -134,7 +134,7 @@ export class EtcdCopy {
   async #recreateInOrder(contenders: readonly Entry[], source: Snapshot): Promise<void> {
     for (const { key } of contenders) await this.#writer.add({ key, entry: undefined });
     for (const { key } of contenders.toSorted((a, b) => a.create_revision - b.create_revision)) {
-      await this.#writer.add({ key, entry: (await source.read([{ key }])).get(key) });
+      for await (const entry of source.read([{ key }])) await this.#writer.add({ key, entry });
     }
   }
 }

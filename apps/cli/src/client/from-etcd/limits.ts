@@ -21,7 +21,7 @@ export async function checkLimits(source: Snapshot, report: Report): Promise<voi
   };
   report.begin('keys checked');
   for await (const group of inGroups(source.list())) {
-    for (const entry of (await source.read(group)).values()) {
+    for await (const entry of source.read(group)) {
       add(limitProblem(entry));
       if (entry.lease !== 0n) keysByLease.set(entry.lease, (keysByLease.get(entry.lease) ?? 0) + 1);
       report.step();

@@ -1,18 +1,22 @@
 /**
  * Reads the keys of one side at one revision, in bounded memory. etcd limits a page by its number of
- * keys, not by its size. So keys are listed without values, and values are read for a few keys at a time.
+ * keys, not by its size. So keys are listed without values, and pages of values adapt to their size.
  */
-import type { Connection } from './connection.ts';
+import { type Connection, PageTooLargeError } from './connection.ts';
 import { type Entry, entryOf, keyBytes, MARKER_KEY } from './keys.ts';
 
-const KEYS_PER_PAGE = 500;
-/** They take up to 24 MiB. */
-const VALUES_PER_READ = 16;
+const KEYS_PER_PAGE = 5_000;
+const KEYS_PER_GROUP = 1_024;
+/** etcd builds a whole page in memory, even one that we refuse as too large. */
+const VALUES_PER_PAGE = { first: 16, max: 256 } as const;
+/** A full page below this size doubles the next one. */
+const SMALL_PAGE_BYTES = 2 * 1024 * 1024;
 const NO_END = keyBytes('\0');
 
 export class Snapshot {
   readonly revision: number;
   readonly #connection: Connection;
+  #valuesPerPage: number = VALUES_PER_PAGE.first;
 
   /** With revision 0, each read sees the present. */
   constructor(connection: Connection, revision: number) {
@@ -40,17 +44,35 @@ export class Snapshot {
   }
 
   /** Reads the entries from the first of these neighbouring keys to the last, with their values. */
-  async read(group: readonly { readonly key: string }[]): Promise<ReadonlyMap<string, Entry>> {
+  async *read(group: readonly { readonly key: string }[]): AsyncGenerator<Entry, undefined> {
     const [first, last] = [group[0], group.at(-1)];
-    if (first === undefined || last === undefined) return new Map();
-    const { kvs = [] } = await this.#connection.call('Range', {
-      key: keyBytes(first.key),
-      range_end: keyBytes(`${last.key}\0`),
-      revision: this.revision,
-      // The marker may be among them.
-      limit: VALUES_PER_READ + 1,
-    });
-    return new Map(kvs.map(entryOf).map((entry) => [entry.key, entry]));
+    if (first === undefined || last === undefined) return undefined;
+    let from = first.key;
+    for (;;) {
+      const { kvs = [], more } = await this.#readPage(from, `${last.key}\0`);
+      const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+      if (more && bytes < SMALL_PAGE_BYTES) {
+        this.#valuesPerPage = Math.min(2 * this.#valuesPerPage, VALUES_PER_PAGE.max);
+      }
+      for (const entry of kvs.map(entryOf)) {
+        yield entry;
+        from = `${entry.key}\0`;
+      }
+      if (!more) return undefined;
+    }
+  }
+
+  async #readPage(from: string, end: string) {
+    const range = { key: keyBytes(from), range_end: keyBytes(end), revision: this.revision };
+    for (;;) {
+      const limit = this.#valuesPerPage;
+      try {
+        return await this.#connection.page({ ...range, limit });
+      } catch (error) {
+        if (!(error instanceof PageTooLargeError) || limit === 1) throw error;
+        this.#valuesPerPage = Math.min(limit / 2, VALUES_PER_PAGE.first);
+      }
+    }
   }
 }
 
@@ -58,7 +80,7 @@ export class Snapshot {
 export async function* inGroups<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item[]> {
   let group: Item[] = [];
   for await (const item of items) {
-    if (group.push(item) < VALUES_PER_READ) continue;
+    if (group.push(item) < KEYS_PER_GROUP) continue;
     yield group;
     group = [];
   }
