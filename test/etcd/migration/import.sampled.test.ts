@@ -83,6 +83,7 @@ longWithEtcd(
     await expectRefusal(refused, 2, '"large" has 1600005 bytes');
     expect(refused.output).toContain('has 1025 bytes');
     await expectRefusal(startImport(directory.path, store, etcd), 1, 'cannot use KVStore');
+    await expectRefusal(startImport(directory.path, store, store), 2, 'names a KVStore');
     expect([await etcd.revision(), await store.revision()]).toEqual([4, 2]);
 
     await etcd.call('DeleteRange', { ...ALL, key: btoa('l') });

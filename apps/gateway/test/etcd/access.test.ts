@@ -244,3 +244,21 @@ test.each([
   expect(await port.post(route, { ...request, ...invalid }, asRoot)).toMatchObject({ code: 3 });
   expect(await port.post(route, request, asRoot)).toMatchObject({ status: 200 });
 });
+
+test('the check before an import refuses missing permissions, a used store and a small quota', async () => {
+  const check = (request: object, authorization = root) =>
+    port.post('migration/check', request, { authorization });
+  const { header } = await check({});
+  expect(await check({}, ann)).toMatchObject(DENIED);
+  expect((await check({ revision: 2 ** 40 }))['error']).toContain('Add --drop-history');
+  await harness.request('/api/v1/admin/quotas/etcd', {
+    method: 'PUT',
+    headers: { authorization: `Basic ${btoa(`root:${password}`)}` },
+    body: JSON.stringify({ keys: 1_000, bytes: 50_000 }),
+  });
+  expect((await check({ keys: 1_001 }))['error']).toContain('needs 1001 keys');
+  expect((await check({ bytes: 50_001 }))['error']).toContain('needs 50001 bytes');
+  const fitting = { revision: 2 ** 40, drop_history: true, keys: 1_000, bytes: 50_000 };
+  expect(await check(fitting)).toEqual({ status: 200, header });
+  expect(await etcd.call('Alarm', {}, root)).toEqual({ header });
+});

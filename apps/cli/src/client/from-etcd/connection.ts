@@ -83,12 +83,12 @@ export class Connection {
     name: Name,
     request: Sparse<RequestOf<Name>>,
   ): Promise<ResponseOf<Name>> {
-    return this.#retrying(name, (metadata) => this.#send(name, request, metadata));
+    return this.#retrying((metadata) => this.#send(name, request, metadata));
   }
 
   /** Reads a range in bounded memory. Throws `PageTooLargeError` or another `CommandError`. */
   page(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
-    return this.#retrying('Range', (metadata) =>
+    return this.#retrying((metadata) =>
       this.#send('Range', request, metadata, this.#pageClients[this.#current]),
     );
   }
@@ -101,7 +101,7 @@ export class Connection {
     request: () => Sparse<RequestOf<'Watch'>>,
     consume: (response: ResponseOf<'Watch'>) => Promise<'done' | 'more'>,
   ): Promise<void> {
-    return this.#retrying('Watch', async (metadata, onProgress) => {
+    return this.#retrying(async (metadata, onProgress) => {
       const stream = this.#client.makeBidiStreamRequest(...methodOf('Watch'), metadata);
       // Cancelling emits an error, also after the loop has stopped listening.
       stream.on('error', () => undefined).write(request());
@@ -138,7 +138,6 @@ export class Connection {
   }
 
   async #retrying<Result>(
-    name: MethodName,
     attempt: (metadata: Metadata, onProgress: () => void) => Promise<Result>,
   ): Promise<Result> {
     let progressAt = performance.now();
@@ -155,7 +154,7 @@ export class Connection {
           ? performance.now() - progressAt < this.#options.timeoutMs
           : failures < this.#clients.length;
         const isTransient = TRANSIENT.has(error.code) || TRANSIENT_TEXT.test(error.details);
-        if (!isTransient || !mayRetry) throw this.#failure(name, error);
+        if (!isTransient || !mayRetry) throw this.#failure(error);
       }
       this.#current = (endpoint + 1) % this.#clients.length;
       this.#metadata = undefined;
@@ -188,14 +187,17 @@ export class Connection {
     });
   }
 
-  #failure(method: MethodName, { code, details, metadata }: ServiceError): CommandError {
+  #failure({ code, details, metadata }: ServiceError): CommandError {
     if (details.endsWith('revision has been compacted')) return this.#compacted();
     const { name, urls, remedy } = this.#options;
     const [detail = details] = metadata.get('kv-detail');
-    const cause = String(detail).replace(/[.\s]*(Resolution note:\s*)?$/, '');
+    const cause = String(detail)
+      // That is true of one request, but not of the import.
+      .replace(/Nothing was changed[.:] ?/, '')
+      .replace(/[.\s]*(Resolution note:\s*)?$/, '');
     const where = `${name} (${urls[this.#current]?.origin})`;
     const message = this.#hasAnswered
-      ? `${method} failed at ${where}: ${cause}`
+      ? `the import stopped at ${where}: ${cause}. Do not switch: fix that, then run it again`
       : `cannot use ${where}: ${cause}. ${remedy}`;
     const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
     if (details.startsWith('Received message larger than max')) {

@@ -6,6 +6,8 @@
  *   2. Every copied key has a revision above all of etcd's.
  *   3. The contenders for a lock or an election have the order that they have in etcd.
  */
+import { UsageError } from '@kvstore/config';
+import { CommandError } from '../../command-error.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { CompactedError, type Connection } from './connection.ts';
 import { differences, type Sides } from './differences.ts';
@@ -35,14 +37,21 @@ export class EtcdCopy {
   ): Promise<EtcdCopy> {
     const { source, target } = sides;
     // This changes nothing. Only KVStore answers it, so swapped addresses end here.
-    await target.call('AdvanceRevision', { revision: 0 });
+    await target.call('CheckImport', {});
     const { cluster, revision, marker: reserved } = await presentState(source);
+    if (await isKvStore(source)) {
+      throw new UsageError('--from-etcd names a KVStore. Give it the client URLs of etcd');
+    }
     if (reserved !== undefined)
       throw beyondLimits(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
-    await checkLimits(new Snapshot(source, 0), report);
-    await target.call('AdvanceRevision', { revision, drop_history: dropsHistory });
+    const jump = { revision, drop_history: dropsHistory };
+    // Reading all keys takes long, so whatever does not depend on them is checked first.
+    await target.call('CheckImport', jump);
+    const size = await checkLimits(new Snapshot(source, 0), report);
+    await target.call('CheckImport', size);
+    await target.call('AdvanceRevision', jump);
     await marker.claim();
     return new EtcdCopy(sides, marker, report);
   }
@@ -136,5 +145,16 @@ export class EtcdCopy {
     for (const { key } of contenders.toSorted((a, b) => a.create_revision - b.create_revision)) {
       for await (const entry of source.read([{ key }])) await this.#writer.add({ key, entry });
     }
+  }
+}
+
+/** Only KVStore has this method. With revision 0 it changes nothing, and needs no permission. */
+async function isKvStore(side: Connection): Promise<boolean> {
+  try {
+    await side.call('AdvanceRevision', { revision: 0 });
+    return true;
+  } catch (error) {
+    if (error instanceof CommandError) return false;
+    throw error;
   }
 }

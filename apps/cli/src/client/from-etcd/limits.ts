@@ -6,12 +6,20 @@ import { type Entry, MARKER_KEY, quoteKey } from './keys.ts';
 import type { Report } from './report.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
 
+const MARKER_BYTES_MAX = 64;
 /** The limit of a request, less room for the marker. */
-const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - 64;
+const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - MARKER_BYTES_MAX;
 const LEASE_KEYS_MAX = 100_000;
 
-/** Names each key and lease beyond a limit, and then throws `CommandError` if there was one. */
-export async function checkLimits(source: Snapshot, report: Report): Promise<void> {
+/**
+ * Names each key and lease beyond a limit, and then throws `CommandError` if there was one.
+ * Returns the size of the copy with its marker.
+ */
+export async function checkLimits(
+  source: Snapshot,
+  report: Report,
+): Promise<{ keys: number; bytes: number }> {
+  const size = { keys: 1, bytes: MARKER_BYTES_MAX };
   const keysByLease = new Map<bigint, number>();
   let problems = 0;
   const add = (problem: string | undefined): void => {
@@ -24,6 +32,8 @@ export async function checkLimits(source: Snapshot, report: Report): Promise<voi
     for await (const entry of source.read(group)) {
       add(limitProblem(entry));
       if (entry.lease !== 0n) keysByLease.set(entry.lease, (keysByLease.get(entry.lease) ?? 0) + 1);
+      size.keys++;
+      size.bytes += entry.key.length + entry.value.length;
       report.step();
     }
   }
@@ -35,6 +45,7 @@ export async function checkLimits(source: Snapshot, report: Report): Promise<voi
     throw beyondLimits(
       `nothing was written, because keys or leases are beyond the limits (${problems})`,
     );
+  return size;
 }
 
 export function limitProblem({ key, value }: Entry): string | undefined {

@@ -30,6 +30,8 @@ export class Marker {
 
   /** Throws `CommandError`, unless the namespace is empty or has only an unfinished import of this source. */
   async checkTarget(): Promise<void> {
+    // This fails early for a user who may not read all values, as the comparison will.
+    await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
     const { revision, marker } = await presentState(this.#target);
     if (
       marker !== undefined &&

@@ -307,3 +307,11 @@ export type ResignRequest = MessageOf<typeof ResignRequest>;
 export const AdvanceRevisionRequest = message({ revision: int(1), drop_history: bool(2) });
 
 export const LeaseImportRequest = message({ ID: id(1), TTL: int(2), grantedTTL: int(3) });
+
+/** `keys` and `bytes` are what the namespace will hold. */
+export const CheckImportRequest = message({
+  revision: int(1),
+  drop_history: bool(2),
+  keys: int(3),
+  bytes: int(4),
+});

@@ -63,6 +63,7 @@ export const methods = {
   Leader: method(ELECTION, 'election/leader', m.LeaderRequest, m.LeaderResponse),
   Observe: method(ELECTION, 'election/observe', m.LeaderRequest, m.LeaderResponse),
   Resign: method(ELECTION, 'election/resign', m.ResignRequest, m.HeaderOnly),
+  CheckImport: method(MIGRATION, 'migration/check', m.CheckImportRequest, m.HeaderOnly),
   AdvanceRevision: method(MIGRATION, 'migration/revision', m.AdvanceRevisionRequest, m.HeaderOnly),
   LeaseImport: method(MIGRATION, 'migration/lease', m.LeaseImportRequest, m.HeaderOnly),
 };

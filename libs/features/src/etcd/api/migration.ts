@@ -1,15 +1,16 @@
-/** The two methods that `kvstore import --from-etcd` needs beyond etcd's API. Both can be repeated. */
-import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, isUnusedStore, orThrow } from '@kvstore/contract';
-import { type OperationContext, rejection } from '@kvstore/service';
-import { REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
+/** The methods that `kvstore import --from-etcd` needs beyond etcd's API. All can be repeated. */
+import { levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
+import { needsOfWrite, type OperationContext, rejection } from '@kvstore/service';
+import { LEASE_IMPORT_LEVEL, REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import type { Quota } from '../../quotas/apply/index.ts';
 import { historyOf } from './kv/history.ts';
 import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 
-/** A standby counts from the next multiple of this above its primary's revision. */
+/** A standby starts its own revisions at a multiple of this above its primary's revision. */
 const GENERATION = 2 ** 44;
 const STORE_IN_USE = failure(
   'CONDITION_FAILED',
@@ -24,12 +25,33 @@ const INVALID_TIMES = failure(
 export function serveMigration(registry: EtcdRegistry): void {
   const { keyspace } = registry;
 
+  // It changes nothing, and refuses what a later step of the import would refuse.
+  registry.unary('CheckImport', async (request, context) => {
+    const { client, timeoutMs } = context;
+    const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
+    const needs = needsOfWrite({ kind: 'lease-import', ...keyspace.writeBy(context), ...lease });
+    const denied = await client.refusalOfNeeds(needs, timeoutMs);
+    if (denied !== undefined) return denied;
+    if (client.featureLevel < LEASE_IMPORT_LEVEL && client.upgradePending.length > 0) {
+      return failure(
+        'CONDITION_FAILED',
+        `An import needs ${levelRequirement(client.upgradePending)}.`,
+      );
+    }
+    const { present } = await historyOf(keyspace, context);
+    const header = keyspace.header(present);
+    const mustBeUnused = needsJump(request.revision, present) && !request.drop_history;
+    if (mustBeUnused && (await isInUse(present, context))) return STORE_IN_USE;
+    const quota = await registry.alarm.quota(timeoutMs);
+    if (quota === undefined) return { header };
+    return quotaRefusal(orThrow(quota), request) ?? { header };
+  });
+
   // The store moves far beyond etcd's revision, because etcd goes on counting. Revision 0 changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { present } = await historyOf(keyspace, context);
-    const isFarAhead = present > request.revision + REVISIONS_AHEAD / 2;
-    if (request.revision === 0 || isFarAhead) return { header: keyspace.header(present) };
+    if (!needsJump(request.revision, present)) return { header: keyspace.header(present) };
     if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
     const revision = safe(request.revision + REVISIONS_AHEAD) as Revision;
     const command = { ...keyspace.writeBy(context), ...jumpTo(revision, present) };
@@ -49,6 +71,26 @@ export function serveMigration(registry: EtcdRegistry): void {
     const { wide } = orThrow(await context.kv.write(command, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0) };
   });
+}
+
+function needsJump(etcdRevision: number, present: Revision): boolean {
+  return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
+}
+
+/** The code is not QUOTA_EXCEEDED, which would raise the alarm NOSPACE. */
+function quotaRefusal(
+  { namespace, limits }: Quota,
+  needed: Pick<Quota, 'keys' | 'bytes'>,
+): Failure | undefined {
+  for (const resource of ['keys', 'bytes'] as const) {
+    const limit = limits[resource] ?? Infinity;
+    if (needed[resource] <= limit) continue;
+    return failure(
+      'CONDITION_FAILED',
+      `The import needs ${needed[resource]} ${resource}, and the quota of the namespace ${namespace} is ${limit}. Raise it with kvstore quota set.`,
+    );
+  }
+  return undefined;
 }
 
 /**
