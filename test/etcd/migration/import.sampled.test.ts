@@ -234,3 +234,12 @@ longWithEtcd(
     expect(await store.content()).toEqual(await etcd.content());
   },
 );
+
+longWithEtcd('an early Enter gets a note, and a closed input gets no prompt', async () => {
+  const [etcd, store] = await startBoth();
+  const command = `${CLI.join(' ')} import --from-etcd ${etcd.url} --endpoints ${store.url} --follow`;
+  const moving = shell(`exec ${command} <<< ''`, {});
+  await moving.untilPrinted('being copied. Standard input is closed');
+  expect(moving.output).toContain('Enter is ignored');
+  expect(moving.output).not.toContain('press Enter');
+});

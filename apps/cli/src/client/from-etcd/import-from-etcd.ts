@@ -8,6 +8,10 @@ import { EtcdCopy } from './etcd-copy.ts';
 import { Migration } from './migration.ts';
 import { Report } from './report.ts';
 
+const PROMPT = 'Stop the programs that use etcd, then press Enter';
+const NO_INPUT =
+  'Standard input is closed. To finish, stop the programs, end this import and run it without --follow';
+
 export async function importFromEtcd(output: Output, given: Arguments): Promise<void> {
   const source = new Connection(await sourceOptions(given));
   const target = new Connection(await targetOptions(given));
@@ -28,14 +32,18 @@ async function followUntilEnter(migration: Migration, report: Report): Promise<v
   // It reads from the start, so that an Enter during the copy is not taken for the answer.
   const lines = createInterface({ input: process.stdin });
   const entered = new AbortController();
+  let hasAsked = false;
+  lines.on('line', () => {
+    if (hasAsked) entered.abort();
+    else report.say('Enter is ignored until the copy is complete: wait for the prompt');
+  });
   process.stdin.once('end', () => {
-    if (entered.signal.aborted) return;
-    report.say('standard input is closed. To finish, end this import and run it without --follow');
+    if (hasAsked && !entered.signal.aborted) report.say(NO_INPUT);
   });
   try {
-    await migration.follow((text) => {
-      lines.once('line', () => entered.abort());
-      report.say(text);
+    await migration.follow((state) => {
+      hasAsked = true;
+      report.say(`${state}. ${process.stdin.readableEnded ? NO_INPUT : PROMPT}`);
       return entered.signal;
     });
   } finally {

@@ -30,7 +30,7 @@ export class Migration {
     const equalAt = copy.revision;
     await this.#step(() => copy.catchUp());
     const answered = prompt(
-      `both sides were equal at etcd's revision ${equalAt}, and changes are being copied. Stop the programs that use etcd, then press Enter`,
+      `both sides were equal at etcd's revision ${equalAt}, and changes are being copied`,
     );
     let comparedAt = performance.now();
     while (!answered.aborted) {
