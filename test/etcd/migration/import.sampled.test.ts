@@ -201,7 +201,9 @@ longWithEtcd('both sides may require TLS, a client certificate and a user', asyn
 
 longWithEtcd('the way back leaves no leased key behind, and revisions do not go back', async () => {
   const [etcd, store] = await startBoth();
-  await store.fillLease('1', 4_200);
+  // Deleting these keys in one revision would exceed the 2 MiB that make-mirror can send.
+  await store.fillLease('1', 2_200, 1_000);
+  await store.put('-a "b\'\n\xfe', '', '1');
   await store.put('\xff', 'x'.repeat(1_500_000));
   const [bump, mirror, revoke, compare] = commandsOf('Moving back');
   const run = (code = 'false') =>

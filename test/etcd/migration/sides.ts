@@ -74,11 +74,11 @@ export class Side {
   }
 
   /** Grants a lease with this number of keys, which is a multiple of 100. */
-  async fillLease(lease: string, keys: number): Promise<void> {
+  async fillLease(lease: string, keys: number, keyLength = 0): Promise<void> {
     await this.call('LeaseGrant', { ID: lease, TTL: 3_600 });
     for (let at = 0; at < keys; at += 100) {
       const success = Array.from({ length: 100 }, (_, n) => ({
-        request_put: { key: btoa(`events/${at + n}.`), lease },
+        request_put: { key: btoa(`events/${at + n}.`.padEnd(keyLength, '.')), lease },
       }));
       await this.call('Txn', { success });
     }
