@@ -1,5 +1,5 @@
 /** Where etcd's clients send their credentials, and the refusals that they expect. */
-import { type Failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
 import {
   basicOf,
   EtcdErrors,
@@ -12,6 +12,12 @@ import {
 import type { Credentials } from '@kvstore/service';
 import { credentialsFrom } from '../tls/client-certificate.ts';
 import type { Exchange } from './exchange.ts';
+
+const JWT_PARTS = 3;
+const UNKNOWN_TOKEN = failure(
+  'UNAUTHENTICATED',
+  'The token has expired, or is not one of this store. Log in again, or compare it with auth_token_file.',
+);
 
 /** A token is in the field `token`, or is an `Authorization` without a scheme. */
 export function credentialsOf(
@@ -28,7 +34,11 @@ export function credentialsOf(
 export function refusalOf(name: MethodName, { credentials }: Exchange, why: Failure): Failure {
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
-  return credentials === undefined ? EtcdErrors.noUser : why;
+  if (credentials === undefined) return EtcdErrors.noUser;
+  // The authenticator takes every unknown token for a JWT, and its advice would mislead.
+  const isOpaqueToken =
+    credentials.startsWith('Bearer ') && credentials.split('.').length !== JWT_PARTS;
+  return isOpaqueToken ? UNKNOWN_TOKEN : why;
 }
 
 function loginOf(exchange: Exchange): Credentials {

@@ -196,8 +196,9 @@ test('JSON streams refuse a bad token in the shapes of etcd', async () => {
     cancel_reason: `rpc error: code = Unauthenticated desc = ${INVALID.error}`,
   });
   expect(await watch.next()).toMatchObject({ error });
+  const detail = expect.stringContaining('Log in again');
   for (const route of ['lease/keepalive', 'election/observe'])
-    expect(await port.post(route, {}, headers)).toMatchObject({ status: 401, error });
+    expect(await port.post(route, {}, headers)).toMatchObject({ status: 401, error, detail });
 });
 
 test('a user without permissions gets the time of a lease, and not its keys', async () => {
