@@ -18,8 +18,7 @@ import {
 } from '../commands/wire-fields.ts';
 import { ETCD_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
 import { STAMPS_LEVEL } from '../stamps.ts';
-import type { UploadReader } from '../uploaded-values.ts';
-import { writeUploaded } from '../uploaded-values.ts';
+import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
 import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
 
 const OperationKind = {
