@@ -84,6 +84,8 @@ test.each<[string, Options]>([
   ['time,shift,value\n2026-12-27 13:00,PM,5', { zone }],
   ['at,on,tz,value\n14:00,2026-12-27,+02:00,5', { timeColumn: 'on,at,tz' }],
   [`| time | kg |\n|---|---|\n| ${ISO} | 5 |`, {}],
+  ['20261227,1300,5', { unit: 'date', zone, timeColumn: '1,2' }],
+  ['20261227,13:00,5', { unit: 'date', zone, timeColumn: '1,2' }],
 ])('%j is 5 at noon', async (text, options) => {
   expect(await read(text, options)).toEqual([{ time: NOON, value: 5 }]);
 });

@@ -26,6 +26,7 @@ const MONTHS =
 
 const NUMBER = /^(\d+)(?:[.,](\d+))?$/;
 const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:(\d\d)(\d\d)?(\d\d)?)?$/;
+const COMPACT_DATE_AND_CLOCK = /^(\d{4})(\d\d)(\d\d)[ T](.+)$/;
 const DATES = [
   /^(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)/,
   /^(?<day>\d\d?)(?<mark>[-/.])(?<month>\d\d?)\k<mark>(?<year>\d{4})/,
@@ -65,7 +66,9 @@ export class TimeReader {
     try {
       const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
       const time =
-        whole === undefined ? this.#date(text.trim()) : this.#number(whole, fraction, what);
+        whole === undefined
+          ? this.#date(this.#withSeparators(text.trim()))
+          : this.#number(whole, fraction, what);
       if (time > 0 && time < Limits.seriesTimeEndMs) return time;
       throw new BadTime(
         whole === undefined
@@ -91,6 +94,16 @@ export class TimeReader {
   #option<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
     this.#used.add(name);
     return this.#options[name];
+  }
+
+  /** Expands a compact date that is followed by a time of day, as in `20261227 1300`. */
+  #withSeparators(text: string): string {
+    const [, year, month, day, clock] = COMPACT_DATE_AND_CLOCK.exec(text) ?? [];
+    if (clock === undefined) return text;
+    if (this.#option('unit') !== 'date')
+      throw new BadTime('if it begins with YYYYMMDD, add --time-unit date');
+    const isCompact = /^(?:\d{4}|\d{6})$/.test(clock);
+    return `${year}-${month}-${day} ${isCompact ? clock.replaceAll(/\d\d(?!$)/g, '$&:') : clock}`;
   }
 
   #number(whole: string, fraction: string, what: string): number {
