@@ -2,33 +2,33 @@
  * The only assembly of a gateway from the configuration, for the gateway process, a node and the
  * standalone node. They start what else they hold, and then call `listen`.
  */
-import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
+import { type Config, hasEncryption } from '@kvstore/config';
 import { type Bus, FrameCodec, type FrameSecret, SenderRole, Subjects } from '@kvstore/contract';
-import { etcdFault } from '@kvstore/features/options';
+import { etcdFault, regionFault } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
 import {
   HealthRegistry,
   logPlainTraffic,
+  monitorFrames,
   OtherStoreAlarm,
   plainAtGateway,
   plainToBackups,
   type ServiceStart,
   version,
-  monitorFrames,
 } from '@kvstore/process';
 import {
   Access,
   type GatewayIdentity,
-  openAuthenticator,
   initialRules,
   monitorMasterKeys,
   observeClient,
+  openAuthenticator,
   openRequestMonitor,
 } from '@kvstore/service';
+import type { DynamicModule } from '@nestjs/common';
 import type { GatewayOptions } from './gateway-options.ts';
 import { Gateway } from './gateway.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
@@ -61,7 +61,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const { config, memory, log, shutdown } = start;
   const { metrics, imports = [] } = host;
   const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
-  const fault = mirrorFault(config) ?? failoverFault(config) ?? etcdFault(config);
+  const fault = regionFault(config) ?? etcdFault(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
   const role = SenderRole.gateway;

@@ -18,8 +18,6 @@ export type { Config, ConfigField } from './config-table.ts';
 export { hasEncryption } from './encryption-options.ts';
 export { Fields, TLS_FIELDS } from './fields.ts';
 export { keptByNpm } from './kept-by-npm.ts';
-export { failoverFault } from './failover-options.ts';
-export { mirrorFault } from './mirror-options.ts';
 export type { OtelSettings } from './otel/tracing-options.ts';
 export { oddFolderNotice } from './path-value.ts';
 export { flagOf } from './config-table.ts';

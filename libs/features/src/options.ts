@@ -4,6 +4,7 @@ import { regionOptions } from './regions/options.ts';
 import { sinkOptions } from './sinks/options.ts';
 
 export { etcdFault } from './etcd/options.ts';
+export { regionFault } from './regions/options.ts';
 
 /** In the order in which `--help` and the reference show them. */
 export const FEATURE_TOPICS = [

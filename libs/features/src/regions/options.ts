@@ -12,6 +12,7 @@ import {
   text,
   within,
 } from '@kvstore/options';
+import { manualPage } from '@kvstore/std';
 
 export const regionOptions = {
   follow: optionalRow(
@@ -93,4 +94,81 @@ function mirrorRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow
 
 function failoverRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
   return { ...optionalRow(`failover_${name}`, type, doc), ...within('failover', name) };
+}
+
+interface RegionConfig extends Readonly<Record<keyof typeof regionOptions, unknown>> {
+  readonly mirrorPeer: readonly string[] | undefined;
+  readonly failoverWitness: readonly string[] | undefined;
+  readonly failoverPromise: number;
+  readonly failoverWait: number;
+}
+
+interface Fault {
+  readonly message: string;
+  readonly remedy: string;
+}
+
+/** Returns why the options do not go together, or undefined if they do. */
+export function regionFault(config: RegionConfig): Fault | undefined {
+  return mirrorFault(config) ?? failoverFault(config);
+}
+
+function mirrorFault(config: RegionConfig): Fault | undefined {
+  const { follow, followNamespace, prefix, mirrorPeer, mirrorTokenFile, mirrorUser } = config;
+  const { mirrorPasswordFile, mirrorCaFile, mirrorCertFile, mirrorKeyFile } = config;
+  if (follow && mirrorPeer) {
+    return fault('follow makes an edge, and mirror.peer a region', 'Set only one of them.');
+  }
+  if (!follow && (prefix ?? followNamespace) !== undefined) {
+    return fault('prefix and follow_namespace have no effect without follow', 'Add --follow URL.');
+  }
+  const credentials = [mirrorTokenFile, mirrorUser, mirrorCaFile, mirrorCertFile];
+  if (!follow && !mirrorPeer && credentials.some((each) => each !== undefined)) {
+    return fault('the options under mirror have no effect without mirror.peer or follow');
+  }
+  if ((mirrorUser === undefined) !== (mirrorPasswordFile === undefined)) {
+    return fault('mirror.user and mirror.password_file are needed together');
+  }
+  if ((mirrorCertFile === undefined) !== (mirrorKeyFile === undefined)) {
+    return fault('mirror.cert_file and mirror.key_file are needed together');
+  }
+  return mirrorUser !== undefined && mirrorTokenFile !== undefined
+    ? fault('mirror.token_file and mirror.user are two ways to log in', 'Set only one of them.')
+    : undefined;
+}
+
+/** Clocks may differ in rate by less than this. */
+const WAIT_PER_PROMISE_MIN = 1.25;
+
+function failoverFault(config: RegionConfig): Fault | undefined {
+  const {
+    failoverWitness: witness,
+    mirrorPeer: peer,
+    failoverCertFile: cert,
+    failoverKeyFile: key,
+  } = config;
+  if (witness === undefined) {
+    const isUnused =
+      (config.failoverTokenFile ?? config.failoverCaFile ?? cert ?? key) !== undefined;
+    return isUnused
+      ? fault('the options under failover have no effect without failover.witness')
+      : undefined;
+  }
+  if (peer === undefined) return fault('failover.witness needs mirror.peer, the other region');
+  if (witness.some((url) => peer.includes(url))) {
+    return fault('failover.witness names the other region', 'Name a third store, at a third site.');
+  }
+  if ((cert === undefined) !== (key === undefined)) {
+    return fault('failover.cert_file and failover.key_file are needed together');
+  }
+  const waitMs = Math.ceil(config.failoverPromise * WAIT_PER_PROMISE_MIN);
+  if (config.failoverWait >= waitMs) return undefined;
+  return fault(
+    'failover.wait is too short: both regions could serve at once',
+    `Set at least ${waitMs}ms, a quarter more than failover.promise.`,
+  );
+}
+
+function fault(message: string, remedy = `See ${manualPage('operate/regions')}.`): Fault {
+  return { message, remedy };
 }

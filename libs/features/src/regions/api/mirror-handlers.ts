@@ -88,14 +88,14 @@ export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
-  // A standby gets users and definitions, and holds history.
-  const refusal = async (): Promise<Failure | undefined> =>
-    (await client.refusalOfQuery(presentQuery(range))) ??
-    (range.namespace === ''
-      ? ((await client.refusalOfQuery({ kind: 'access' })) ??
-        client.refusalOfStatus ??
-        client.refusalOfClusterWrite(timeoutMs))
-      : undefined);
+  const refusal = async (): Promise<Failure | undefined> => {
+    const ofKeys = await client.refusalOfQuery(presentQuery(range));
+    const isEdge = range.namespace !== '';
+    if (ofKeys !== undefined || isEdge) return ofKeys;
+    // A standby also gets users and definitions, and holds history.
+    const ofUsers = await client.refusalOfQuery({ kind: 'access' });
+    return ofUsers ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
+  };
   await new SinkRequest(context).present(range);
   orThrow(await refusal());
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');

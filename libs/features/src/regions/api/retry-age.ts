@@ -5,12 +5,12 @@
  * A client says how long ago it first sent such a write. What was first sent after the promotion cannot be
  * in the copy, so it is safe. That needs no common clock, and works behind a load balancer.
  */
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
 import { mirrorState } from '../worker/mirror/roles.ts';
 import { regionOf } from './region-worker.ts';
 
-/** For the time that the retry itself was on its way. */
+/** Covers the time that the retry itself spent in transit. */
 const MARGIN_MS = 10_000;
 
 export async function refusalOfRetry(
@@ -21,7 +21,7 @@ export async function refusalOfRetry(
     return failure('INVALID_ARGUMENT', 'KV-Retry-Age is not a whole number of milliseconds.');
   }
   const state = await mirrorState(context.gateway.client, context.timeoutMs);
-  if ('code' in state) return state;
+  if (isFailure(state)) return state;
   if (state.source === '') return undefined;
   // Why here: the store may be promoted before it would refuse the write itself.
   if (state.role !== 'primary')

@@ -1,8 +1,8 @@
 /**
- * `Changes`: one page of the feed. With a sink, the cursor of the request acknowledges all before it.
+ * `Changes`: one page of the feed. With a sink, the cursor of the request acknowledges all earlier changes.
  *
- * Invariant: without `wait`, a page that is empty and has no `more` shows that every write which was
- * acknowledged before the request is behind its cursor.
+ * Invariant: without `wait`, a page that is empty and has no `more` proves that its cursor has passed
+ * every write that was acknowledged before the request.
  */
 import type { RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
@@ -19,7 +19,14 @@ import type { Revision } from '@kvstore/std';
 import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
 import { regionOf } from '../../regions/api/region-worker.ts';
 import { type Cursor, cursorAfter, cursorText, isAhead, isInSnapshot } from '../worker/cursor.ts';
-import { clusterOf, Feed, type FeedEvent, type Page } from '../worker/feed.ts';
+import {
+  clusterOf,
+  Feed,
+  type FeedEvent,
+  type FeedRange,
+  type Page,
+  type Refusal,
+} from '../worker/feed.ts';
 import { decodeSink, hasGap, PULL, resynced, type Sink } from '../worker/sink.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
 import { recordRead } from './last-read.ts';
@@ -32,52 +39,99 @@ const MOVED =
   'This store was demoted, and the sink has no more changes here. Read it in the other region, without after.';
 
 export const changes: Handler<'Changes'> = async (request, context) => {
-  const { after, sink: name, wait_seconds: seconds, limit } = request;
-  if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
-  if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
-  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
-  const { client, gateway, call, timeoutMs } = context;
+  checkLimits(request);
+  const { after, sink: name } = request;
   const steps = new SinkRequest(context);
-  const wait = new TimeLeft(seconds * 1_000);
+  const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await pullSink(request, steps, context);
   const range = sink?.settings ?? rangeOf(request);
   const present = await steps.present(range);
-  const ofOwner = sink && refusalOfOwner(gateway.stores, sink);
-  const refusal = async () => (await client.refusalOfQuery(presentQuery(range))) ?? ofOwner?.();
+  const refusal = accessCheck(range, sink, context);
   orThrow(await refusal());
-  let from = after === '' ? undefined : steps.cursor(after, present);
-  let run: string | undefined;
-  if (sink !== undefined) ({ from, run } = await acknowledge(name, from, steps));
 
+  const given = after === '' ? undefined : steps.cursor(after, present);
+  const start =
+    sink === undefined
+      ? { from: given ?? cursorAfter(present), run: undefined }
+      : await acknowledge(name, given, steps);
+  const region = regionOf(context);
+  const { client } = context.gateway;
   const parts = {
-    client: gateway.client,
+    client,
     show: eventOf,
     clock: systemClock,
     timers: systemTimers,
-    expiryLimit: sink && expiryLimitOfSinks(regionOf(context)),
+    expiryLimit: sink && expiryLimitOfSinks(region),
   };
-  const feed = new Feed(parts, range, refusal, run);
-  let page: Page = { events: [], next: from ?? cursorAfter(present) };
-  const isBehind = (): boolean =>
-    isInSnapshot(page.next) || (page.next.revision < present && page.isLast !== true);
-  for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
+  const feed = new Feed(parts, range, refusal, start.run);
+  const limit = request.limit || LIMIT_MAX;
+  const page = await readPage(feed, { from: start.from, present, limit, wait }, steps, context);
+
+  const more = hasMore(page, present);
+  const [first] = page.events;
+  const isSinkDrained = sink !== undefined && first === undefined && !more;
+  if (isSinkDrained && (await region.mirror?.follower.isReplaced())) fail('NOT_PRIMARY', MOVED);
+  const next = cursorText(clusterOf(client), page.next);
+  const events = request.large_value && first ? [await withValue(first, context)] : page.events;
+  return { changes: events, next, more };
+};
+
+function checkLimits(request: RequestOf<'Changes'>): void {
+  const { wait_seconds: seconds, limit } = request;
+  if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
+  if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
+  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
+}
+
+/** Both the caller and the owner of the sink must be allowed to read the whole range. */
+function accessCheck(
+  range: FeedRange,
+  sink: Sink | undefined,
+  { client, gateway }: OperationContext,
+): Refusal {
+  const checkOwner = sink && refusalOfOwner(gateway.stores, sink);
+  return async () => (await client.refusalOfQuery(presentQuery(range))) ?? checkOwner?.();
+}
+
+interface PageRequest {
+  readonly from: Cursor;
+  /** The revision of the store when the request arrived. */
+  readonly present: Revision;
+  readonly limit: number;
+  /** How long the caller wants to wait for a new change. */
+  readonly wait: TimeLeft;
+}
+
+/** Reads until a page has events. Skipping changes outside the range may use half of the request's timeout. */
+async function readPage(
+  feed: Feed,
+  { from, present, limit, wait }: PageRequest,
+  steps: SinkRequest,
+  { call, gateway, timeoutMs }: OperationContext,
+): Promise<Page> {
+  let page: Page = { events: [], next: from };
+  let isCatchingUp = hasMore(page, present);
+  while (isCatchingUp || wait.ms > 0) {
     const wasInSnapshot = isInSnapshot(page.next);
-    page = orThrow(await feed.read(page.next, limit || LIMIT_MAX));
+    page = orThrow(await feed.read(page.next, limit));
+    if (page.events.length > 0) break;
     // Only the cursor at the end of a snapshot acknowledges it, so the reader has to get that one.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || gateway.stopping.aborted) break;
-    isLate = steps.leftMs < timeoutMs / 2;
+    isCatchingUp = hasMore(page, present) && steps.leftMs >= timeoutMs / 2;
   }
-  const isDrained = sink !== undefined && page.events.length === 0 && !isBehind();
-  if (isDrained && (await regionOf(context).mirror?.follower.isReplaced()))
-    fail('NOT_PRIMARY', MOVED);
-  const next = cursorText(clusterOf(gateway.client), page.next);
-  const [first] = page.events;
-  const events = request.large_value && first ? [await withValue(first, context)] : page.events;
-  return { changes: events, next, more: isBehind() };
-};
+  return page;
+}
 
-/** It also reads keys that are not UTF-8, which no other request can name. The feed has checked the permissions. */
+function hasMore({ next, isLast = false }: Page, present: Revision): boolean {
+  if (isInSnapshot(next)) return true;
+  return next.revision < present && !isLast;
+}
+
+/**
+ * Adds the value that the feed has omitted. This also works for keys that are not UTF-8, which no other
+ * request can name. The feed has checked the permissions.
+ */
 async function withValue(
   event: FeedEvent,
   { gateway, kv, timeoutMs }: OperationContext,
@@ -86,7 +140,7 @@ async function withValue(
   if (!omitted) return event;
   const { id, namespace, key_base64: exact } = event;
   const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
-  // Why that of the id: in a snapshot, `mod_revision` may be older than the history.
+  // Why the revision of the id: in a snapshot, `mod_revision` may be older than the history.
   const atRevision = Number(id.split(':')[1]) as Revision;
   const found = orThrow(
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
@@ -111,7 +165,12 @@ async function pullSink(
   if (!isReader) orThrow(denied);
   if (sink === undefined) return noSink(name);
   const { destination } = sink.settings;
-  if (destination !== PULL) refuseField(`sink names one that gateways deliver to ${destination}`);
+  if (destination !== PULL) {
+    fail(
+      'INVALID_ARGUMENT',
+      `The sink ${name} is a push sink with the destination ${destination}. Only pull sinks can be read.`,
+    );
+  }
   return sink;
 }
 

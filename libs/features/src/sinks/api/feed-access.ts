@@ -1,10 +1,10 @@
-/** Who may read a feed: one who may list and read its whole range. Nothing is ever left out in silence. */
+/** Reading a feed needs the permissions to list and read its whole range. Keys are never filtered out silently. */
 import { type Caller, type GuardedClient, keysWithPrefix, type Stores } from '@kvstore/service';
 import type { ChangesQuery } from '@kvstore/state-machine';
 import type { FeedRange, Refusal } from '../worker/feed.ts';
 import type { Sink } from '../worker/sink.ts';
 
-/** It answers with the present revision. */
+/** A query that needs the permissions for the range, and returns only the present revision. */
 export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
   const keys = keysWithPrefix(Buffer.from(prefix));
   return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };

@@ -1,7 +1,7 @@
 /** Adds, shows, pauses, resumes and removes sinks. A gateway that delivers one sees the change in the store. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
-import { orThrow } from '@kvstore/contract';
+import { isFailure, orThrow } from '@kvstore/contract';
 import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
 import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
 import { type Cursor, cursorAfter } from '../worker/cursor.ts';
@@ -21,7 +21,7 @@ import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-
 import { gapText, sinkDocument } from './sink-state.ts';
 import { destinationsOf } from './sink-worker.ts';
 
-/** Each one reads all changes. */
+/** Sinks are limited because each one reads all changes. */
 const SINKS_MAX = 100;
 const READER_LENGTH_MAX = 255;
 
@@ -41,7 +41,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
     const body = encodeSink(snapshot ? fromSnapshot(sink, present) : sink);
     const done = await steps.guarded.set(id, body, 0, steps.leftMs);
-    if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') return done;
+    if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
     found = (await steps.find(id.name)) ?? noSink(id.name);
   }
   if (!isDeepStrictEqual(decodeSink(found).settings, settings)) {
@@ -94,7 +94,7 @@ export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
   return { existed };
 };
 
-/** Before anything is read, so that a refusal tells nothing about sinks or destinations. */
+/** Call this before anything is read, so that a refusal reveals nothing about sinks or destinations. */
 async function allowedToChange(context: OperationContext): Promise<SinkRequest> {
   orThrow(await context.client.refusalOfClusterWrite(context.timeoutMs));
   return new SinkRequest(context);

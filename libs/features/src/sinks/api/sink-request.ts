@@ -1,6 +1,6 @@
 /** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
   watchBoundOf,
   knownNamespace,
@@ -58,7 +58,7 @@ export class SinkRequest {
     return orThrow(await by.get(sinkId(sinkName(name)), this.leftMs));
   }
 
-  /** Stores what `change` makes of the sink, unless that is the same object. */
+  /** Updates the sink by compare-and-set. Nothing is written if `change` returns its argument. */
   async update(
     name: string,
     by: Definitions,
@@ -71,10 +71,13 @@ export class SinkRequest {
       if (changed === sink) return found;
       const body = encodeSink(changed);
       const done = await by.set(found.id, body, found.version, this.leftMs);
-      if (done.kind === 'failure' && done.code === 'CONDITION_FAILED') continue;
+      if (isFailure(done) && done.code === 'CONDITION_FAILED') continue;
       return { ...found, body, version: orThrow(done).version };
     }
-    return fail('UNAVAILABLE', `Nothing was changed: others change the sink ${name} all the time.`);
+    return fail(
+      'UNAVAILABLE',
+      `Nothing was changed: the sink ${name} kept changing concurrently. Try again.`,
+    );
   }
 }
 

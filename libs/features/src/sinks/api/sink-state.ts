@@ -20,6 +20,8 @@ export async function sinkDocument(
   const gateway = claim !== undefined && claim.expiresAt > Date.now() ? claim.holder : undefined;
   const denied = await refusalOfOwner(stores, sink)();
   const stopped = stoppedState(id.name, sink, history);
+  const deniedState = denied && { state: 'denied', detail: denied.detail };
+  const state = stopped ?? deniedState ?? activeState(id.name, sink, gateway);
   return {
     name: id.name,
     destination: settings.destination,
@@ -28,12 +30,11 @@ export async function sinkDocument(
     on_gap: settings.onGap,
     owner: sink.owner.principal,
     reader: settings.reader || undefined,
-    ...(stopped ??
-      (denied ? { state: 'denied', detail: denied.detail } : activeState(id.name, sink, gateway))),
+    ...state,
     cursor: cursor.revision,
     read_at: sink.readAt,
     in_snapshot: isInSnapshot(cursor) || undefined,
-    // Its cursor is of another history.
+    // The cursor of a restored sink belongs to another history.
     lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
     gateway: stopped ? undefined : gateway,
     resynced_at: sink.resyncedAt,
@@ -69,7 +70,7 @@ function activeState(name: string, sink: Sink, gateway: string | undefined): Sta
   const { settings, problem, cursor } = sink;
   const { destination } = settings;
   if (gateway === undefined && destination !== PULL) {
-    const detail = `No gateway has it now. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
+    const detail = `No gateway has claimed the sink. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
     return { state: 'waiting', detail };
   }
   const state = isInSnapshot(cursor) ? 'snapshot' : 'running';

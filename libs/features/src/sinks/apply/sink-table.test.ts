@@ -34,7 +34,7 @@ function storeOf(revisions: number, ...sinks: ReturnType<typeof sink>[]): TestMa
   return store;
 }
 
-test('the lowest cursor holds history against the rule and against a command, also if paused', () => {
+test('the lowest cursor stops automatic and manual compaction, even if its sink is paused', () => {
   const store = storeOf(9, sink('a', 4), sink('b', 2, 'paused'));
   store.restart();
   const compact = { kind: 'compact', ...write, revision: revision(8) } as const;

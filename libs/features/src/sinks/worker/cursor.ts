@@ -13,9 +13,9 @@ import { type Failure, failure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 
 export interface Cursor {
-  /** Every change up to it is behind. */
+  /** Every change up to this revision has been read. */
   readonly revision: Revision;
-  /** So many changes of the next revision are behind, too. */
+  /** The number of changes of the next revision that have been read. */
   readonly taken: number;
   /** The keys as of `revision` come before the changes. */
   readonly snapshot?: Snapshot | undefined;
@@ -24,9 +24,9 @@ export interface Cursor {
 interface Snapshot {
   /** Makes the ids of its events differ from those of any other snapshot. */
   readonly run: string;
-  /** Events that are behind. The first one is `reset`. */
+  /** The number of events that have been read. The first one is `reset`. */
   readonly sent: number;
-  /** `<namespace>/<key>` in base64url. Empty: the start. `END`: all keys are behind. */
+  /** `<namespace>/<key>` in base64url. Empty: the start. `END`: all keys have been read. */
   readonly next: string;
 }
 
@@ -50,7 +50,7 @@ export function isInSnapshot({ snapshot }: Cursor): boolean {
   return snapshot !== undefined && snapshot.next !== END;
 }
 
-/** Whether `a` has all behind it that `b` has, and more. A snapshot is passed only by its own cursors. */
+/** Whether `a` is strictly after `b`. A snapshot is passed only by its own cursors. */
 export function isAhead(a: Cursor, b: Cursor): boolean {
   if (!isInSnapshot(a) && !isInSnapshot(b)) {
     return (a.revision - b.revision || a.taken - b.taken) > 0;
@@ -66,7 +66,7 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
   return taken === 0 ? `${cluster}:${revision}` : `${cluster}:${revision + 1}:${taken - 1}`;
 }
 
-/** The id of a change is one, that of a snapshot's event is not. */
+/** The id of a change is a valid cursor. The id of a snapshot's event is not. */
 export function isCursor(text: string): boolean {
   return TEXT.test(text);
 }

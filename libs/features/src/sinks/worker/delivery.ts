@@ -4,7 +4,7 @@
  * begins at the stored cursor.
  *
  * Invariants
- *   1. The stored cursor has only acknowledged events behind it. Every turn sends in order from there,
+ *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
  *      so first deliveries are in order even while a former owner still sends.
  *   2. Every write names the version of the one before. After any other change of the sink (a pause, a
  *      restore, a takeover) it fails, and the turn ends.
@@ -155,7 +155,9 @@ export class Delivery {
   #store(): Promise<void> {
     const { definitions, name } = this.#parts;
     return this.#write((version) => {
-      const [cursor, problem, stored] = [this.#cursor, this.#problem, this.#stored];
+      const cursor = this.#cursor;
+      const problem = this.#problem;
+      const stored = this.#stored;
       if (cursor === stored.cursor && problem === stored.problem) return undefined;
       this.#stored = { ...stored, cursor, problem };
       return definitions.set(sinkId(name), encodeSink(this.#stored), version, WRITE_MS);
@@ -169,7 +171,7 @@ export class Delivery {
     );
   }
 
-  /** One after another, because each needs the version that the one before has made. */
+  /** Writes are serialized, because each needs the version that the previous one returned. */
   #write(
     change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
   ): Promise<void> {

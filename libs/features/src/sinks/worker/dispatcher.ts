@@ -24,7 +24,7 @@ export interface DispatcherParts extends FeedParts {
   readonly gateway: string;
   readonly cluster: string;
   readonly destinations: ReadonlyMap<string, Destination>;
-  /** Judges the owner of a sink. */
+  /** Checks the permissions of a sink's owner. */
   readonly refusalOf: (sink: Sink) => Refusal;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;

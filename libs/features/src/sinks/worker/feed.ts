@@ -57,7 +57,7 @@ export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 /** Why the range may not be read, by the access rules that are known now. */
 export type Refusal = () => Promise<Failure | undefined>;
 
-/** Short, so that a storage that died without a word costs no more than this. */
+/** Short, so that a storage that died silently costs no more than this. */
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 const TIMEOUT_MS = 5_000;
@@ -79,7 +79,7 @@ export class Feed {
   readonly #prefix: Uint8Array;
   readonly #idEnd: string;
 
-  /** `run`: that of a sink. */
+  /** `run` is the suffix that a sink adds to the ids of events. */
   constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
     this.#idEnd = run === undefined ? '' : `-${run}`;
     this.refusal = refusal;
@@ -165,7 +165,8 @@ export class Feed {
   }
 
   #has({ namespace, key }: Change): boolean {
-    const [{ namespace: only }, prefix] = [this.#range, this.#prefix];
+    const only = this.#range.namespace;
+    const prefix = this.#prefix;
     return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
   }
 

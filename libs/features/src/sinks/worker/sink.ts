@@ -1,5 +1,5 @@
 /**
- * A sink as it is stored: a definition whose body has the header of `sink-cursors.ts`, which apply
+ * A sink as it is stored: a definition whose body has the header of `formats/sink-body.ts`, which apply
  * reads, and then JSON. Every change of it is a compare-and-set.
  */
 import {
@@ -35,7 +35,7 @@ export interface Sink {
   readonly readAt?: number | undefined;
 }
 
-/** What it was added with. They never change. */
+/** The settings that a sink was added with. They never change. */
 export interface SinkSettings extends FeedRange {
   readonly destination: string;
   readonly onGap: 'stop' | 'resync';

@@ -186,7 +186,7 @@ test.each<[string, (side: Side) => unknown]>([
   expect([a.state.phase, a.read(b.state.cursor).writes, a.pairs]).toEqual(['restored', [], 1]);
 });
 
-test('a write in another namespace stores nothing more', () => {
+test('a write in an ordinary namespace adds no backlog entry', () => {
   const [[a], plain] = [sides(), new Side(true)];
   const writesOf = (side: Side): number => {
     const before = side.store.writes;

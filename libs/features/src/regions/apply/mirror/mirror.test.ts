@@ -283,7 +283,7 @@ test('the sinks of a demoted store go on, and those of a standby stay paused', (
   expect(standby().run([cursor])).toMatchObject([{ code: RejectCode.notPrimary }]);
 });
 
-test('a store that starts over has another lineage, and one from the files of a standby is a primary', () => {
+test('a restore changes the lineage, and restoring the files of a standby makes a primary', () => {
   const store = new Store();
   store.do({ kind: 'restore' });
   store.run([{ kind: 'advance-revision', ...write, to: revision(9) }]);

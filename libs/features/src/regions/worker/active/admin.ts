@@ -41,7 +41,7 @@ export async function addActive(
   return (await stateOf(client, namespace)) ?? refuse('Another request has removed it since.');
 }
 
-/** Its keys stay. Writes that the peer has not read are not sent any more. Returns whether it was there. */
+/** Removes a namespace from the exchange. Its keys stay. Writes that the peer has not read are not sent any more. Returns whether it was there. */
 export async function removeActive(client: MirrorClient, namespace: string): Promise<boolean> {
   const existed = (await stateOf(client, namespace)) !== undefined;
   if (existed) await change(client, namespace, { kind: 'remove' });

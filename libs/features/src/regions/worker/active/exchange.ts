@@ -75,7 +75,7 @@ export class Exchange {
     return this.#seen.map(({ state }) => state.peer);
   }
 
-  /** Of the namespace that is most behind. 0: there is none. */
+  /** The age of the namespace that lags most. 0: there is none. */
   get ageMs(): number {
     const ages = this.#seen.map(({ state, firstAt }) => Date.now() - (state.syncedAt || firstAt));
     return Math.max(0, ...ages);
@@ -105,7 +105,7 @@ export class Exchange {
     }
   }
 
-  /** After the signal. */
+  /** Resolves when the pulls have ended. Abort the signal first. */
   async stopped(): Promise<void> {
     await Promise.all(this.#pulls.values());
   }
@@ -113,7 +113,8 @@ export class Exchange {
   #see(state: ActiveState): Seen {
     const { namespace } = state;
     const before = this.#seen.find((each) => each.state.epoch === state.epoch);
-    const [was, is] = [before && problemOf(before.state), problemOf(state)];
+    const was = before && problemOf(before.state);
+    const is = problemOf(state);
     if (is && !was)
       this.#parts.log.event(
         'warn',

@@ -24,7 +24,7 @@ export interface FailoverState {
   readonly phase: Phase;
   /** Random name of the two regions. The first primary chooses it, and each standby copies it once. */
   readonly pair?: string | undefined;
-  /** Those of the first primary. They limit the options of every gateway, which may differ. */
+  /** The timings of the first primary. They limit the options of every gateway, which may differ. */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;
   /** The standby can take no other lock than the bound one. */
@@ -42,13 +42,13 @@ export interface Region {
   /** The id of its cluster, and of the one that it follows or has followed. Empty: none. */
   readonly cluster: string;
   readonly source: string;
-  /** A standby has a higher one than its source, and keeps it when it is promoted. */
+  /** A standby has a higher generation than its source, and keeps it when it is promoted. */
   readonly generation: number;
   readonly role: Role;
   /** Rises with every change of the role. */
   readonly turn: number;
   readonly state: FailoverState;
-  /** Of the state. */
+  /** The version of the stored state. */
   readonly version: number;
 }
 
@@ -62,7 +62,7 @@ export interface Lock {
   readonly pair: string;
   /** New each time that the key is created. So a witness that has lost it has another lock. */
   readonly id: string;
-  /** Of its holder. It never goes down. */
+  /** The generation of the holder. It never decreases. */
   readonly generation: number;
   /** The holder increments it while it serves. */
   readonly beat: number;

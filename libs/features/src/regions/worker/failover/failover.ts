@@ -19,7 +19,7 @@ export interface FailoverParts {
   readonly times: FailoverTimes;
   readonly home: Home;
   readonly peer: Peer;
-  /** Of each request of a round. */
+  /** The timeout of each request of a round. */
   readonly timeoutMs: number;
   readonly client: KvClient;
   readonly witness: Witness;
@@ -34,7 +34,7 @@ const POLL_MS = 50;
 const NOT_ASKED = 'not asked yet';
 
 export class Failover {
-  /** For all requests of callers. */
+  /** The fenced client, which all requests of callers use. */
   readonly client: FencedClient;
   readonly #parts: FailoverParts;
   readonly #protocol: Protocol;

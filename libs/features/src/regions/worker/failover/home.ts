@@ -35,7 +35,8 @@ export class Home {
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (isFailure(mirror)) return mirror;
     const { role, source, turn } = mirror.result;
-    const [cluster, generation] = [this.#cluster(), generationOf(mirror.revision)];
+    const cluster = this.#cluster();
+    const generation = generationOf(mirror.revision);
     const { name } = this.#idOf({ cluster, generation });
     const found = all.find(({ id }) => id.name === name);
     const isCopying = role === 'edge' || isIncomplete(mirror.result);
@@ -62,7 +63,7 @@ export class Home {
     return isFailure(done) ? undefined : done.version;
   }
 
-  /** Returns why not. */
+  /** Returns the reason if it fails. */
   async promote(): Promise<Failure | undefined> {
     const done = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
     return isFailure(done) ? done : undefined;

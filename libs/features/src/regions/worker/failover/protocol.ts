@@ -58,7 +58,7 @@ export class Protocol {
   readonly #clock: Clock;
   readonly #randomId: () => string;
   #promise: (Moment & { readonly lastsMs: number }) | undefined;
-  /** The following are by the monotonic clock, and start again with the process. */
+  /** The following times use the monotonic clock, and are reset by a restart. */
   #wait: { readonly generation: number; readonly sinceMs: number } | undefined;
   #silentSinceMs: number;
   #beatSeenMs: number;
@@ -81,7 +81,7 @@ export class Protocol {
     );
   }
 
-  /** Not while another round is in progress. */
+  /** Must not be called while another round is in progress. */
   *round(): Steps {
     const began = this.#now();
     const region = yield* request('read');

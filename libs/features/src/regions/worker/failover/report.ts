@@ -55,6 +55,7 @@ export function decodeReport(answer: unknown): Report {
     times: promiseMs && waitMs ? { promiseMs, waitMs } : undefined,
     binding: lock && serial ? { lock, serial } : undefined,
   };
-  const [cluster, source] = [reply.cluster ?? '', reply.source ?? ''];
+  const cluster = reply.cluster ?? '';
+  const source = reply.source ?? '';
   return { cluster, source, generation, role, state, isServing: reply.serving === true };
 }

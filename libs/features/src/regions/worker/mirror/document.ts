@@ -15,11 +15,7 @@ export function mirrorDocument(state: MirrorState, cluster: string, held?: numbe
     changed_at: changedAt || undefined,
     changed_revision: state.changedRevision,
     ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
-    ...(role === 'demoted'
-      ? ofDemoted(state, held)
-      : role === 'primary'
-        ? ofPrimary(state)
-        : ofMirror(state)),
+    ...fieldsOfRole(state, held),
   };
 }
 
@@ -37,6 +33,11 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
   return Math.max(sourceRevision - cursor, 0);
 }
 
+function fieldsOfRole(state: MirrorState, held: number | undefined): Status {
+  if (state.role === 'demoted') return ofDemoted(state, held);
+  return state.role === 'primary' ? ofPrimary(state) : ofMirror(state);
+}
+
 function ofPrimary({ isForced, source, cursor, syncedAt, problem }: MirrorState): Status {
   if (!isForced) return { detail: problem || undefined };
   const since = syncedAt === 0 ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
@@ -48,7 +49,7 @@ function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Status {
   // A former standby has no revisions below the start of its generation.
   const copied = cursor || held || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
-    return { detail: 'It takes no writes. All that it has are copied.' };
+    return { detail: 'It takes no writes. All its writes were copied.' };
   const detail = `It takes no writes. Those from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;
   return { lost_from: copied + 1, detail };
 }
@@ -61,17 +62,17 @@ function ofMirror(state: MirrorState): Status {
   return {
     only_namespace: namespace || undefined,
     prefix: decodeUtf8(prefix) || undefined,
-    state: problem
-      ? 'failing'
-      : !isClaimed
-        ? 'waiting'
-        : isIncomplete(state)
-          ? 'copying'
-          : 'following',
+    state: copyState(state, isClaimed),
     detail: problem || (isClaimed ? undefined : waiting),
     gateway: isClaimed ? holder : undefined,
     is_incomplete: isIncomplete(state),
     lag: lagOf(state),
     age_ms: ageMsOf(state),
   };
+}
+
+function copyState(state: MirrorState, isClaimed: boolean): string {
+  if (state.problem !== '') return 'failing';
+  if (!isClaimed) return 'waiting';
+  return isIncomplete(state) ? 'copying' : 'following';
 }

@@ -35,7 +35,7 @@ const SILENT_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Follower {
-  /** Of the active-active namespaces. */
+  /** Exchanges the writes of active-active namespaces. */
   readonly active: Exchange;
   readonly monitor: PeerMonitor;
   readonly #parts: FollowerParts;
@@ -150,7 +150,7 @@ export class Follower {
     return role === 'demoted' && cursor > 0;
   }
 
-  /** Of a demoted store: the other region is known to have its revisions up to this one. Throws `FailureException`. */
+  /** The last revision of a demoted store that the other region is known to have. Throws `FailureException`. */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
     return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
   }

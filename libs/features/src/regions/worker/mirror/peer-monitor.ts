@@ -25,7 +25,7 @@ interface Parts {
 export const TWO_PRIMARIES =
   'The other region is a primary too, and the two diverge: demote one of them.';
 const ASK_PEER_MS = 2_000;
-/** Longer than from one question to the end of the next one. */
+/** Longer than the time from one status request to the end of the next. */
 const CONFIRMED_MS = 3 * ASK_PEER_MS;
 /** Shorter than the peer waits for the status. */
 const STATUS_WAIT_MS = 1_500;
@@ -36,7 +36,7 @@ export class PeerMonitor {
   readonly #isActiveActive: () => boolean;
   #askedMs = -Infinity;
   #checking: Promise<unknown> | undefined;
-  /** Questions in a row without an answer. Each goes to the next address. */
+  /** Consecutive requests without an answer. Each goes to the next address. */
   #failures = 0;
   #isPeerUpgraded = false;
   #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;

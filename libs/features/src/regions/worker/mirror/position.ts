@@ -8,17 +8,17 @@ import type { MirrorState } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
 
 export interface Position {
-  /** The changes up to it are behind. Within a full copy: the revision whose keys are copied. */
+  /** The changes up to this revision have been read. Within a full copy: the revision whose keys are copied. */
   readonly revision: Revision;
-  /** So many changes of the next revision are behind, too. */
+  /** The number of changes of the next revision that have been read. */
   readonly taken: number;
-  /** So many chunks of the next value are behind. */
+  /** The number of chunks of the next value that have been read. */
   readonly chunk: number;
   /** Of a full copy: `<namespace>/<next key in base64url>`, or `END`. Otherwise empty. */
   readonly place: string;
 }
 
-/** All keys are behind. The mirror still has to delete those that have not come. */
+/** All keys have been read. The mirror still has to delete those that have not come. */
 export const END = '~';
 /** Asks for a new full copy. */
 export const START = '';

@@ -44,7 +44,7 @@ export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
 }
 
-/** A standby has a higher one than its source. */
+/** A standby has a higher generation than its source. */
 export function generationOf(at: number): number {
   return Math.floor(at / REVISIONS_APART);
 }

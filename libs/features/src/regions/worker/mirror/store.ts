@@ -22,7 +22,7 @@ export async function ask<const Asked extends Query>(
   return orThrow(await client.query(query, LINEARIZABLE, TIMEOUT_MS)).result;
 }
 
-/** Those that a standby shares with its source. */
+/** The definitions that a standby shares with its source. */
 export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefinition[]> {
   const found: FoundDefinition[] = [];
   let resumeAt: Uint8Array | undefined;

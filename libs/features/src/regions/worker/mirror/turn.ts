@@ -32,9 +32,9 @@ export interface TurnParts {
   readonly client: MirrorClient;
   readonly peer: Peer;
   readonly log: EventLog;
-  /** After each page. */
+  /** Called after each page. */
   readonly onApplied: () => void;
-  /** After the source has failed. True: the store follows another one now. */
+  /** Called after the source has failed. True: the store follows another one now. */
   readonly moveOn: () => Promise<boolean>;
 }
 
@@ -56,7 +56,7 @@ export class Turn {
   readonly #inFlight: Promise<unknown>[] = [];
   #step = 0;
   #progress: Progress;
-  /** Of the source, as last applied in this turn. */
+  /** The source's access revision and settings digest, as last applied in this turn. */
   #access = 0;
   #digest = '';
   /** All up to this revision of the source is applied. */

@@ -26,7 +26,7 @@ export async function fingerprintAt(
   return last && `${revision}.${last.modRevision}.${timeOf(last)}`;
 }
 
-/** Whether it is known to be of another history than this store's. Throws `FailureException`. */
+/** Whether the fingerprint is known to belong to another history than this store's. Throws `FailureException`. */
 export async function isForeign(
   client: MirrorClient,
   fingerprint: string,
@@ -43,7 +43,7 @@ export async function isForeign(
   return isOwn === false;
 }
 
-/** By binary search, unless the revision itself has one. */
+/** Finds the last change up to a revision by binary search. */
 async function lastChange(client: MirrorClient, upTo: Revision): Promise<StoredRecord | undefined> {
   let last = await firstChange(client, upTo, upTo);
   if (last !== undefined) return last;

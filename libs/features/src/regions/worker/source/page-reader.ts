@@ -21,7 +21,7 @@ export interface Range {
 /** An edge has little memory, and a standby has to keep up over a long round trip. */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
 const PAGE_MS = 1_000;
-/** For a change, if there is none. The mirror's age depends on it. */
+/** How long a read waits for a change if there is none. The mirror's age depends on it. */
 const WAIT_MS = 500;
 const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
 /** Longer than any key. Those of etcd's API may have any byte. */
@@ -50,7 +50,7 @@ export class PageReader {
     return { revision, taken: 0, chunk: 0, place: placeOf(this.#namespace, NOTHING) };
   }
 
-  /** Reads until the page is full, the copy ends, or `present` is behind. Returns where the next one begins. */
+  /** Reads until the page is full, the copy ends, or `present` is reached. Returns where the next one begins. */
   async read(from: Position, present: Revision): Promise<Position> {
     let at = from;
     this.#committed = from.revision;
@@ -104,7 +104,8 @@ export class PageReader {
   }
 
   #has({ namespace, key }: Change): boolean {
-    const [only, prefix] = [this.#namespace, this.#prefix];
+    const only = this.#namespace;
+    const prefix = this.#prefix;
     return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
   }
 

@@ -38,7 +38,7 @@ const DEMOTED =
 const START_OVER =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
-/** `owner`: of the hold on history. Throws `FailureException`. */
+/** `owner` becomes the owner of the hold on history. Throws `FailureException`. */
 export async function readPage(
   client: MirrorClient,
   request: Request,
@@ -56,23 +56,8 @@ export async function readPage(
   };
   expectSource(source.source, state, request);
   const isStandby = range.namespace === '';
-  if (request.source === '') {
-    const compares = isStandby && typeof request.acknowledged === 'number';
-    const settings =
-      compares && (await settingsOf(client, request, await sharedDefinitions(client)));
-    const rules = compares && (await rulesOf(client));
-    const predecessor = await predecessorOf(client, state);
-    return {
-      ...source,
-      ...settings,
-      ...rules,
-      predecessor,
-      parts: [],
-      next: '',
-      more: false,
-      drained: 0,
-    };
-  }
+  if (request.source === '')
+    return { ...source, ...(await greeting(client, request, state, isStandby)) };
   const reader = new PageReader(client, range);
   const isNew = request.position === START;
   const from = isNew
@@ -121,6 +106,20 @@ export async function readPage(
     parts: reader.parts.finish().map(base64),
     drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
   };
+}
+
+/** Answers a store that does not follow yet. A dry run sets `acknowledged` to get the settings, which it compares. */
+async function greeting(
+  client: MirrorClient,
+  request: Request,
+  state: MirrorState,
+  isStandby: boolean,
+): Promise<Page> {
+  const compares = isStandby && typeof request.acknowledged === 'number';
+  const settings = compares && (await settingsOf(client, request, await sharedDefinitions(client)));
+  const rules = compares && (await rulesOf(client));
+  const predecessor = await predecessorOf(client, state);
+  return { ...settings, ...rules, predecessor, parts: [], next: '', more: false, drained: 0 };
 }
 
 /** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */

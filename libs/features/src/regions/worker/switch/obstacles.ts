@@ -33,7 +33,7 @@ export async function ownIndexes(
     .map(({ id }) => `${id.namespace}/${id.name}`);
 }
 
-/** Without those that need a resync already. */
+/** The sinks of the peer, except those that need a resync already. */
 export async function sinksAt(peer: Peer): Promise<Sink[]> {
   const { sinks } = orThrow(
     await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),

@@ -16,9 +16,9 @@ export interface SinkEvent {
   readonly id: string;
   /** `reset`: the receiver drops its copy of the sink's range, and the present keys follow. */
   readonly type: 'put' | 'delete' | 'expire' | 'reset';
-  /** Of a `reset`: that of the sink, which is empty if it has all namespaces. */
+  /** A `reset` has the namespace of the sink, which is empty if it has all namespaces. */
   readonly namespace: string;
-  /** Of a `reset`: the prefix of the sink. */
+  /** A `reset` has the prefix of the sink. */
   readonly key: string;
   /** The CloudEvents 1.0 envelope in structured mode, `application/cloudevents+json`. */
   readonly json: string;

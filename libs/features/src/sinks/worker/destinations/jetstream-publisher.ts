@@ -47,7 +47,7 @@ interface Message {
 
 interface Duplicate {
   readonly message: Message;
-  /** Of the message in the stream that had its id first. */
+  /** The sequence number of the message in the stream that had this id first. */
   readonly seq: number;
 }
 
@@ -147,7 +147,7 @@ export class StreamPublisher implements Connection {
     await this.#flush();
   }
 
-  /** One of all namespaces goes to every subject that has events: a consumer may read only one of them. */
+  /** A `reset` of all namespaces goes to every subject that has events: a consumer may read only one of them. */
   async #reset({ id, namespace, json }: SinkEvent): Promise<void> {
     const { name, subject } = this.#parts.stream;
     const subjects = new Set([this.#subjectOf(namespace || ALL_NAMESPACES)]);

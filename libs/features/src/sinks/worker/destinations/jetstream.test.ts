@@ -111,7 +111,7 @@ describe('a duplicate counts as delivered only if it is the same message', () =>
     },
   );
 
-  test('stores on copies of one disk, whose ids are equal, each get their events in once', async () => {
+  test('stores on copies of one disk, whose ids are equal, each publish their events exactly once', async () => {
     const events = ['a', 'b', 'c'].map((key) => ({ ...eventOf(key), id: 'c:1:0' }));
     for (const event of [...events, ...events])
       await (await open({ url: server.url })).deliver([event], NEVER);
@@ -147,7 +147,7 @@ describe('a duplicate counts as delivered only if it is the same message', () =>
   });
 });
 
-test('a server that stays silent is passed over', async () => {
+test('a server that does not answer is skipped', async () => {
   await withSilentServer(async (port) => {
     const url = `nats://127.0.0.1:${port},${server.url}`;
     // Why several: the library tries the servers in a random order.

@@ -69,7 +69,8 @@ export const jetstream: DestinationType = {
 
 /** Whether two entries publish to different subjects of one stream. */
 function sharesStream(fields: Fields, sibling: Fields): boolean {
-  const [own, other] = [streamOf(fields), streamOf(sibling)];
+  const own = streamOf(fields);
+  const other = streamOf(sibling);
   if (own.name !== other.name || own.subject === other.subject) return false;
   const servers = serverUrls(fields);
   return serverUrls(sibling).some((server) => servers.includes(server));

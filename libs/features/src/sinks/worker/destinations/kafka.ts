@@ -13,7 +13,7 @@ import type { DestinationType, SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
 const REQUEST_MS = 8_000;
-/** Of a record beside its event, at most: framing, header, and its key. */
+/** The largest overhead of a record: framing, header, and its key. */
 const RECORD_BYTES = 128;
 const KEY_BYTES_MAX = 2_048;
 const HEADERS = new Map([
@@ -149,7 +149,8 @@ function* partsOf(events: readonly SinkEvent[], bytesMax: number): Generator<rea
 
 /** A `reset` goes to each of the `partitions`, so that it comes before the keys of all. */
 function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, partitions: number) {
-  const [name, value] = [Buffer.from(`${namespace}/${key}`), Buffer.from(json)];
+  const name = Buffer.from(`${namespace}/${key}`);
+  const value = Buffer.from(json);
   if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
   // Why not its prefix as the key: in a compacted topic it would replace the record of that key.
   const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
