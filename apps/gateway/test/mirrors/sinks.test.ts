@@ -64,6 +64,20 @@ test('a dry run names a sink whose destination the standby lacks', async () => {
   expect(await plan()).not.toContain('destination');
 });
 
+test.each([{ skip_sinks: true }, { force: true }])(
+  'a promotion with %j warns of a missing destination',
+  async (request) => {
+    const [east, west] = await pair();
+    east.destinations.push('hook');
+    await east.call('PUT', 'admin/sinks/out', { destination: 'hook' });
+    await until(async () => 'name' in (await west.call('GET', 'admin/sinks/out')));
+    expect(await west.mirror('promote', request)).toMatchObject({
+      role: 'primary',
+      detail: expect.stringContaining('lacks its destination hook'),
+    });
+  },
+);
+
 test('the new primary reports the expiry of a key that was gone before it began to copy', async () => {
   const east = await Region.start();
   const west = await Region.start(east);

@@ -1,6 +1,6 @@
 /** Shows and changes the role of the store, and serves its mirrors. */
 import type { MirrorPlan } from '@kvstore/api';
-import { type Failure, orThrow } from '@kvstore/contract';
+import { type Failure, isFailure, orThrow } from '@kvstore/contract';
 import {
   decodeDocument,
   type Handler,
@@ -14,14 +14,15 @@ import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
 import { fail, rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
 import { clusterOf } from '../../sinks/worker/feed.ts';
-import { mirrorDocument } from '../worker/mirror/document.ts';
+import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts';
+import { caught } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { heldCursor } from '../worker/source/hold.ts';
 import { readPage } from '../worker/source/read-page.ts';
-import { planForced, planSwitch } from '../worker/switch/plan.ts';
+import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
 import { switchOver } from '../worker/switch/switch-over.ts';
 import { regionOf } from './region-worker.ts';
 
@@ -60,19 +61,20 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
       ? planForced(gateway.client, state, {
           allowsIncomplete: incomplete,
           hasWitness: failover !== undefined,
+          destinations: destinationsOf(context),
         })
       : planSwitch(gateway.client, linkOf(context).peer, state, options, destinationsOf(context));
     return answer(state, context, await plan);
   }
   if (force) {
     const how = { kind: incomplete ? 'incomplete' : 'forced' } as const;
-    return answer(await promote(gateway.client, how, timeoutMs), context);
+    return answerPromotion(await promote(gateway.client, how, timeoutMs), context);
   }
   const left = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
   // Why: if this region is lost next, a forced promotion of the other one has to know of this one.
   await failover?.untilPeerYields(left.ms / 2);
-  return answer(promoted, context);
+  return answerPromotion(promoted, context);
 };
 
 export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }, context) => {
@@ -148,6 +150,15 @@ function accessSettings(document: Uint8Array): Setting[] {
     ...roles.map((role) => named('role', role.name, role)),
     ['list of rate limits', JSON.stringify(limits)],
   ];
+}
+
+async function answerPromotion(promoted: MirrorState | Failure, context: OperationContext) {
+  const { mirror } = await answer(promoted, context);
+  const warnings = await caught(() =>
+    undeliverableSinks(context.gateway.client, destinationsOf(context)),
+  );
+  // The store is promoted, so a failure of this check must not fail the request.
+  return { mirror: isFailure(warnings) ? mirror : withWarnings(mirror, warnings) };
 }
 
 async function answer(found: MirrorState | Failure, context: OperationContext, plan?: MirrorPlan) {

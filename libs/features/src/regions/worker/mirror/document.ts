@@ -19,6 +19,11 @@ export function mirrorDocument(state: MirrorState, cluster: string, held?: numbe
   };
 }
 
+export function withWarnings(document: Status, warnings: readonly string[]): Status {
+  if (warnings.length === 0) return document;
+  return { ...document, detail: [document.detail ?? '', ...warnings].join(' ').trim() };
+}
+
 /** Time since the source was last seen to have nothing newer. Undefined: it never was, or this is no mirror. */
 export function ageMsOf(state: MirrorState): number | undefined {
   const { syncedAt } = state;

@@ -1,7 +1,7 @@
 /** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
 import type { MirrorPlan } from '@kvstore/api';
 import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
-import { PULL } from '../../../sinks/worker/sink.ts';
+import { decodeSink, PULL } from '../../../sinks/worker/sink.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
@@ -12,6 +12,7 @@ import { EDGE, switchableSource, type SwitchOptions } from './switch-over.ts';
 interface ForceOptions {
   readonly allowsIncomplete: boolean;
   readonly hasWitness: boolean;
+  readonly destinations: readonly string[];
 }
 
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
@@ -32,12 +33,7 @@ export async function planSwitch(
   const behind = backlogs(sinks, last ?? revisionOf(sinks));
   const waits = await unfinishedIndexes(client, peer);
   if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
-  const stalled = sinks
-    .filter(({ destination }) => destination !== PULL && !destinations.includes(destination))
-    .map(
-      ({ name, destination }) =>
-        `The sink ${name} may stop delivering: this gateway lacks its destination ${destination}.`,
-    );
+  const stalled = missingDestinations(sinks, destinations);
   return skipsSinks
     ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES] }
     : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES] };
@@ -47,7 +43,7 @@ export async function planSwitch(
 export async function planForced(
   client: MirrorClient,
   state: MirrorState,
-  { allowsIncomplete, hasWitness }: ForceOptions,
+  { allowsIncomplete, hasWitness, destinations }: ForceOptions,
 ): Promise<MirrorPlan> {
   if (state.role === 'primary') return NO_CHANGE;
   if (state.role === 'edge') refuse(EDGE);
@@ -69,5 +65,29 @@ export async function planForced(
     (path) =>
       `The index ${path} is being built here. Its queries fail until then, and so do puts if it is unique.`,
   );
-  return { waits_for: builds, would_lose: [writes, ...sinks, LEASES] };
+  const stalled = await undeliverableSinks(client, destinations);
+  return { waits_for: builds, would_lose: [writes, ...sinks, ...stalled, LEASES] };
+}
+
+/** Warns of each sink of this store whose destination is not among `destinations`. */
+export async function undeliverableSinks(
+  client: MirrorClient,
+  destinations: readonly string[],
+): Promise<string[]> {
+  const sinks = (await sharedDefinitions(client))
+    .filter(({ id }) => id.kind === SINK_KIND)
+    .map((found) => ({ name: found.id.name, destination: decodeSink(found).settings.destination }));
+  return missingDestinations(sinks, destinations);
+}
+
+function missingDestinations(
+  sinks: readonly { readonly name: string; readonly destination: string }[],
+  destinations: readonly string[],
+): string[] {
+  return sinks
+    .filter(({ destination }) => destination !== PULL && !destinations.includes(destination))
+    .map(
+      ({ name, destination }) =>
+        `The sink ${name} may stop delivering: this gateway lacks its destination ${destination}.`,
+    );
 }
