@@ -132,3 +132,24 @@ test('a standby that has the keys and no definitions yet is incomplete', async (
   });
   expect(standby.harness.mirror?.follower.notUsable).toMatch(/no complete copy/);
 });
+
+test('the primary warns of an index that stops an older standby, until that is upgraded', async () => {
+  const east = await Region.start();
+  const west = await Region.start(east);
+  west.client.featureLevel = 17;
+  await west.mirror('follow');
+  await west.catchUp(east);
+  expect(await east.mirror()).not.toHaveProperty('detail');
+
+  const warning = expect.stringMatching(/stops copying.*level 17.*index mail/) as unknown;
+  expect(await east.call('PUT', 'admin/indexes/mail', { fields: ['nocase:/mail'] })).toMatchObject({
+    warning,
+  });
+  expect(await east.mirror()).toMatchObject({ detail: warning });
+  await west.shows('state', /failing/);
+
+  west.client.featureLevel = east.client.featureLevel;
+  await east.call('PUT', 'keys/later', 'v');
+  await west.catchUp(east);
+  expect(await east.mirror()).not.toHaveProperty('detail');
+});

@@ -200,7 +200,9 @@ export class Region {
       hasWitness: this.#hasWitness,
       client: {
         clusterTag: client.clusterTag,
-        featureLevel: client.featureLevel,
+        get featureLevel() {
+          return client.featureLevel;
+        },
         query: client.query.bind(client),
         nextChanges: client.nextChanges.bind(client),
         write: (request) => this.write(request),

@@ -5669,6 +5669,7 @@ type Index struct {
 	// also if it was built below feature level 22.
 	LeftOutKeys *uint64 `protobuf:"varint,10,opt,name=left_out_keys,json=leftOutKeys,proto3,oneof" json:"left_out_keys,omitempty"`
 	// Set if it leaves out all keys with its prefix, which suggests a misspelt field.
+	// IndexAdd and IndexGet also name a standby that is too old for the index.
 	Warning *string `protobuf:"bytes,11,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 

@@ -251,7 +251,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Index.ready_revision": "When ready: the first revision at which it can be read.",
     "Index.detail": "When failed: at which keys and why.",
     "Index.left_out_keys": "When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset also if it was built below feature level 22.",
-    "Index.warning": "Set if it leaves out all keys with its prefix, which suggests a misspelt field.",
+    "Index.warning": "Set if it leaves out all keys with its prefix, which suggests a misspelt field. IndexAdd and IndexGet also name a standby that is too old for the index.",
     "IndexAddRequest.namespace": "Empty: \"default\".",
     "IndexAddRequest.prefix": "It covers the keys that begin with it; empty: all.",
     "IndexAddRequest.fields": "One to three: a JSON pointer to a string such as \"/mail\", or \"number:/age\", \"boolean:/active\" or \"tag:team\". \"nocase:/mail\" ignores case. \"each:/labels\" or \"each:number:/scores\" indexes the elements of an array.",

@@ -723,7 +723,10 @@ export interface Index {
    * also if it was built below feature level 22.
    */
   readonly left_out_keys: number | undefined;
-  /** Set if it leaves out all keys with its prefix, which suggests a misspelt field. */
+  /**
+   * Set if it leaves out all keys with its prefix, which suggests a misspelt field.
+   * IndexAdd and IndexGet also name a standby that is too old for the index.
+   */
   readonly warning: string | undefined;
 }
 

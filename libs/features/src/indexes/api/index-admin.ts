@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Draft, Index, RequestOf } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
-import { type Failure, failure, isFailure } from '@kvstore/contract';
+import { failure, type Failure, isFailure } from '@kvstore/contract';
 import {
   bytesOf,
   type Handler,
@@ -21,6 +21,7 @@ import {
   type IndexSpec,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
+import { warningsOfDefinition } from '../../regions/worker/source/standby-warnings.ts';
 import {
   fieldText,
   INDEX_KIND,
@@ -55,12 +56,12 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
 
   const found = await waitForBuild(id, body, timeLeft, context);
-  return isFailure(found) ? found : { index: await describeIndex(found, context) };
+  return isFailure(found) ? found : answer(found, context);
 };
 
 export const get: Handler<'IndexGet'> = async (request, context) => {
   const found = await readIndex(idOf(request), context);
-  return isFailure(found) ? found : { index: await describeIndex(found, context) };
+  return isFailure(found) ? found : answer(found, context);
 };
 
 export const list: Handler<'IndexList'> = async (_request, context) => {
@@ -97,6 +98,13 @@ async function readIndex(
 ): Promise<FoundDefinition | Failure> {
   const found = await definitionsOf(context).get(id, context.timeoutMs);
   return found ?? indexNotFound(id);
+}
+
+async function answer(found: FoundDefinition, context: OperationContext) {
+  const index = await describeIndex(found, context);
+  const warnings = await warningsOfDefinition(context.gateway.client, found);
+  if (index.warning) warnings.push(index.warning);
+  return { index: { ...index, warning: warnings.join(' ') || undefined } };
 }
 
 function idOf(request: RequestOf<'IndexGet'>): DefinitionId {

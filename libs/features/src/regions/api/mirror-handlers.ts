@@ -22,6 +22,7 @@ import { caught } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { heldCursor } from '../worker/source/hold.ts';
 import { readPage } from '../worker/source/read-page.ts';
+import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
 import { switchOver } from '../worker/switch/switch-over.ts';
 import { regionOf } from './region-worker.ts';
@@ -166,6 +167,8 @@ async function answer(found: MirrorState | Failure, context: OperationContext, p
   const state = orThrow(found);
   const held = state.role === 'demoted' ? await heldCursor(gateway.client) : undefined;
   const shown = regionOf(context).mirror?.follower.withProblem(state) ?? state;
-  const document = mirrorDocument(shown, clusterOf(gateway.client), held);
+  const warnings =
+    state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];
+  const document = withWarnings(mirrorDocument(shown, clusterOf(gateway.client), held), warnings);
   return { mirror: { ...document, known_peer: await knownPeer(gateway.client, state), plan } };
 }

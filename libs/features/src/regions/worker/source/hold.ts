@@ -1,4 +1,8 @@
-/** A source holds history for a standby by a pull sink, so its lag has the metrics and alerts of sinks. */
+/**
+ * A source holds history for a standby by a pull sink, so its lag has the metrics and alerts of sinks.
+ * All functions throw `FailureException`.
+ */
+import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { holdName, isHoldName, SINK_KIND } from '@kvstore/state-machine';
@@ -17,28 +21,68 @@ const SETTINGS: Sink['settings'] = {
   after: '',
 };
 
-/** Throws `FailureException`. */
-export async function hold(
-  client: MirrorClient,
-  standby: string,
-  revision: Revision,
-  owner: Sink['owner'],
-): Promise<void> {
-  const definitions = new Definitions(client, ORIGIN.principal);
-  const id = sinkId(holdName(standby));
-  const found = await definitions.get(id, TIMEOUT_MS);
-  const before = found && decodeSink(orThrow(found));
-  if (before?.mode === 'active' && before.cursor.revision >= revision) return;
-  const sink: Sink = { mode: 'active', cursor: cursorAfter(revision), settings: SETTINGS, owner };
-  orThrow(await definitions.set(id, encodeSink(sink), undefined, TIMEOUT_MS));
+/** The sink of a standby. Gateways of earlier releases ignore `contact`, and drop it when they move the cursor. */
+interface Hold extends Sink {
+  readonly contact?: Contact;
 }
 
-/** Every standby has acknowledged the revisions up to this one. Undefined: there is none. Throws `FailureException`. */
+/** What the source has learned from the last request of a standby. */
+export interface Contact {
+  /** The lineage of the source. A contact of an earlier lineage no longer counts. */
+  readonly lineage: number;
+  /** The feature level of the standby. */
+  readonly level: number;
+}
+
+export interface Standby {
+  readonly cluster: string;
+  readonly owner: Sink['owner'];
+  readonly contact: Contact;
+}
+
+/** Holds the history after `revision`. The cursor of an active hold never moves back. */
+export async function hold(
+  client: MirrorClient,
+  standby: Standby,
+  revision: Revision,
+): Promise<void> {
+  const before = await findHold(client, standby);
+  const isHeld = before?.mode === 'active' && before.cursor.revision >= revision;
+  if (isHeld && isDeepStrictEqual(before.contact, standby.contact)) return;
+  await storeHold(client, standby, {
+    mode: 'active',
+    cursor: isHeld ? before.cursor : cursorAfter(revision),
+  });
+}
+
+/** Every standby has acknowledged the revisions up to this one. Undefined: there is no standby. */
 export async function heldCursor(client: MirrorClient): Promise<number | undefined> {
-  const sinks = orThrow(
-    await new Definitions(client, ORIGIN.principal).list(SINK_KIND, TIMEOUT_MS),
-  );
-  const holds = sinks.filter(({ id }) => isHoldName(id.name)).map(decodeSink);
+  const holds = [...(await holdsByName(client)).values()];
   const cursors = holds.flatMap(({ mode, cursor }) => (mode === 'restored' ? [] : cursor.revision));
   return cursors.length === 0 ? undefined : Math.min(...cursors);
+}
+
+export async function holdsByName(client: MirrorClient): Promise<Map<string, Hold>> {
+  const sinks = orThrow(await definitionsOf(client).list(SINK_KIND, TIMEOUT_MS));
+  const holds = sinks.filter(({ id }) => isHoldName(id.name));
+  return new Map(holds.map((found) => [found.id.name, decodeSink(found)]));
+}
+
+async function findHold(client: MirrorClient, { cluster }: Standby): Promise<Hold | undefined> {
+  const found = orThrow(await definitionsOf(client).get(sinkId(holdName(cluster)), TIMEOUT_MS));
+  return found && decodeSink(found);
+}
+
+async function storeHold(
+  client: MirrorClient,
+  { cluster, owner, contact }: Standby,
+  { mode, cursor }: Pick<Sink, 'mode' | 'cursor'>,
+): Promise<void> {
+  const stored: Hold = { mode, cursor, settings: SETTINGS, owner, contact };
+  const id = sinkId(holdName(cluster));
+  orThrow(await definitionsOf(client).set(id, encodeSink(stored), undefined, TIMEOUT_MS));
+}
+
+function definitionsOf(client: MirrorClient): Definitions {
+  return new Definitions(client, ORIGIN.principal);
 }

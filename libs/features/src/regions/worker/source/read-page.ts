@@ -58,6 +58,8 @@ export async function readPage(
   const isStandby = range.namespace === '';
   if (request.source === '')
     return { ...source, ...(await greeting(client, request, state, isStandby)) };
+  const contact = { lineage: state.lineage, level: request.level };
+  const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range);
   const isNew = request.position === START;
   const from = isNew
@@ -78,7 +80,7 @@ export async function readPage(
   if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
   const held = isNew ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && held !== undefined) {
-    await hold(client, request.mirror, Math.min(held, present) as Revision, owner);
+    await hold(client, standby, Math.min(held, present) as Revision);
   }
   const next = await reader.read(from, present);
   const more = isStale || next.place !== '' || next.revision < present;

@@ -1,0 +1,56 @@
+/** What a source knows about why its standbys cannot copy. */
+import { isFailure } from '@kvstore/contract';
+import { type FoundDefinition, MIRRORS_LEVEL } from '@kvstore/state-machine';
+import { DEFINITION_KINDS } from '../../../apply.ts';
+import { ask, caught, type MirrorClient, sharedDefinitions } from '../mirror/store.ts';
+import { type Contact, holdsByName } from './hold.ts';
+import { phaseOf } from './settings.ts';
+
+/** The warnings for the status of a primary. Throws `FailureException`. */
+export async function standbyWarnings(client: MirrorClient, lineage: number): Promise<string[]> {
+  const contacts = await contactsOf(client, lineage);
+  const hasOlderStandby = contacts.some(({ level }) => level < client.featureLevel);
+  const definitions = hasOlderStandby ? await sharedDefinitions(client) : [];
+  return contacts.flatMap((contact) => levelWarning(contact, definitions) ?? []);
+}
+
+/** Warns of each standby that this definition stops. It has no warnings if the standbys cannot be read. */
+export async function warningsOfDefinition(
+  client: MirrorClient,
+  definition: FoundDefinition,
+): Promise<string[]> {
+  if (levelOf(definition) <= MIRRORS_LEVEL) return [];
+  const contacts = await caught(async () => {
+    const { lineage } = await ask(client, { kind: 'mirror' });
+    return contactsOf(client, lineage);
+  });
+  if (isFailure(contacts)) return [];
+  return contacts.flatMap((contact) => levelWarning(contact, [definition]) ?? []);
+}
+
+interface NamedContact extends Contact {
+  /** The name of the standby's sink. */
+  readonly name: string;
+}
+
+async function contactsOf(client: MirrorClient, lineage: number): Promise<NamedContact[]> {
+  const holds = [...(await holdsByName(client))];
+  return holds.flatMap(([name, { contact }]) =>
+    contact?.lineage === lineage ? { ...contact, name } : [],
+  );
+}
+
+function levelWarning(
+  { name, level }: NamedContact,
+  definitions: readonly FoundDefinition[],
+): string | undefined {
+  const unknown = definitions.find((each) => phaseOf(each) !== 'failed' && levelOf(each) > level);
+  if (unknown === undefined) return undefined;
+  const { id } = unknown;
+  const what = `${DEFINITION_KINDS.of(id.kind).describe(id)} in the namespace ${id.namespace}`;
+  return `The standby ${name} stops copying: it has feature level ${level}, and ${what} needs ${levelOf(unknown)}. Upgrade the standby, or remove that definition.`;
+}
+
+function levelOf({ id, body }: FoundDefinition): number {
+  return DEFINITION_KINDS.of(id.kind).level(body);
+}
