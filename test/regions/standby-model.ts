@@ -46,6 +46,7 @@ export class StandbyModel implements Model {
   readonly #witness: Witness | undefined;
   /** Only some seeds have them, because each gateway starts a thread for them. */
   readonly #hasSchemas: boolean;
+  readonly #rolledBack = new Set<Site>();
   #receiver = new Receiver();
   #isLinked = true;
   #serial = 0;
@@ -209,6 +210,7 @@ export class StandbyModel implements Model {
     await region.restartFollower();
     await site.recordValues();
     putDiskBack();
+    this.#rolledBack.add(site);
     site.isUnique = false;
     // The rules of a receiver do not cover a cluster that uses revisions twice, so it starts over.
     this.#receiver = new Receiver();
@@ -264,6 +266,7 @@ export class StandbyModel implements Model {
     expect(await site.rules()).toEqual(await source.rules());
     expect(await site.indexState()).toEqual(await source.indexState());
     await this.#passTime(3);
+    if (await this.#hasProvenRollback(source)) source.feedsReceiver = false;
     [site.feedsReceiver, source.feedsReceiver] = [source.feedsReceiver, false];
     await this.#receive(site);
   }
@@ -287,8 +290,22 @@ export class StandbyModel implements Model {
     if (!site.feedsReceiver)
       await site.region.call('POST', 'admin/sinks/out/resume', { resync: true });
     for (const each of this.#sites) each.feedsReceiver = each === site;
-    expect(await this.#receiver.drain(site.region)).toBe(true);
+    let isDrained = await this.#receiver.drain(site.region);
+    if (!isDrained && (await this.#hasProvenRollback(site))) {
+      await site.region.call('POST', 'admin/sinks/out/resume', { resync: true });
+      this.#receiver = new Receiver();
+      isDrained = await this.#receiver.drain(site.region);
+    }
+    expect(isDrained).toBe(true);
     expect(this.#receiver.keys).toEqual(await site.keys());
+    expect(this.#receiver.hasDiverged).toBe(false);
+  }
+
+  /** The standby may prove an older disk at any later time, which pauses the sink. */
+  async #hasProvenRollback(site: Site): Promise<boolean> {
+    if (!this.#rolledBack.has(site)) return false;
+    const { detail } = await site.region.call('GET', 'admin/sinks/out');
+    return String(detail).includes('this store has lost');
   }
 
   /** Rounds of the failover, each after a third of a promise. */
@@ -355,6 +372,7 @@ export class StandbyModel implements Model {
   async #checkSinkLag(site: Site): Promise<void> {
     if (!site.feedsReceiver) return;
     const { lag } = await site.region.call('GET', 'admin/sinks/out');
+    if (await this.#hasProvenRollback(site)) return;
     if (lag === 0) expect(this.#receiver.keys).toEqual(await site.keys());
   }
 }

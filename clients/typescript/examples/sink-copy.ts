@@ -2,6 +2,7 @@
 
 export interface CloudEvent {
   readonly id: string;
+  readonly time?: string | undefined;
   readonly data: Change;
 }
 
@@ -26,6 +27,14 @@ export class SinkCopy {
   /** The clusters that have sent events since the last reset. A recovery can add one without a reset. */
   readonly #clusters = new Set<string>();
   readonly #formerClusters = new Set<string>();
+  /** The change with the highest revision of each cluster since the last reset. */
+  readonly #newest = new Map<string, { readonly revision: number; readonly timeMs: number }>();
+  #hasDiverged = false;
+
+  /** The store has used a revision twice, so this copy is wrong. Replace it with a new one, and resync the sink. */
+  get hasDiverged(): boolean {
+    return this.#hasDiverged;
+  }
 
   /** The last put of each key that exists. */
   get puts(): ReadonlyMap<string, CloudEvent> {
@@ -35,12 +44,24 @@ export class SinkCopy {
   apply(event: CloudEvent): void {
     const { id, data } = event;
     if (data.type === 'reset') return this.#reset(id);
+    this.#checkTime(event);
     const { cluster, revision } = parseId(id);
     if (this.#formerClusters.has(cluster) || revision < this.#resetRevision) return;
     this.#clusters.add(cluster);
     const name = `${data.namespace}/${data.key}`;
     const known = this.#last.get(name)?.data.mod_revision ?? 0;
     if (data.mod_revision > known) this.#last.set(name, event);
+  }
+
+  #checkTime({ id, time }: CloudEvent): void {
+    const isOfSnapshot = id.includes('.');
+    if (time === undefined || isOfSnapshot) return;
+    const { cluster, revision } = parseId(id);
+    const timeMs = Date.parse(time);
+    const newest = this.#newest.get(cluster);
+    if (newest === undefined || revision > newest.revision)
+      this.#newest.set(cluster, { revision, timeMs });
+    else if (timeMs > newest.timeMs) this.#hasDiverged = true;
   }
 
   #reset(id: string): void {
@@ -55,6 +76,8 @@ export class SinkCopy {
     this.#clusters.add(cluster);
     this.#resetRevision = revision;
     this.#last.clear();
+    this.#newest.clear();
+    this.#hasDiverged = false;
   }
 }
 

@@ -2,7 +2,7 @@
 import { type CloudEvent, SinkCopy } from '../../../../clients/typescript/examples/sink-copy.ts';
 import type { Region } from './pair.test-support.ts';
 
-export type Shown = CloudEvent['data'] & { readonly id: string };
+export type Shown = CloudEvent['data'] & { readonly id: string; readonly time?: string };
 
 /** Large values are told apart by their length. */
 export function contentOf({ value, omitted_bytes: bytes }: CloudEvent['data']): string {
@@ -15,6 +15,10 @@ export class Receiver {
 
   get keys(): Map<string, string> {
     return new Map([...this.#copy.puts.values()].map(({ data }) => [data.key, contentOf(data)]));
+  }
+
+  get hasDiverged(): boolean {
+    return this.#copy.hasDiverged;
   }
 
   /** Reads and acknowledges all that the region has. False: the sink refuses. */
@@ -32,6 +36,6 @@ export class Receiver {
   #apply(change: Shown): void {
     const { type, key } = change;
     this.events.push(`${type} ${key}`);
-    this.#copy.apply({ id: change.id, data: change });
+    this.#copy.apply({ id: change.id, time: change.time, data: change });
   }
 }

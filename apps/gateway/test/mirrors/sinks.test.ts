@@ -93,3 +93,45 @@ test('the new primary reports the expiry of a key that was gone before it began 
   await receiver.drain(west);
   expect(receiver.events).toEqual(['put brief', 'expire brief']);
 });
+
+test('a standby that proves a rollback pauses the sinks once, and lowers lost_from', async () => {
+  const { east, west, receiver } = await withSink();
+  const sink = () => east.call('GET', 'admin/sinks/out');
+  const putDiskBack = east.client.copyDisk();
+  await east.call('PUT', 'keys/a', 'forgotten');
+  await receiver.drain(east);
+  await west.catchUp(east);
+  east.cutOff();
+  await west.shows('state', /failing/);
+  putDiskBack();
+  await receiver.drain(east);
+  expect(receiver.hasDiverged).toBe(false);
+  east.client.nowMs += 1_000;
+  const { revision: reused } = await east.call('PUT', 'keys/a', 'new');
+  await receiver.drain(east);
+  expect(receiver.hasDiverged).toBe(true);
+
+  east.proxy.heal();
+  await west.shows('detail', /older copy of its disk/);
+  const detail = expect.stringContaining('this store has lost') as unknown;
+  expect(await sink()).toMatchObject({ state: 'paused', detail });
+  expect(await east.mirror()).toMatchObject({ detail });
+  expect(await east.call('POST', 'admin/sinks/out/resume', {})).toMatchObject({
+    code: 'CONDITION_FAILED',
+    detail,
+  });
+
+  await east.call('POST', 'admin/sinks/out/resume', { resync: true });
+  const { cluster, source } = await west.mirror();
+  const ahead = `mirror/page?source=${String(source)}&position=99.0.0.`;
+  const ofStandby = `${ahead}&mirror=${String(cluster)}`;
+  const ofEdge = `${ahead}&mirror=0123456789abc&only_namespace=default`;
+  for (const path of [ofStandby, ofEdge]) {
+    expect((await east.call('GET', path))['detail']).toContain('has lost writes');
+  }
+  expect(await receiver.drain(east)).toBe(true);
+  expect(receiver.keys.get('a')).toBe('new');
+
+  const promoted = await west.mirror('promote', { force: true });
+  expect(promoted['lost_from']).toBeLessThanOrEqual(Number(reused));
+});

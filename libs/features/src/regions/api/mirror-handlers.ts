@@ -14,11 +14,12 @@ import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
 import { fail, rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
 import { clusterOf } from '../../sinks/worker/feed.ts';
+import { commonRevisionOf } from '../worker/mirror/divergence.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts';
-import { caught } from '../worker/mirror/store.ts';
+import { caught, type MirrorClient } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { heldCursor } from '../worker/source/hold.ts';
 import { readPage } from '../worker/source/read-page.ts';
@@ -165,10 +166,18 @@ async function answerPromotion(promoted: MirrorState | Failure, context: Operati
 async function answer(found: MirrorState | Failure, context: OperationContext, plan?: MirrorPlan) {
   const { gateway } = context;
   const state = orThrow(found);
-  const held = state.role === 'demoted' ? await heldCursor(gateway.client) : undefined;
+  const shared = await sharedRevision(gateway.client, state);
   const shown = regionOf(context).mirror?.follower.withProblem(state) ?? state;
   const warnings =
     state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];
-  const document = withWarnings(mirrorDocument(shown, clusterOf(gateway.client), held), warnings);
+  const document = withWarnings(mirrorDocument(shown, clusterOf(gateway.client), shared), warnings);
   return { mirror: { ...document, known_peer: await knownPeer(gateway.client, state), plan } };
+}
+
+async function sharedRevision(
+  client: MirrorClient,
+  state: MirrorState,
+): Promise<number | undefined> {
+  if (state.role === 'demoted') return heldCursor(client);
+  return state.isForced ? commonRevisionOf(client, state) : undefined;
 }

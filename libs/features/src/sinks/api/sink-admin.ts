@@ -10,6 +10,7 @@ import {
   encodeSink,
   fromSnapshot,
   hasGap,
+  isPausedByRollback,
   movedTo,
   PULL,
   resynced,
@@ -18,7 +19,7 @@ import {
 } from '../worker/sink.ts';
 import { ownerOf } from './feed-access.ts';
 import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
-import { gapText, sinkDocument } from './sink-state.ts';
+import { gapText, rollbackText, sinkDocument } from './sink-state.ts';
 import { destinationsOf } from './sink-worker.ts';
 
 /** Sinks are limited because each one reads all changes. */
@@ -78,8 +79,15 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
   const found = await steps.update(name, steps.guarded, async (before) => {
     const present = await steps.present(before.settings);
     const owner = ownerOf(context.client);
-    const sink: Sink = { ...before, mode: 'active', owner, problem: undefined };
+    const sink: Sink = {
+      ...before,
+      mode: 'active',
+      owner,
+      problem: undefined,
+      isRolledBack: undefined,
+    };
     if (after !== '') return movedTo(sink, await readableCursor(steps, after));
+    if (!resync && isPausedByRollback(before)) fail('CONDITION_FAILED', rollbackText(name));
     const { oldest } = await steps.history();
     if (!resync && !hasGap(sink, oldest)) return sink;
     if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());

@@ -3,7 +3,7 @@ import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
 import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
 import { isInSnapshot } from '../worker/cursor.ts';
-import { decodeSink, hasGap, PULL, type Sink } from '../worker/sink.ts';
+import { decodeSink, hasGap, isPausedByRollback, PULL, type Sink } from '../worker/sink.ts';
 import { refusalOfOwner } from './feed-access.ts';
 import { unreadText } from './last-read.ts';
 
@@ -45,6 +45,10 @@ export function gapText(name: string, { cursor }: Sink, oldest: number): string 
   return `The changes from revision ${cursor.revision + 1} to ${oldest} are gone. Send the present keys with \`kvstore sink resume ${name} --resync\`, or skip the gap with --after.`;
 }
 
+export function rollbackText(name: string): string {
+  return `A standby has writes that this store has lost, as after a start from an older copy of its disk. The ids of events repeat, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
+}
+
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored' && isHoldName(name)) {
@@ -52,6 +56,7 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
       'It held history for a standby. It resumes by itself if that follows this store again, and may be removed.';
     return { state: 'paused', detail };
   }
+  if (isPausedByRollback(sink)) return { state: 'paused', detail: rollbackText(name) };
   if (mode === 'restored') {
     const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
     return { state: 'paused', detail };

@@ -194,7 +194,10 @@ function expectedOf(history: readonly Change[]): readonly Received[] {
 /** What a receiver has that follows the rules of the manual: the revision of each live key. */
 function copyOf(events: Iterable<Received>): Record<string, number> {
   const copy = new SinkCopy();
-  for (const event of events) copy.apply(event);
+  for (const event of events) {
+    copy.apply(event);
+    expect(copy.hasDiverged).toBe(false);
+  }
   return Object.fromEntries([...copy.puts].map(([name, { data }]) => [name, data.mod_revision]));
 }
 

@@ -27,6 +27,8 @@ export interface Sink {
    * have got these changes before the `reset`, and would drop them as duplicates.
    */
   readonly run?: string | undefined;
+  /** The mode is `restored` because the store has lost writes and reused their revisions. */
+  readonly isRolledBack?: true | undefined;
   /** Why the last delivery failed. */
   readonly problem?: Problem | undefined;
   /** Unix time in milliseconds. */
@@ -72,6 +74,11 @@ export function decodeSink({ body }: FoundDefinition): Sink {
 /** Whether changes after its cursor are gone. `oldest`: the oldest revision that can be read. */
 export function hasGap({ cursor }: Pick<Sink, 'cursor'>, oldest: Revision): boolean {
   return cursor.revision < oldest;
+}
+
+/** A gateway of an earlier release keeps the mark when it resumes a sink, so the mode counts too. */
+export function isPausedByRollback({ mode, isRolledBack }: Sink): boolean {
+  return mode === 'restored' && isRolledBack === true;
 }
 
 /** Begins with `reset` and the keys as of `revision`. */

@@ -4,8 +4,8 @@ import { decodeUtf8 } from '@kvstore/std';
 import { isIncomplete, REVISIONS_APART } from './roles.ts';
 import type { Status } from './status.ts';
 
-/** `held`: what a standby has acknowledged, if that is known. */
-export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Status {
+/** `shared`: the last revision that both regions are known to have, for a store that was demoted or promoted by force. */
+export function mirrorDocument(state: MirrorState, cluster: string, shared?: number): Status {
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
   return {
     role,
@@ -15,7 +15,7 @@ export function mirrorDocument(state: MirrorState, cluster: string, held?: numbe
     changed_at: changedAt || undefined,
     changed_revision: state.changedRevision,
     ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
-    ...fieldsOfRole(state, held),
+    ...fieldsOfRole(state, shared),
   };
 }
 
@@ -38,21 +38,26 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
   return Math.max(sourceRevision - cursor, 0);
 }
 
-function fieldsOfRole(state: MirrorState, held: number | undefined): Status {
-  if (state.role === 'demoted') return ofDemoted(state, held);
-  return state.role === 'primary' ? ofPrimary(state) : ofMirror(state);
+function fieldsOfRole(state: MirrorState, shared: number | undefined): Status {
+  if (state.role === 'demoted') return ofDemoted(state, shared);
+  return state.role === 'primary' ? ofPrimary(state, shared) : ofMirror(state);
 }
 
-function ofPrimary({ isForced, source, cursor, syncedAt, problem }: MirrorState): Status {
+function ofPrimary(
+  { isForced, source, cursor, syncedAt, problem }: MirrorState,
+  shared: number = cursor,
+): Status {
   if (!isForced) return { detail: problem || undefined };
-  const since = syncedAt === 0 ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
-  const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${cursor + 1} on may be lost${since}.`;
-  return { lost_from: cursor + 1, detail: `${problem} ${detail}`.trim() };
+  const hasDiverged = shared < cursor;
+  const since =
+    syncedAt === 0 || hasDiverged ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
+  const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${shared + 1} on may be lost${since}.`;
+  return { lost_from: shared + 1, detail: `${problem} ${detail}`.trim() };
 }
 
-function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Status {
+function ofDemoted({ cursor, changedRevision }: MirrorState, shared = 0): Status {
   // A former standby has no revisions below the start of its generation.
-  const copied = cursor || held || changedRevision - (changedRevision % REVISIONS_APART);
+  const copied = cursor || shared || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'It takes no writes. All its writes were copied.' };
   const detail = `It takes no writes. Those from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;

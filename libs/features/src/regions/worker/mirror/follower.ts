@@ -13,12 +13,13 @@ import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { Exchange } from '../active/exchange.ts';
 import { heldCursor } from '../source/hold.ts';
+import { commonRevisionOf } from './divergence.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
 import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
-import { ask, TIMEOUT_MS } from './store.ts';
+import { ask, caught, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -51,6 +52,8 @@ export class Follower {
   /** Why this gateway cannot copy, where that cannot be stored. */
   #problem = '';
   #hasPolled = false;
+  /** The result of `commonRevisionOf`, which is read once after a forced promotion. */
+  #common: { readonly turn: number; readonly revision: number } | undefined;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -106,7 +109,8 @@ export class Follower {
   get document(): Draft<Mirror> | undefined {
     const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
-    return mirrorDocument(this.withProblem(this.#state), clusterOf(client));
+    const shared = this.#common?.turn === this.#state.turn ? this.#common.revision : undefined;
+    return mirrorDocument(this.withProblem(this.#state), clusterOf(client), shared);
   }
 
   /** The ids of the store that this one copies or has copied, and of its active-active peer. Undefined: not read yet. */
@@ -239,6 +243,11 @@ export class Follower {
     );
     if (state.role === 'edge') return;
     await this.monitor.poll(state);
+    if (state.isForced && this.#common?.turn !== state.turn) {
+      await caught(async () => {
+        this.#common = { turn: state.turn, revision: await commonRevisionOf(client, state) };
+      });
+    }
   }
 
   async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {

@@ -146,9 +146,14 @@ function failureOf(
   status: number,
   document: object = {},
 ): Failure {
-  const { code: given, detail } = document as {
+  const {
+    code: given,
+    detail,
+    common_revision,
+  } = document as {
     readonly code?: unknown;
     readonly detail?: unknown;
+    readonly common_revision?: unknown;
   };
   const code = ErrorCodes.find((each) => each === given);
   if (status === 404 && code !== 'KEY_NOT_FOUND') {
@@ -161,6 +166,8 @@ function failureOf(
     return failure('UNAVAILABLE', `${origin} answers with ${status}, and not as a KVStore does.`);
   }
   const said = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
+  if (typeof common_revision === 'number')
+    return failure(code, said, { extra: { common_revision } });
   // Why another code: the credentials of the caller are not at fault.
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED'
     ? failure(

@@ -22,6 +22,7 @@ import {
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
 import { clusterOf } from '../../../sinks/worker/feed.ts';
+import { rememberDivergence } from './divergence.ts';
 import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';
@@ -109,6 +110,7 @@ export class Turn {
         const isGap = page.code === 'REVISION_COMPACTED';
         if (isGap) position = START;
         fetched = this.#fetch(position, RETRY_MS);
+        await this.#rememberDivergence(page);
         await this.#report({
           problem: isGap
             ? 'The source has compacted changes that were not copied. All keys are copied again.'
@@ -140,6 +142,13 @@ export class Turn {
     this.#known = { cluster, lineage, turn, fingerprint };
     this.#knownMs = performance.now();
     await rememberPeer(this.#parts.client, this.#state, this.#known);
+  }
+
+  async #rememberDivergence({ extra }: Failure): Promise<void> {
+    const common = extra?.['common_revision'];
+    if (typeof common !== 'number') return;
+    const state = { ...this.#state, cursor: revision(this.#applied) };
+    await rememberDivergence(this.#parts.client, state, common);
   }
 
   /** Never rejects. */

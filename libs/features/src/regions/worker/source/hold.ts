@@ -32,6 +32,8 @@ export interface Contact {
   readonly lineage: number;
   /** The feature level of the standby. */
   readonly level: number;
+  /** The standby has writes that the source has lost, and the sinks were paused for that. */
+  readonly provedRollback?: true;
 }
 
 export interface Standby {
@@ -68,12 +70,15 @@ export async function holdsByName(client: MirrorClient): Promise<Map<string, Hol
   return new Map(holds.map((found) => [found.id.name, decodeSink(found)]));
 }
 
-async function findHold(client: MirrorClient, { cluster }: Standby): Promise<Hold | undefined> {
+export async function findHold(
+  client: MirrorClient,
+  { cluster }: Standby,
+): Promise<Hold | undefined> {
   const found = orThrow(await definitionsOf(client).get(sinkId(holdName(cluster)), TIMEOUT_MS));
   return found && decodeSink(found);
 }
 
-async function storeHold(
+export async function storeHold(
   client: MirrorClient,
   { cluster, owner, contact }: Standby,
   { mode, cursor }: Pick<Sink, 'mode' | 'cursor'>,

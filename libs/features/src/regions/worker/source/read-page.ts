@@ -11,7 +11,7 @@
 import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { orThrow } from '@kvstore/contract';
+import { failure, FailureException, orThrow } from '@kvstore/contract';
 import {
   type FoundDefinition,
   type MirrorState,
@@ -28,6 +28,7 @@ import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from '.
 import { fingerprintAt, isForeign } from './fingerprint.ts';
 import { hold } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
+import { recordRollback } from './rollback.ts';
 import { phaseOf, settingItems } from './settings.ts';
 
 type Request = RequestOf<'MirrorRead'>;
@@ -65,15 +66,13 @@ export async function readPage(
   const from = isNew
     ? reader.begin(await startOfCopy(client, state, present))
     : parsePosition(request.position);
-  if (from.revision > present) {
-    refuse(
-      `The source is at revision ${present}, and the mirror has ${from.revision}: the source has lost writes. ${START_OVER}`,
-    );
-  }
-  if (await isForeign(client, request.fingerprint, present)) {
-    refuse(
-      `The source has lost writes that the mirror has, as by a start from an older copy of its disk. ${START_OVER}`,
-    );
+  const proof = await proofOfRollback(client, request, from.revision, present);
+  if (proof !== undefined) {
+    // An edge needs only the permission to read, which must not be enough to pause sinks.
+    const extra = isStandby
+      ? { common_revision: await recordRollback(client, standby, present) }
+      : {};
+    throw new FailureException(failure('CONDITION_FAILED', `${proof} ${START_OVER}`, { extra }));
   }
   const isDemoted = state.role === 'demoted';
   const isStale = isDemoted && !isStandby;
@@ -122,6 +121,20 @@ async function greeting(
   const rules = compares && (await rulesOf(client));
   const predecessor = await predecessorOf(client, state);
   return { ...settings, ...rules, predecessor, parts: [], next: '', more: false, drained: 0 };
+}
+
+/** Says how the request shows that this store has lost writes. Undefined: it does not. */
+async function proofOfRollback(
+  client: MirrorClient,
+  { fingerprint }: Request,
+  copied: Revision,
+  present: Revision,
+): Promise<string | undefined> {
+  if (copied > present) {
+    return `The source is at revision ${present}, and the mirror has ${copied}: the source has lost writes.`;
+  }
+  if (!(await isForeign(client, fingerprint, present))) return undefined;
+  return 'The source has lost writes that the mirror has, as by a start from an older copy of its disk.';
 }
 
 /** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */

@@ -11,7 +11,9 @@ export async function standbyWarnings(client: MirrorClient, lineage: number): Pr
   const contacts = await contactsOf(client, lineage);
   const hasOlderStandby = contacts.some(({ level }) => level < client.featureLevel);
   const definitions = hasOlderStandby ? await sharedDefinitions(client) : [];
-  return contacts.flatMap((contact) => levelWarning(contact, definitions) ?? []);
+  return contacts.flatMap(
+    (contact) => rollbackWarning(contact) ?? levelWarning(contact, definitions) ?? [],
+  );
 }
 
 /** Warns of each standby that this definition stops. It has no warnings if the standbys cannot be read. */
@@ -38,6 +40,11 @@ async function contactsOf(client: MirrorClient, lineage: number): Promise<NamedC
   return holds.flatMap(([name, { contact }]) =>
     contact?.lineage === lineage ? { ...contact, name } : [],
   );
+}
+
+function rollbackWarning({ name, provedRollback }: NamedContact): string | undefined {
+  if (!provedRollback) return undefined;
+  return `The standby ${name} has writes that this store has lost, as after a start from an older copy of its disk. See \`kvstore mirror status\` there, and \`kvstore sink list\` here.`;
 }
 
 function levelWarning(

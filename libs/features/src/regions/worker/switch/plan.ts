@@ -2,6 +2,7 @@
 import type { MirrorPlan } from '@kvstore/api';
 import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
 import { decodeSink, PULL } from '../../../sinks/worker/sink.ts';
+import { commonRevisionOf } from '../mirror/divergence.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
@@ -54,10 +55,11 @@ export async function planForced(
     return { waits_for: [], would_lose: losses };
   }
   if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
+  const common = await commonRevisionOf(client, state);
   const seconds = Math.ceil((ageMsOf(state) ?? 0) / 1_000);
   const writes = isIncomplete(state)
     ? 'The copy is incomplete, so any key or definition may be missing.'
-    : `Writes from revision ${state.cursor + 1} on are not copied. This store had all writes ${seconds} s ago.`;
+    : `Writes from revision ${common + 1} on are not copied. This store had all writes ${seconds} s ago.`;
   const sinks = (await sharedDefinitions(client))
     .filter(({ id }) => id.kind === SINK_KIND)
     .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);

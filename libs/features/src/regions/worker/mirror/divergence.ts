@@ -1,0 +1,40 @@
+/**
+ * Where the history of a standby diverges from that of a source that has lost writes. The source reuses the later
+ * revisions, so the standby's cursor no longer says which of its writes are copied.
+ *
+ * It is a local definition in JSON, which outlasts a promotion. Both functions throw `FailureException`.
+ */
+import { Definitions } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import type { MirrorState } from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { REGION_PEER } from '../../apply/local-kinds.ts';
+import { generationOf } from './roles.ts';
+import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
+
+interface Stored {
+  /** Each `follow` begins a new generation, and so invalidates the record. */
+  readonly generation: number;
+  readonly commonRevision: number;
+}
+
+const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
+
+/** The revision of the source up to which a standby, or a former one, is known to have its writes. */
+export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
+  const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
+  const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);
+  if (stored?.generation !== generationOf(state.changedRevision)) return state.cursor;
+  return Math.min(stored.commonRevision, state.cursor);
+}
+
+export async function rememberDivergence(
+  client: MirrorClient,
+  state: MirrorState,
+  commonRevision: number,
+): Promise<void> {
+  if (commonRevision >= (await commonRevisionOf(client, state))) return;
+  const stored: Stored = { generation: generationOf(state.changedRevision), commonRevision };
+  const body = encodeUtf8(JSON.stringify(stored));
+  orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
+}

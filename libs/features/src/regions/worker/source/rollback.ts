@@ -1,0 +1,50 @@
+/**
+ * What a source does when a standby proves that it has lost writes. It has then used revisions and the ids of
+ * events twice, so the receivers of its sinks may ignore its changes.
+ *
+ * Invariants
+ *   1. The proof is recorded only after every sink is paused, so the standby's next request completes a failed attempt.
+ *   2. A recorded proof pauses nothing, so a sink that was resynced keeps running while the standby still fails.
+ */
+import { Definitions } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import { isHoldName, SINK_KIND } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { cursorAfter } from '../../../sinks/worker/cursor.ts';
+import { decodeSink, encodeSink, isPausedByRollback } from '../../../sinks/worker/sink.ts';
+import { generationOf, REVISIONS_APART } from '../mirror/roles.ts';
+import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
+import { findHold, type Standby, storeHold } from './hold.ts';
+
+/** Returns a revision up to which the standby has the same history. Throws `FailureException`. */
+export async function recordRollback(
+  client: MirrorClient,
+  standby: Standby,
+  present: Revision,
+): Promise<number> {
+  const hold = await findHold(client, standby);
+  const isRecorded =
+    hold?.contact?.lineage === standby.contact.lineage && hold.contact.provedRollback;
+  if (!isRecorded) {
+    await pauseSinks(client);
+    const contact = { ...standby.contact, provedRollback: true } as const;
+    // The disk may be older than the standby. A restored hold acknowledges no revision.
+    const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
+    await storeHold(client, { ...standby, contact }, position);
+  }
+  // The cursor comes from the older disk, so the standby acknowledged it before the histories diverged.
+  if (hold !== undefined && hold.mode !== 'restored') return hold.cursor.revision;
+  return generationOf(present) * REVISIONS_APART;
+}
+
+async function pauseSinks(client: MirrorClient): Promise<void> {
+  const definitions = new Definitions(client, ORIGIN.principal);
+  const all = orThrow(await definitions.list(SINK_KIND, TIMEOUT_MS));
+  const writes = all.flatMap((found) => {
+    const sink = decodeSink(found);
+    if (isHoldName(found.id.name) || isPausedByRollback(sink)) return [];
+    const body = encodeSink({ ...sink, mode: 'restored', isRolledBack: true });
+    return definitions.set(found.id, body, found.version, TIMEOUT_MS);
+  });
+  for (const outcome of await Promise.all(writes)) orThrow(outcome);
+}
