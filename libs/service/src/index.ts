@@ -132,7 +132,12 @@ export { appliedUnread } from './operations/transactions/transaction-results.ts'
 export { Service, type ServiceParts } from './service.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';
-export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
+export {
+  clusterOf,
+  isStoreId,
+  STORE_ID_HEADER,
+  type StoreIdentity,
+} from './status/store-identity.ts';
 export {
   type Pointer,
   pointerOf,

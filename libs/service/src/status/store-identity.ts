@@ -9,7 +9,7 @@
  * the id of each region that it uses.
  */
 import type { FeedSource } from '@kvstore/cluster-client';
-import { type Failure, failure } from '@kvstore/contract';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
@@ -86,6 +86,12 @@ export class StoreIdentity {
 
 export function isStoreId(value: unknown): value is string {
   return typeof value === 'string' && ID.test(value);
+}
+
+/** The first 13 digits of the cluster's id. Throws `FailureException`. */
+export function clusterOf({ clusterTag }: Cluster): string {
+  if (clusterTag !== undefined) return idOf(clusterTag);
+  throw new FailureException(failure('UNAVAILABLE', 'No leader has been heard of.'));
 }
 
 function idOf(clusterTag: number): string {

@@ -2,6 +2,7 @@
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';
 import {
+  clusterOf,
   decodeDocument,
   type Handler,
   NO_DOCUMENT,
@@ -13,7 +14,6 @@ import { holdName, isHoldName, type MirrorState } from '@kvstore/state-machine';
 import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
 import { fail, rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
-import { clusterOf } from '../../sinks/worker/feed.ts';
 import { commonRevisionOf } from '../worker/mirror/divergence.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';

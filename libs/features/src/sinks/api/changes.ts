@@ -9,6 +9,7 @@ import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
+  clusterOf,
   eventOf,
   type Handler,
   type OperationContext,
@@ -19,14 +20,7 @@ import type { Revision } from '@kvstore/std';
 import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
 import { regionOf } from '../../regions/api/region-worker.ts';
 import { type Cursor, cursorAfter, cursorText, isAhead, isInSnapshot } from '../worker/cursor.ts';
-import {
-  clusterOf,
-  Feed,
-  type FeedEvent,
-  type FeedRange,
-  type Page,
-  type Refusal,
-} from '../worker/feed.ts';
+import { Feed, type FeedEvent, type FeedRange, type Page, type Refusal } from '../worker/feed.ts';
 import { decodeSink, hasGap, PULL, resynced, type Sink } from '../worker/sink.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
 import { recordRead } from './last-read.ts';

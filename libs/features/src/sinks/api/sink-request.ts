@@ -1,17 +1,18 @@
 /** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
+import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
-  watchBoundOf,
+  clusterOf,
   knownNamespace,
   type OperationContext,
   refuseField,
   TimeLeft,
+  watchBoundOf,
 } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
 import { isNodeId, type Revision } from '@kvstore/std';
 import { type Cursor, parseCursor } from '../worker/cursor.ts';
-import { clusterOf, type FeedRange } from '../worker/feed.ts';
+import type { FeedRange } from '../worker/feed.ts';
 import { decodeSink, encodeSink, type Sink, sinkId } from '../worker/sink.ts';
 import { presentQuery } from './feed-access.ts';
 

@@ -15,7 +15,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
+import { failure, type Failure, FailureException, Limits, orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import type { Change, ChangesResult, MirrorState, Query, ResultOf } from '@kvstore/state-machine';
 import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
 import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
@@ -65,12 +66,6 @@ const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 /** Longer than any key. Those of etcd's API may have any byte. */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
-
-/** The first 13 digits of the cluster's id. Throws `FailureException`. */
-export function clusterOf({ clusterTag }: FeedSource): string {
-  if (clusterTag !== undefined) return clusterTag.toString(16).padStart(13, '0');
-  throw new FailureException(failure('UNAVAILABLE', 'No leader has been heard of.'));
-}
 
 export class Feed {
   readonly refusal: Refusal;

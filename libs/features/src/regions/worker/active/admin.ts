@@ -2,8 +2,8 @@
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import type { ActiveState } from '@kvstore/state-machine';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { ask, type MirrorClient, refuse } from '../mirror/store.ts';
 import { change } from './change.ts';

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import {
   type ActivePosition,
   type ActiveState,
@@ -11,7 +12,6 @@ import {
   type StoredRecord,
 } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { encodeActiveParts } from '../../apply/active/parts.ts';
 import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
 import { change } from './change.ts';

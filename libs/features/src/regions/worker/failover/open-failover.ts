@@ -2,7 +2,7 @@
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
+import { clusterOf } from '@kvstore/service';
 import { type MirrorLink, openPeer } from '../mirror/link.ts';
 import { Failover, type FailoverParts } from './failover.ts';
 import { Home } from './home.ts';

@@ -2,7 +2,8 @@
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
+import { failure, type Failure, isFailure, orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import {
   type MirrorAction,
   type MirrorState,
@@ -10,7 +11,6 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';

@@ -11,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
 import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import { clusterOf } from '@kvstore/service';
 import {
   decodeMirrorItems,
   type DefinitionId,
@@ -21,7 +22,6 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { rememberDivergence } from './divergence.ts';
 import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';

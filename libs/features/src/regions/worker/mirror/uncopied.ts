@@ -2,13 +2,13 @@
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import {
   decodeMirrorItems,
   FEATURE_LEVEL,
   type MirrorItem,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import { isForeign } from '../source/fingerprint.ts';
 import { settingItems } from '../source/settings.ts';
 import type { Peer } from './peer.ts';

@@ -12,6 +12,7 @@ import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/service';
 import {
   type FoundDefinition,
   type MirrorState,
@@ -19,7 +20,6 @@ import {
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { DEFINITION_KINDS } from '../../../apply.ts';
-import { clusterOf } from '../../../sinks/worker/feed.ts';
 import type { Sink } from '../../../sinks/worker/sink.ts';
 import { historyId, knownPeer } from '../mirror/known-peer.ts';
 import { partsOf } from '../mirror/parts.ts';
