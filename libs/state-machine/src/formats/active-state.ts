@@ -8,8 +8,8 @@
  *   position u64 stamp · u8 is within the copy · [u16+next key]
  */
 import {
-  ByteReader,
-  ByteWriter,
+  type ByteReader,
+  type ByteWriter,
   DecodeError,
   decodeUtf8,
   encodeUtf8,

@@ -7,8 +7,8 @@
  *           · u8 has a copy · [u64 not after · u16+place] · u8 staged parts · u8+upload namespace · u64 upload
  */
 import {
-  ByteReader,
-  ByteWriter,
+  type ByteReader,
+  type ByteWriter,
   DecodeError,
   decodeUtf8,
   encodeUtf8,
