@@ -20,6 +20,8 @@ const large = (bytes: number): Fields => ({
     value: 'x'.repeat(length),
   })),
   failure: [put('a')],
+  // The size includes this key, and those that the client generates vary in length.
+  idempotency_key: 'large',
 });
 /**
  * For a transaction that compares `LIMIT` bytes: how many bytes would have fitted, according to
