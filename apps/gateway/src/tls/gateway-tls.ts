@@ -178,17 +178,15 @@ function endOf({ validToMs }: Identity, nowMs: number): string | undefined {
 }
 
 /** Logs the first refusal of each cause: there may be thousands a second, and they say the same. */
-function tellRefusals(
+export function tellRefusals(
   log: EventLog,
   count: (cause: Refusal['cause']) => void,
 ): (refusal: Refusal) => void {
-  const tellers = new Map<Refusal['cause'], () => void>();
-  return ({ cause, detail, address }) => {
+  const tellers = new Map<Refusal['cause'], (line: string) => void>();
+  return ({ cause, detail, address = 'an unknown address' }) => {
     count(cause);
-    const tell =
-      tellers.get(cause) ??
-      rarely(() => log.event('warn', `a connection of ${address} was refused: ${detail}`, {}));
+    const tell = tellers.get(cause) ?? rarely((line: string) => log.event('warn', line, {}));
     tellers.set(cause, tell);
-    tell();
+    tell(`a connection from ${address} was refused: ${detail}`);
   };
 }
