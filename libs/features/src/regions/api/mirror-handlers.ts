@@ -1,6 +1,6 @@
 /** Shows and changes the role of the store, and serves its mirrors. */
 import type { MirrorPlan } from '@kvstore/api';
-import { type Failure, isFailure, orThrow } from '@kvstore/contract';
+import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
   clusterOf,
   decodeDocument,
@@ -12,7 +12,7 @@ import {
 } from '@kvstore/service';
 import { holdName, isHoldName, type MirrorState } from '@kvstore/state-machine';
 import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
-import { fail, rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
+import { rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
 import { commonRevisionOf } from '../worker/mirror/divergence.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
@@ -84,7 +84,9 @@ export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   const cluster = clusterOf(gateway.client);
   if (meant !== '' && meant !== cluster) {
-    fail('CONDITION_FAILED', `Nothing was changed: this is the cluster ${cluster}.`);
+    throw new FailureException(
+      failure('CONDITION_FAILED', `Nothing was changed: this is the cluster ${cluster}.`),
+    );
   }
   return answer(await demote(gateway.client, timeoutMs), context);
 };
@@ -114,7 +116,9 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
 
 export function linkOf(context: OperationContext): MirrorLink {
   const detail = 'This gateway knows no other region: set mirror.peer in its configuration.';
-  return regionOf(context).mirror?.link ?? fail('CONDITION_FAILED', detail);
+  const link = regionOf(context).mirror?.link;
+  if (link === undefined) throw new FailureException(failure('CONDITION_FAILED', detail));
+  return link;
 }
 
 /** The dry run of `MirrorFollow`. */
@@ -122,9 +126,11 @@ async function compare(context: OperationContext) {
   const { client, gateway, timeoutMs } = context;
   const state = orThrow(await mirrorState(client, timeoutMs));
   if (state.role !== 'demoted') {
-    fail(
-      'CONDITION_FAILED',
-      `A dry run compares a demoted store with its peer, and the role of this one is ${state.role}.`,
+    throw new FailureException(
+      failure(
+        'CONDITION_FAILED',
+        `A dry run compares a demoted store with its peer, and the role of this one is ${state.role}.`,
+      ),
     );
   }
   const differences = await differingSettings(

@@ -6,7 +6,7 @@
  */
 import type { RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { orThrow } from '@kvstore/contract';
+import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   clusterOf,
@@ -24,7 +24,7 @@ import { Feed, type FeedEvent, type FeedRange, type Page, type Refusal } from '.
 import { decodeSink, hasGap, PULL, resynced, type Sink } from '../worker/sink.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
 import { recordRead } from './last-read.ts';
-import { compacted, fail, noSink, rangeOf, SinkRequest } from './sink-request.ts';
+import { compacted, noSink, rangeOf, SinkRequest } from './sink-request.ts';
 import { gapText } from './sink-state.ts';
 
 const LIMIT_MAX = 1_000;
@@ -64,7 +64,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const more = hasMore(page, present);
   const [first] = page.events;
   const isSinkDrained = sink !== undefined && first === undefined && !more;
-  if (isSinkDrained && (await region.mirror?.follower.isReplaced())) fail('NOT_PRIMARY', MOVED);
+  if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
+    throw new FailureException(failure('NOT_PRIMARY', MOVED));
   const next = cursorText(clusterOf(client), page.next);
   const events = request.large_value && first ? [await withValue(first, context)] : page.events;
   return { changes: events, next, more };
@@ -160,9 +161,11 @@ async function pullSink(
   if (sink === undefined) return noSink(name);
   const { destination } = sink.settings;
   if (destination !== PULL) {
-    fail(
-      'INVALID_ARGUMENT',
-      `The sink ${name} is a push sink with the destination ${destination}. Only pull sinks can be read.`,
+    throw new FailureException(
+      failure(
+        'INVALID_ARGUMENT',
+        `The sink ${name} is a push sink with the destination ${destination}. Only pull sinks can be read.`,
+      ),
     );
   }
   return sink;
@@ -173,7 +176,9 @@ async function acknowledge(name: string, after: Cursor | undefined, steps: SinkR
   const { oldest, revision } = await steps.history();
   const found = await steps.update(name, steps.stored, (before) => {
     if (before.mode !== 'active') {
-      fail('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`);
+      throw new FailureException(
+        failure('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`),
+      );
     }
     const isMoved = after !== undefined && isAhead(after, before.cursor);
     const sink = isMoved ? { ...before, cursor: after } : before;

@@ -1,7 +1,7 @@
 /** Adds, shows, pauses, resumes and removes sinks. A gateway that delivers one sees the change in the store. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
-import { isFailure, orThrow } from '@kvstore/contract';
+import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
 import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
 import { type Cursor, cursorAfter } from '../worker/cursor.ts';
@@ -18,7 +18,7 @@ import {
   sinkId,
 } from '../worker/sink.ts';
 import { ownerOf } from './feed-access.ts';
-import { compacted, fail, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+import { compacted, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
 import { gapText, rollbackText, sinkDocument } from './sink-state.ts';
 import { destinationsOf } from './sink-worker.ts';
 
@@ -35,7 +35,9 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   let found = all.find((each) => each.id.name === id.name);
   if (found === undefined) {
     if (all.length >= SINKS_MAX) {
-      fail('QUOTA_EXCEEDED', `There are ${SINKS_MAX} sinks already. Remove one first.`);
+      throw new FailureException(
+        failure('QUOTA_EXCEEDED', `There are ${SINKS_MAX} sinks already. Remove one first.`),
+      );
     }
     const { after, snapshot } = settings;
     const cursor = after === '' ? cursorAfter(present) : await readableCursor(steps, after);
@@ -47,7 +49,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   }
   if (!isDeepStrictEqual(decodeSink(found).settings, settings)) {
     const detail = `There is a sink ${id.name} with other settings. Remove it first, or choose another name.`;
-    fail('CONDITION_FAILED', detail);
+    throw new FailureException(failure('CONDITION_FAILED', detail));
   }
   return answer(found, steps, context);
 };
@@ -87,7 +89,8 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
       isRolledBack: undefined,
     };
     if (after !== '') return movedTo(sink, await readableCursor(steps, after));
-    if (!resync && isPausedByRollback(before)) fail('CONDITION_FAILED', rollbackText(name));
+    if (!resync && isPausedByRollback(before))
+      throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
     const { oldest } = await steps.history();
     if (!resync && !hasGap(sink, oldest)) return sink;
     if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());

@@ -1,6 +1,6 @@
 /** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
+import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
   clusterOf,
   knownNamespace,
@@ -75,9 +75,11 @@ export class SinkRequest {
       if (isFailure(done) && done.code === 'CONDITION_FAILED') continue;
       return { ...found, body, version: orThrow(done).version };
     }
-    return fail(
-      'UNAVAILABLE',
-      `Nothing was changed: the sink ${name} kept changing concurrently. Try again.`,
+    throw new FailureException(
+      failure(
+        'UNAVAILABLE',
+        `Nothing was changed: the sink ${name} kept changing concurrently. Try again.`,
+      ),
     );
   }
 }
@@ -95,13 +97,9 @@ export function sinkName(name: string): string {
 }
 
 export function noSink(name: string): never {
-  return fail('KEY_NOT_FOUND', `There is no sink ${name}.`);
+  throw new FailureException(failure('KEY_NOT_FOUND', `There is no sink ${name}.`));
 }
 
 export function compacted(detail: string, oldest: Revision): never {
   throw new FailureException(failure('REVISION_COMPACTED', detail, { extra: { oldest } }));
-}
-
-export function fail(code: Failure['code'], detail: string): never {
-  throw new FailureException(failure(code, detail));
 }
