@@ -1,4 +1,4 @@
-/** Active-active between two gateways. `libs/state-machine/src/active` has the model of the protocol. */
+/** Active-active between two gateways. `libs/features/src/regions/apply/active` has the model of the protocol. */
 import { failure } from '@kvstore/contract';
 import { SeededRandom } from '@kvstore/std';
 import { pair, Region, until } from './pair.test-support.ts';
