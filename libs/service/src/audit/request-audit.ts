@@ -253,7 +253,9 @@ class AuditedRequest {
     const parsed = readCredentials(credentials);
     if (parsed === undefined) return { auth_method: 'unknown' };
     if (parsed.kind === 'jwt') return { auth_method: 'bearer' };
-    if (parsed.kind === 'login') return { auth_method: 'password', user: parsed.username };
+    if (parsed.kind === 'login' || parsed.kind === 'ldap-session') {
+      return { auth_method: 'password', user: parsed.username };
+    }
     const isSafeToRecord =
       parsed.kind === 'certificate' || this.#access.rules.userOf(parsed.username) !== undefined;
     return { auth_method: parsed.kind, ...(isSafeToRecord && { user: parsed.username }) };
