@@ -1,0 +1,2 @@
+/** What tests outside the feature use of it. */
+export { encodeActiveParts } from './active/parts.ts';
