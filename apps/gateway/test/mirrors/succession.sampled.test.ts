@@ -1,6 +1,6 @@
 /** Which of two primaries yields, and what the one that has yielded says about its data. */
 import { longTest } from '@kvstore/testing';
-import { pair, Region } from './pair.test-support.ts';
+import { pair, Region, until } from './pair.test-support.ts';
 
 afterEach(() => Region.closeAll());
 
@@ -140,4 +140,24 @@ test('an older disk is noticed if both histories end with the build of an index'
     expect(await writeAndIndex('later')).toBe(last);
   });
   await west.shows('detail', /older copy of its disk/);
+});
+
+test('a revision that was copied just before a forced promotion is checked against an older disk', async () => {
+  const [east, west] = await pair();
+  const writeAndCopy = async (key: string): Promise<void> => {
+    const { revision } = await east.call('PUT', `keys/${key}`, 'v');
+    await until(async () => (await west.ask({ kind: 'mirror' })).cursor === revision);
+  };
+  await writeAndCopy('shared');
+  const putDiskBack = east.client.copyDisk();
+  await writeAndCopy('forgotten');
+  let reused = 0;
+  await whileCut([west], async () => {
+    await west.mirror('promote', FORCE);
+    putDiskBack();
+    east.client.nowMs += 1_000;
+    reused = Number((await east.call('PUT', 'keys/uncopied', 'v'))['revision']);
+  });
+  await east.shows('role', /demoted/);
+  expect((await east.mirror())['lost_from']).toBeLessThanOrEqual(reused);
 });

@@ -6,6 +6,7 @@
  *   1. Steps are numbered as they are sent, and apply refuses any but the next one. So a step that is lost,
  *      late or of unknown outcome ends the turn, and nothing is applied twice or out of order.
  *   2. Two pages at most are in memory.
+ *   3. The fingerprint of a page is stored before the page is applied, so it covers the cursor at any promotion.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -64,9 +65,8 @@ export class Turn {
   #applied: number;
   #acknowledgedMs = -Infinity;
   #fingerprint = '';
-  /** As last stored, and when. */
+  /** As last stored. */
   #known: KnownPeer | undefined;
-  #knownMs = -Infinity;
 
   /** `state`: right after the claim. */
   constructor(parts: TurnParts, state: MirrorState) {
@@ -116,7 +116,6 @@ export class Turn {
             ? 'The source has compacted changes that were not copied. All keys are copied again.'
             : page.detail,
         });
-        await this.#remember(this.#known?.turn, 0);
         if (await this.#parts.moveOn()) return;
         continue;
       }
@@ -127,20 +126,18 @@ export class Turn {
       fetched = position.endsWith(END)
         ? undefined
         : this.#fetch(position, page.more ? 0 : GATHER_MS);
-      await this.#remember(page.turn, ACKNOWLEDGE_MS);
+      await this.#remember(page.turn);
       await this.#apply(page);
     }
   }
 
-  /** Stores a new turn of the source at once, and a new fingerprint if the stored one is `ageMs` old. */
-  async #remember(turn: number | undefined, ageMs: number): Promise<void> {
+  /** Stores the turn and the fingerprint of the source, if either has changed. */
+  async #remember(turn: number | undefined): Promise<void> {
     const { source: cluster, sourceLineage: lineage } = this.#state;
     const fingerprint = this.#fingerprint;
-    const isDue =
-      fingerprint !== this.#known?.fingerprint && performance.now() - this.#knownMs >= ageMs;
-    if (turn === undefined || (turn === this.#known?.turn && !isDue)) return;
+    if (turn === undefined) return;
+    if (turn === this.#known?.turn && fingerprint === this.#known.fingerprint) return;
     this.#known = { cluster, lineage, turn, fingerprint };
-    this.#knownMs = performance.now();
     await rememberPeer(this.#parts.client, this.#state, this.#known);
   }
 
