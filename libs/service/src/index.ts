@@ -86,7 +86,7 @@ export {
   TRACE_RESPONSE,
 } from './monitoring/request-monitor.ts';
 export { decodeCursor, encodeCursor, type Listing } from './operations/listings/cursor.ts';
-export { checksumOf, entryOf, storedChecksumOf, textOf } from './operations/entry.ts';
+export { checksumOf, entryOf, storedChecksumOf, decodeKey } from './operations/entry.ts';
 export {
   bytesOf,
   count,
@@ -147,7 +147,7 @@ export {
 } from './values/json-value.ts';
 export {
   type IncomingValue,
-  isApart,
+  isChunked,
   lengthOf,
   type OutgoingValue,
   sizeOf,

@@ -4,7 +4,7 @@ import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, orThrow } from '@kvstore/contract';
 import type { Calls, Codec } from './call.ts';
 import type { Protocol } from './monitoring/request-log.ts';
-import { entryOf, textOf } from './operations/entry.ts';
+import { entryOf, decodeKey } from './operations/entry.ts';
 import {
   bytesOf,
   consistencyOf,
@@ -25,7 +25,7 @@ import type {
   OutputOf,
 } from './operations/operation.ts';
 import { writtenReply } from './operations/keys/written.ts';
-import { isApart } from './values/value-parts.ts';
+import { isChunked } from './values/value-parts.ts';
 
 export function putInputOf(message: KeyWriteFields & ContentFields, principal: string): PutRequest {
   const { namespace, key, conditions, idempotencyKey } = keyWriteOf(message, principal);
@@ -99,12 +99,12 @@ const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
     async encode({ holdValue }, found, { read }, { kv, timeoutMs }) {
       const { entry, revision } = found;
       let { value } = entry;
-      if (isApart(entry) && holdValue !== undefined) {
+      if (isChunked(entry) && holdValue !== undefined) {
         const whole = orThrow(await kv.wholeValueOf(found, timeoutMs));
         holdValue(whole.release);
         value = whole.value;
       }
-      const shown = entryOf(read.namespace, textOf(read.key), entry);
+      const shown = entryOf(read.namespace, decodeKey(read.key), entry);
       return { ...shown, omitted_bytes: undefined, value, revision };
     },
   },

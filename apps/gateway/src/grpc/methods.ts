@@ -18,7 +18,7 @@ import {
   type GetInput,
   getInputOf,
   type InputOf,
-  isApart,
+  isChunked,
   type OperationContext,
   putInputOf,
   refuseField,
@@ -57,7 +57,7 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
   return calls.endpoint('grpc', name, {
     decode: decodeGet,
     encode: (call, found, input, context) =>
-      isApart(found.entry)
+      isChunked(found.entry)
         ? respondLarge(call, found, input, context)
         : call.respond(encodeFound(input.read, found)),
     fail,

@@ -16,7 +16,7 @@ import { type AccessDocument, encodeDocument } from './access-document.ts';
 import { NO_RULES, Rules } from './rules.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
-const GLANCE_MS = 1_000;
+const EVENTUAL_READ_MS = 1_000;
 const READ_MS = 2_000;
 const PAUSE_MS = 100;
 /** Any key will do: every answer carries the revision of the rules. */
@@ -87,8 +87,8 @@ export class Access implements AccessView {
    * Like `confirm`, but asks a single storage, which may lag briefly. For reports, which must work
    * without a majority and must not wake an idle consensus.
    */
-  async glance(): Promise<void> {
-    await this.#client?.get({ ...PROBE, ...EVENTUAL }, GLANCE_MS);
+  async refreshFromReplica(): Promise<void> {
+    await this.#client?.get({ ...PROBE, ...EVENTUAL }, EVENTUAL_READ_MS);
   }
 
   /** Resolves once it is known whether the store has rules, which may take until it is ready. */

@@ -395,7 +395,7 @@ export class GuardedClient implements KvClient {
 
   /**
    * Authorizes and runs a report about the cluster. It needs no majority, because it takes the
-   * rules from one storage (`Access.glance`).
+   * rules from one storage (`Access.refreshFromReplica`).
    */
   async #report<Asked, Report>(
     needsOf: NeedsOf<Asked>,
@@ -405,7 +405,7 @@ export class GuardedClient implements KvClient {
     const refusal = await this.#authorize(needsOf, asked);
     if (refusal !== undefined) return refusal;
     if (this.#caller.isOwner === true) return ask();
-    const [, report] = await Promise.all([this.#access.glance(), ask()]);
+    const [, report] = await Promise.all([this.#access.refreshFromReplica(), ask()]);
     return (await this.#authorize(needsOf, asked)) ?? report;
   }
 

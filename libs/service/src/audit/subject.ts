@@ -4,7 +4,7 @@
  */
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
-import { textOf } from '../operations/entry.ts';
+import { decodeKey } from '../operations/entry.ts';
 import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
 
 export interface Subject {
@@ -82,7 +82,7 @@ export function subjectOf(operation: string, input: object): Subject {
 }
 
 function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Subject {
-  return { namespace, keys: [textOf(key)] };
+  return { namespace, keys: [decodeKey(key)] };
 }
 
 /** The subject of an administrative operation. */

@@ -306,7 +306,7 @@ export class Identities {
    * not be sent to the directory.
    */
   async #isUnknown(username: string): Promise<boolean> {
-    if (!this.#access.rules.hasNameLike(username)) await this.#access.glance();
+    if (!this.#access.rules.hasNameLike(username)) await this.#access.refreshFromReplica();
     return !this.#access.rules.hasNameLike(username);
   }
 

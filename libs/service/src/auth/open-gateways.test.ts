@@ -11,7 +11,7 @@ const open = (gateway: string, ageMs = 0) => ({ gateway, isProtected: false, age
 
 function monitorOf(reports: readonly ReportedProtection[], stored = NO_RULES) {
   const cluster = { reports };
-  const access = { rules: NO_RULES, glance: async () => void (access.rules = stored) };
+  const access = { rules: NO_RULES, refreshFromReplica: async () => void (access.rules = stored) };
   const monitor = new OpenGateways({
     own: guarded('a'),
     access,

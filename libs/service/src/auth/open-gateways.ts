@@ -21,7 +21,7 @@ export type ExchangeProtection = (
 interface Parts {
   readonly own: Protection;
   readonly exchange: ExchangeProtection;
-  readonly access: Pick<Access, 'glance' | 'rules'>;
+  readonly access: Pick<Access, 'refreshFromReplica' | 'rules'>;
   readonly log: EventLog;
   readonly health: HealthRegistry;
   readonly metrics: MetricRegistry;
@@ -70,7 +70,7 @@ export class OpenGateways {
     if (reports.length === 0) return this.#names;
     const open = openAmong(reports);
     // Why: an idle gateway has not heard of the first user yet.
-    if (open.length > 0 && !access.rules.hasUsers) await access.glance();
+    if (open.length > 0 && !access.rules.hasUsers) await access.refreshFromReplica();
     this.#record(access.rules.hasUsers ? [] : open);
     return this.#names;
   }

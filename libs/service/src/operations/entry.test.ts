@@ -13,7 +13,7 @@ import { crc32c } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
 import fc from 'fast-check';
 import { randomRecord, randomText } from './entry.test-support.ts';
-import { checksumOf, entryOf, textOf, textsOf } from './entry.ts';
+import { checksumOf, entryOf, decodeKey, decodeKeys } from './entry.ts';
 
 test('encoding an entry from its record gives the same bytes as the general codecs', async () => {
   const schema = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
@@ -48,8 +48,8 @@ test('decoding keys together gives the same strings as decoding each', () => {
     fc.property(fc.array(key), fc.array(fc.string()), (any, ascii) => {
       for (const keys of [any, ascii]) {
         const bytes = keys.map((each) => new TextEncoder().encode(each));
-        expect(textsOf(bytes)).toEqual(keys);
-        expect(bytes.map(textOf)).toEqual(keys);
+        expect(decodeKeys(bytes)).toEqual(keys);
+        expect(bytes.map(decodeKey)).toEqual(keys);
       }
     }),
   );

@@ -62,12 +62,12 @@ export function tagsOf({ tags }: KvEntry): Readonly<Record<string, string>> {
 }
 
 /** Only the etcd port writes keys that are not UTF-8. Their invalid bytes become U+FFFD. */
-export function textOf(key: Uint8Array): string {
+export function decodeKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('utf8');
 }
 
-/** As `textOf` for each key. Converts all of them at once, which takes a fraction of the time. */
-export function textsOf(keys: readonly Uint8Array[]): readonly string[] {
+/** As `decodeKey` for each key. Converts all of them at once, which takes a fraction of the time. */
+export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
   let length = 0;
   for (const key of keys) length += key.length;
   const joined = Buffer.allocUnsafe(length);
@@ -81,7 +81,7 @@ export function textsOf(keys: readonly Uint8Array[]): readonly string[] {
     }
   }
   // Why: beyond ASCII, a text has fewer characters than bytes.
-  if (units >= 0x80) return keys.map(textOf);
+  if (units >= 0x80) return keys.map(decodeKey);
   const text = joined.toString('latin1');
   let end = 0;
   return keys.map((key) => text.slice(end, (end += key.length)));

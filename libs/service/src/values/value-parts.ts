@@ -35,7 +35,7 @@ export interface WholeValue {
 export type WholeResult = WholeValue | Failure;
 
 /** Whether the value is stored in chunks outside the entry. `KvApi.valueOf` reads those. */
-export function isApart({ chunks }: KvEntry): boolean {
+export function isChunked({ chunks }: KvEntry): boolean {
   return chunks !== undefined;
 }
 

@@ -25,7 +25,7 @@ import { Slots } from './slots.ts';
 import { type PutAttributes, type Steps, upload, type Uploading } from './upload.ts';
 import {
   type IncomingValue,
-  isApart,
+  isChunked,
   type OutgoingValue,
   sizeOf,
   type WholeResult,
@@ -192,7 +192,7 @@ export class Values {
 
   /** The value in one piece, for protocols that need it. */
   async whole(entry: KvEntry, timeoutMs: number): Promise<WholeResult> {
-    if (!isApart(entry)) return { kind: 'whole', value: entry.value, release: () => undefined };
+    if (!isChunked(entry)) return { kind: 'whole', value: entry.value, release: () => undefined };
     const bytes = sizeOf(entry);
     if (this.#wholeBytes + bytes > WHOLE_BYTES_MAX) return tooMany('large values are in memory');
     this.#wholeBytes += bytes;

@@ -13,7 +13,7 @@ import {
 import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { entryOf, tagsOf, textOf } from '../operations/entry.ts';
+import { entryOf, tagsOf, decodeKey } from '../operations/entry.ts';
 
 const { reply } = streamOf('Watch');
 
@@ -28,7 +28,7 @@ export function eventsOf(
 }
 
 export function eventOf({ namespace, key, record }: Change, before?: KvEntry): Draft<ShownChange> {
-  const name = textOf(key);
+  const name = decodeKey(key);
   const previous = before && entryOf(namespace, name, before);
   const { modRevision } = record;
   if (record.kind === 'tombstone') {

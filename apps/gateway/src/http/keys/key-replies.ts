@@ -15,7 +15,7 @@ import {
   type Found,
   type OutgoingValue,
   storedChecksumOf,
-  textOf,
+  decodeKey,
 } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
@@ -43,7 +43,7 @@ export interface KeyName {
 }
 
 export function answerPut(exchange: KeyExchange, done: PutOutcome, name: KeyName): void {
-  const key = textOf(name.key);
+  const key = decodeKey(name.key);
   const expires = done.expiresAt === undefined ? '' : `,"expires_at":"${isoTime(done.expiresAt)}"`;
   const body =
     `{"key":${JSON.stringify(key)},"namespace":"${name.namespace}","version":${done.version},` +
@@ -94,7 +94,7 @@ export function answerCodedValue(exchange: KeyExchange, found: Found): void {
 }
 
 export function answerEntry(exchange: KeyExchange, name: KeyName, found: Found): void {
-  const entry = entryOf(name.namespace, textOf(name.key), found.entry);
+  const entry = entryOf(name.namespace, decodeKey(name.key), found.entry);
   const body = Buffer.from(encodeJson(ENTRY, entry));
   exchange.respond(200, entryLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined), body);
 }

@@ -11,7 +11,7 @@ import {
   type Endpoint,
   type Found,
   type GetInput,
-  isApart,
+  isChunked,
   lengthOf,
   type OperationContext,
   type PutInput,
@@ -197,7 +197,7 @@ function encodeGet(
   }
   if (verdict === 'not-modified') return answerNotModified(exchange, found);
   if (isEntryView) return answerEntry(exchange, read, found);
-  if (isApart(entry)) return answerLarge(exchange, found, context);
+  if (isChunked(entry)) return answerLarge(exchange, found, context);
   if (entry.contentEncoding === undefined) return answerValue(exchange, found);
   return answerCoded(exchange, found, entry);
 }

@@ -17,7 +17,7 @@ import {
   readStoredJson,
   Scan,
   Statistics,
-  textOf,
+  decodeKey,
   type Unreadable,
   valueAt,
   writePoint,
@@ -79,7 +79,7 @@ class Totals {
     if (reason === undefined) return;
     const skipped = this.#skipped.get(reason);
     if (skipped !== undefined) skipped.keys += 1;
-    else this.#skipped.set(reason, { reason, keys: 1, first_key: textOf(item.key) });
+    else this.#skipped.set(reason, { reason, keys: 1, first_key: decodeKey(item.key) });
   }
 
   reply(): ReplyOf<'Aggregate'> {

@@ -7,7 +7,7 @@
  *
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
-import { type KeyAccesses, type KeyMonitor, type SampledKeys, textOf } from '@kvstore/service';
+import { type KeyAccesses, type KeyMonitor, type SampledKeys, decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
 
 interface Window {
@@ -78,7 +78,7 @@ export class KeySampler implements KeyMonitor {
 
   #sample(namespace: string, bytes: Uint8Array, kind: 'reads' | 'writes'): void {
     const window = this.#rotate(this.#nowMs());
-    const key = textOf(bytes);
+    const key = decodeKey(bytes);
     const id = `${namespace}/${key}`;
     let accesses = window.keys.get(id);
     if (accesses === undefined) {

@@ -15,7 +15,7 @@ import {
   pointOf,
   readPoint,
   Scan,
-  textOf,
+  decodeKey,
   writePoint,
 } from '@kvstore/service';
 import type { ReadPoint, UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
@@ -127,7 +127,7 @@ class LargestGroups {
     this.totalKeys += keys;
     this.totalBytes += bytes;
     if (bytes <= this.#thresholdBytes) return;
-    this.#groups.push({ name: textOf(name), keys, bytes });
+    this.#groups.push({ name: decodeKey(name), keys, bytes });
     if (this.#groups.length < 2 * this.#limit) return;
     this.#groups = this.sorted();
     this.#thresholdBytes = this.#groups.at(-1)?.bytes ?? 0;

@@ -1,6 +1,6 @@
 /** What the audit log says about a request of etcd's API: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
-import { KEYS_MAX, type Subject, textOf } from '@kvstore/service';
+import { KEYS_MAX, type Subject, decodeKey } from '@kvstore/service';
 
 type Message = Readonly<Record<string, unknown>>;
 
@@ -86,5 +86,5 @@ function shown(value: unknown): unknown {
 
 /** Truncates the key, because invalid requests are audited too. */
 function shortText(key: Uint8Array): string {
-  return textOf(key.subarray(0, Limits.keyBytesMax));
+  return decodeKey(key.subarray(0, Limits.keyBytesMax));
 }

@@ -9,7 +9,7 @@ import {
   knownNamespace,
   type OperationContext,
   refuseField,
-  textOf,
+  decodeKey,
   TimeLeft,
 } from '@kvstore/service';
 import {
@@ -145,7 +145,7 @@ async function describeIndex(
   const index = {
     namespace,
     name,
-    prefix: textOf(spec.prefix),
+    prefix: decodeKey(spec.prefix),
     fields: spec.fields.map(fieldText),
     unique: spec.isUnique,
     state: phase,
@@ -164,7 +164,7 @@ async function describeIndex(
 function describeFailedBuild({ key, otherKey, problem }: IndexState, mayReadKeys: boolean): string {
   const quotedKeys = [otherKey, key]
     .filter(({ length }) => length > 0)
-    .map((each) => JSON.stringify(textOf(each)));
+    .map((each) => JSON.stringify(decodeKey(each)));
   const where = mayReadKeys ? quotedKeys.join(' and ') : 'keys that you may not read';
   const hint = problem.includes('has the type array')
     ? ' A field such as each:/labels indexes the elements of an array.'

@@ -1,6 +1,6 @@
 /** Why a value is refused, and the values that are refused without being read. */
 import { failure, type Failure, Limits } from '@kvstore/contract';
-import { textOf } from '@kvstore/service';
+import { decodeKey } from '@kvstore/service';
 import { shortName } from '../worker/json.ts';
 import type { Mismatch } from '../worker/task.ts';
 import type { CurrentSchema } from './stored-schema.ts';
@@ -30,7 +30,7 @@ export function violationOf(
   { prefix, version }: Pick<CurrentSchema, 'prefix' | 'version'>,
   mismatch: Mismatch,
 ): Violation {
-  return { key: textOf(key), prefix, version, ...mismatch };
+  return { key: decodeKey(key), prefix, version, ...mismatch };
 }
 
 export function violationFailure({ key, prefix, version, pointer, detail }: Violation): Failure {

@@ -6,7 +6,7 @@
  *   1. Writes are sent in the order in which they came, except that a slow one steps aside.
  *   2. Writes of the same key are always sent in that order.
  */
-import { textOf } from '@kvstore/service';
+import { decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
 
 /** The result of a validation, or `later` if it is slow. */
@@ -69,7 +69,7 @@ function signal(): { readonly passed: Promise<void>; readonly pass: () => void }
 }
 
 function keysOf(request: WriteRequest): readonly string[] {
-  if (request.kind !== 'transaction') return ['key' in request ? textOf(request.key) : ANY_KEY];
+  if (request.kind !== 'transaction') return ['key' in request ? decodeKey(request.key) : ANY_KEY];
   const { compares, success, failure } = request;
-  return [...compares, ...success, ...failure].map(({ key }) => textOf(key));
+  return [...compares, ...success, ...failure].map(({ key }) => decodeKey(key));
 }

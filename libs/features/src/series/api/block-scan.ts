@@ -1,5 +1,5 @@
 /** Reads the blocks of a series from the store. All queries of one scan show one revision. */
-import { bytesOf, type Scan, textOf } from '@kvstore/service';
+import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
   RangeItems,
   type RangeQuery,
@@ -94,7 +94,7 @@ export class BlockScan {
 
 /** Throws `FailureException` unless key and value belong together. */
 function blockOf(prefix: string, item: RangeItems): StoredBlock {
-  const key = textOf(item.key);
+  const key = decodeKey(item.key);
   const record = item.record as NonNullable<RangeItems['record']>;
   // Why a copy: a view would keep the whole slice in memory.
   const value = new Uint8Array(record.value);

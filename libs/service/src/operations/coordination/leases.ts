@@ -4,7 +4,7 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
 import { leaseNotFound } from '../../kv/rejection.ts';
-import { textsOf } from '../entry.ts';
+import { decodeKeys } from '../entry.ts';
 import { knownNamespace, refuseField } from '../fields.ts';
 import type { Handlers } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
@@ -47,7 +47,7 @@ export const leaseHandlers = {
         from,
       });
       if (found === undefined) return leaseNotFound(run.revision ?? 0);
-      keys.push(...textsOf(found.keys));
+      keys.push(...decodeKeys(found.keys));
       if (found.next === undefined) {
         const { ttlMs, endsAt: expiresAt } = found;
         return { ...leasedReply({ lease, ttlMs, expiresAt }), keys, revision: run.revision };

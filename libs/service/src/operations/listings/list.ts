@@ -4,7 +4,7 @@ import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
-import { textsOf } from '../entry.ts';
+import { decodeKeys } from '../entry.ts';
 import {
   bytesOf,
   knownNamespace,
@@ -88,7 +88,7 @@ async function pageOf(
   return new ListPage(query.namespace, parts, {
     next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),
     revision: at.revision,
-    prefixes: query.delimiter && textsOf(parts.flatMap(({ prefixes }) => prefixes)),
+    prefixes: query.delimiter && decodeKeys(parts.flatMap(({ prefixes }) => prefixes)),
   });
 }
 

@@ -1,5 +1,5 @@
 /** Reads the nodes that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
-import { textOf } from '@kvstore/service';
+import { decodeKey } from '@kvstore/service';
 import { type IndexField, JsonScanner, type ValueRecord } from '@kvstore/state-machine';
 import { ArrayElements } from '../../apply/array-elements.ts';
 import { TermReader } from '../../apply/terms.ts';
@@ -42,12 +42,12 @@ export class EdgeReader {
   /** `termsOf` has accepted the edge, so all its elements are valid. */
   #targetsIn(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
     const array = this.#memberOf(edge);
-    const text = textOf(array);
+    const text = decodeKey(array);
     if (!text.startsWith('[')) return this.#missing;
     const values = elements.valuesOf(array) as Uint8Array[];
     if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missing;
     return values
-      .map((value) => textOf(value))
+      .map((value) => decodeKey(value))
       .filter((json) => json !== 'null')
       .map((json) => this.nodeNamed(idIn(json)) as NodeName);
   }
@@ -55,7 +55,7 @@ export class EdgeReader {
   #idOf(edge: ValueRecord): string {
     const { type, path } = this.#field;
     if (type === 'tag') return edge.tags.find(({ name }) => name === path)?.value as string;
-    return idIn(textOf(this.#memberOf(edge)));
+    return idIn(decodeKey(this.#memberOf(edge)));
   }
 
   /** The JSON of the field. It is empty if the edge has none. */

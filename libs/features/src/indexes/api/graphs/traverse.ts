@@ -11,7 +11,7 @@ import {
   readOptionsOf,
   refuseField,
   revisionOf,
-  textOf,
+  decodeKey,
 } from '@kvstore/service';
 import type { IndexField, IndexQuery, RangeResult, ValueRecord } from '@kvstore/state-machine';
 import { fieldText, invalidIndexSpec, parseField } from '../../apply/index-definition.ts';
@@ -51,11 +51,11 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
       const targets = reader.targetsOf(record as ValueRecord);
       edges += 1;
       if (typeof targets !== 'string') {
-        for (const { identity, id } of targets) yield { identity, id, key: () => textOf(key) };
+        for (const { identity, id } of targets) yield { identity, id, key: () => decodeKey(key) };
         continue;
       }
       skipped += 1;
-      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(textOf(key))}: ${targets}.`;
+      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
     }
   }
 
