@@ -5,13 +5,12 @@ import { needsOfWrite, type OperationContext, rejection } from '@kvstore/service
 import { LEASE_IMPORT_LEVEL, REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { Quota } from '../../quotas/apply/index.ts';
+import { REVISIONS_APART } from '../../regions/apply/generations.ts';
 import { historyOf } from './kv/history.ts';
 import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 
-/** A standby starts its own revisions at a multiple of this above its primary's revision. */
-const GENERATION = 2 ** 44;
 const STORE_IN_USE = failure(
   'CONDITION_FAILED',
   "The store is in use. Raising its revision above etcd's drops the history of all namespaces, pauses sinks, and makes mirrors copy all keys again. Add --drop-history to accept that, or import into a new store.",
@@ -98,7 +97,8 @@ function quotaRefusal(
  * Only a jump into another generation stops them: a standby's own revisions must stay above its primary's.
  */
 function jumpTo(revision: Revision, present: Revision) {
-  const isSameGeneration = Math.floor(revision / GENERATION) === Math.floor(present / GENERATION);
+  const isSameGeneration =
+    Math.floor(revision / REVISIONS_APART) === Math.floor(present / REVISIONS_APART);
   return isSameGeneration
     ? ({ kind: 'mirror-control', action: { kind: 'advance', base: revision } } as const)
     : ({ kind: 'skip-ahead', revision, idBase: 0 } as const);

@@ -1,7 +1,8 @@
 /** The role of a store as the API shows it. It is derived from what is stored, so every gateway says the same. */
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
-import { isIncomplete, REVISIONS_APART } from './roles.ts';
+import { REVISIONS_APART } from '../../apply/generations.ts';
+import { isIncomplete } from './roles.ts';
 import type { Status } from './status.ts';
 
 /** `shared`: the last revision that both regions are known to have, for a store that was demoted or promoted by force. */

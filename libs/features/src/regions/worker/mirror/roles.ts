@@ -11,6 +11,7 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
+import { REVISIONS_APART } from '../../apply/generations.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
@@ -30,9 +31,6 @@ export interface FollowOptions {
   readonly ifReplaces?: string;
   readonly signal?: AbortSignal;
 }
-
-/** A mirror begins at the next multiple above its source, which the source never reaches. */
-export const REVISIONS_APART = 2 ** 44;
 
 export const INCOMPLETE = failure(
   'CONDITION_FAILED',
