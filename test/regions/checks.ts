@@ -29,7 +29,10 @@ export async function checkHealth({ region }: Site): Promise<void> {
     const [status, check] = await region.readiness();
     if (role === 'edge') return status === (syncedAt > 0 ? 200 : 503);
     expect(status).toBe(200);
-    if (role === 'standby') return (check === 'ok') === (copy === undefined && syncedAt > 0);
+    if (role === 'standby') {
+      const isComplete = copy === undefined && syncedAt > 0;
+      return isComplete ? check === 'ok' : String(check).includes('no complete copy');
+    }
     const etcd = await fetch(`http://127.0.0.1:${region.harness.gateway.etcdPort}/health`);
     await etcd.text();
     const hasRival = String((await region.mirror())['detail']).includes('primary too');

@@ -229,6 +229,11 @@ export class StandbyModel implements Model {
     if ('code' in (await site.region.mirror('follow', { discard: true }))) return;
     site.knows = undefined;
     site.isUnique = false;
+    // Without a cut, the first copy would be complete before the health is checked.
+    const wasLinked = this.#isLinked;
+    this.#link(false);
+    await checkHealth(site);
+    this.#link(wasLinked);
   }
 
   async #force(site: Site): Promise<void> {
