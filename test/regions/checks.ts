@@ -1,5 +1,6 @@
 /** The invariants of `StandbyModel` that concern one store. Nothing is written while they are checked. */
 import { until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { REVISIONS_APART } from '@kvstore/features/regions/apply';
 import type { Site } from './site.ts';
 
 /** The regions reach each other. */
@@ -49,8 +50,14 @@ export async function checkExport(demoted: Site, other: Site): Promise<void> {
   expect(await demoted.changesAfter(changedRevision)).toEqual([]);
   const from = (await region.mirror())['lost_from'] as number | undefined;
   const { oldest } = await region.ask({ kind: 'retention' });
-  if (demoted.wasReinstated && from !== undefined && from <= oldest) {
-    return expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the present keys');
+  // A standby of a reinstated region may have to advance past it after a switch, which drops its history too.
+  const hasAdvanced =
+    (demoted.wasReinstated || other.wasReinstated) && oldest % REVISIONS_APART === 1;
+  if (hasAdvanced && from !== undefined && from <= oldest) {
+    await expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the present keys');
+    // The remedy of that message works.
+    await demoted.exported(oldest + 1);
+    return;
   }
   await other.recordValues();
   const saved = new Set([
