@@ -21,7 +21,7 @@ export async function benchCompare(args: readonly string[]): Promise<unknown> {
     'head-env': { type: 'string', multiple: true },
     'base-env': { type: 'string', multiple: true },
   });
-  const options = readPairOptions(given);
+  const options = { ...readPairOptions(given), callCounts: !given['no-counts'] };
   const { layout, atFollower } = options;
   const teardown = new Teardown();
   try {

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load } from './load/load.ts';
 import { checkSample, prefill } from './load/prefill.ts';
 import { type Work, workLoad, type WorkLoad } from './load/works.ts';
+import { type CallCounts, countCalls } from './measure/call-counts.ts';
 import {
   count,
   type Counts,
@@ -23,6 +24,8 @@ import type { Teardown } from './teardown.ts';
 const ONE_CLIENT_SECONDS_MAX = 4;
 /** Of the runs after the rounds: for latencies, and for counts. */
 const EXTRA_SECONDS = 1;
+/** Longer than the other extra runs, because unoptimized code answers fewer requests. */
+const CALL_COUNT_SECONDS = 3;
 const IDLE_MS = 1_000;
 
 export interface PairsOptions {
@@ -35,6 +38,8 @@ export interface PairsOptions {
   readonly clientsFactor: number;
   /** Also counts system calls and allocated bytes. */
   readonly counts: boolean;
+  /** Also counts functions and their calls. */
+  readonly callCounts?: boolean;
 }
 
 export interface SystemRun {
@@ -54,6 +59,7 @@ export interface WorkResult {
   /** Where the generator cannot measure latencies at full speed. */
   latencyRun?: Measurement;
   counts?: Counts;
+  callCounts?: CallCounts | undefined;
 }
 
 /** The teardown ends what it starts. Rejects when a system fails; single failed requests are counted. */
@@ -101,6 +107,13 @@ export async function runPairs(
       const result = of(side, work);
       if (result.latencies) result.latencyRun = await run(side, result.latencies, EXTRA_SECONDS);
       if (options.counts) result.counts = await count(side.system, result.load, EXTRA_SECONDS);
+    }
+  }
+  // Why last: it leaves the systems without their optimized code.
+  for (const work of options.callCounts === true ? works : []) {
+    for (const side of sides) {
+      const result = of(side, work);
+      result.callCounts = await countCalls(side.system, result.load, CALL_COUNT_SECONDS);
     }
   }
   await together(({ system }) => checkSample(system, operations));

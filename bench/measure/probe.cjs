@@ -3,31 +3,63 @@
  * JavaScript because stripping types would load a compiler into each of them.
  *
  * Each thread listens on a socket named `TID.PROGRAM` in `BENCH_PROBE_DIR`, and does nothing until
- * someone connects. It then greets, and when the other side ends, it answers how many bytes it has
- * allocated on its heap in between. `probes.ts` is the other side.
+ * someone connects and names a counter. It starts that counter and greets. When the other side ends,
+ * it answers with the count in JSON. `probes.ts` is the other side.
  */
 const { readlinkSync, rmSync } = require('node:fs');
 const { createServer } = require('node:net');
 const paths = require('node:path');
 
 /** @param {import('node:net').Socket} socket */
-function countAllocations(socket) {
+function serve(socket) {
+  socket.once('data', (name) => {
+    const stop = String(name) === 'calls' ? countCalls() : countAllocations();
+    const answer = () => {
+      socket.off('end', answer).off('close', answer);
+      socket.end(JSON.stringify(stop()));
+    };
+    socket.on('end', answer).on('close', answer).write(' ');
+  });
+  socket.on('error', () => socket.destroy());
+}
+
+/** Counts the calls of each function that runs. V8 discards its optimized code for that. */
+function countCalls() {
+  const { Session } = require('node:inspector');
+  const session = new Session();
+  session.connect();
+  session.post('Profiler.enable');
+  session.post('Profiler.startPreciseCoverage', { callCount: true });
+  return () => {
+    /** @type {number[]} */
+    let calls = [];
+    // A session of the same thread answers before `post` returns.
+    session.post('Profiler.takePreciseCoverage', (error, coverage) => {
+      if (error) throw error;
+      const functions = coverage.result.flatMap((script) => script.functions);
+      calls = functions.map(({ ranges }) => ranges[0]?.count ?? 0).filter((count) => count > 0);
+    });
+    session.disconnect();
+    return calls;
+  };
+}
+
+/** Counts the bytes that are allocated on the heap. */
+function countAllocations() {
   const { GCProfiler, getHeapSpaceStatistics } = require('node:v8');
   const usedNow = () => getHeapSpaceStatistics().map((space) => space.space_used_size);
   const profiler = new GCProfiler();
   profiler.start();
   let used = usedNow();
-  socket.write(' ');
-  socket.on('error', () => profiler.stop());
-  socket.resume().on('end', () => {
+  return () => {
     const last = usedNow();
     let bytes = 0;
     for (const { beforeGC, afterGC } of profiler.stop().statistics) {
       bytes += growth(used, usedAt(beforeGC));
       used = usedAt(afterGC);
     }
-    socket.end(String(bytes + growth(used, last)));
-  });
+    return bytes + growth(used, last);
+  };
 }
 
 /** @param {import('node:v8').GCProfilerResult['statistics'][number]['afterGC']} moment */
@@ -52,5 +84,5 @@ setImmediate(() => {
   const path = paths.join(process.env['BENCH_PROBE_DIR'] ?? '', `${tid}.${program}`);
   // A process that re-executes itself keeps its id.
   rmSync(path, { force: true });
-  createServer({ allowHalfOpen: true }, countAllocations).listen(path).unref();
+  createServer({ allowHalfOpen: true }, serve).listen(path).unref();
 }).unref();

@@ -1,11 +1,13 @@
-/** What the probe in each JavaScript thread of a system tells (`probe.cjs`): its name, and what it allocates. */
+/** What the probe in each JavaScript thread of a system tells (`probe.cjs`): its name, allocations and calls. */
 import { once } from 'node:events';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import type { ByThread, StopCounting } from './threads.ts';
+import type { StopCounting } from './threads.ts';
 
 const ANSWER_TIMEOUT_MS = 10_000;
+
+type Counter = 'allocations' | 'calls';
 
 export class Probes {
   readonly #directory: string;
@@ -28,14 +30,33 @@ export class Probes {
   }
 
   /** Bytes on the JavaScript heaps of these threads; the contents of buffers are outside. */
-  async countAllocations(tids: ReadonlySet<number>): Promise<StopCounting> {
-    const probed = [...this.programs()].filter(([tid]) => tids.has(tid));
-    const stops = await Promise.all(probed.map(([tid, program]) => this.#count(tid, program)));
-    return async (): Promise<ByThread> => new Map(await Promise.all(stops.map((stop) => stop())));
+  countAllocations(tids: ReadonlySet<number>): Promise<StopCounting> {
+    return this.#countAll<number>('allocations', tids);
   }
 
-  async #count(tid: number, program: string): Promise<() => Promise<[number, number]>> {
+  /** For each thread, the number of calls of every function that ran. The threads lose their optimized code. */
+  countCalls(tids: ReadonlySet<number>): Promise<() => Promise<ReadonlyMap<number, number[]>>> {
+    return this.#countAll<number[]>('calls', tids);
+  }
+
+  async #countAll<Count>(
+    counter: Counter,
+    tids: ReadonlySet<number>,
+  ): Promise<() => Promise<Map<number, Count>>> {
+    const probed = [...this.programs()].filter(([tid]) => tids.has(tid));
+    const stops = await Promise.all(
+      probed.map(([tid, program]) => this.#count<Count>(counter, tid, program)),
+    );
+    return async () => new Map(await Promise.all(stops.map((stop) => stop())));
+  }
+
+  async #count<Count>(
+    counter: Counter,
+    tid: number,
+    program: string,
+  ): Promise<() => Promise<[number, Count]>> {
     const socket = connect(join(this.#directory, `${tid}.${program}`));
+    socket.write(counter);
     const next = (event: string) =>
       once(socket, event, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
     let answer = '';
@@ -44,7 +65,7 @@ export class Probes {
     return async () => {
       socket.end();
       await next('close');
-      return [tid, Number(answer)];
+      return [tid, JSON.parse(answer) as Count];
     };
   }
 }

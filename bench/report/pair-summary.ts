@@ -1,5 +1,6 @@
 /** The rounds of one work, made into one row: medians of each side, and the ratio pair by pair. */
 import type { Work } from '../load/works.ts';
+import type { CallCounts } from '../measure/call-counts.ts';
 import type { Measurement } from '../measure/measurement.ts';
 import { median, medianPercentiles, type Percentiles, round, sum } from '../measure/statistics.ts';
 import { type Breakdown, medianBreakdown, totalOf } from '../measure/threads.ts';
@@ -31,7 +32,7 @@ export interface Side {
 }
 
 /** undefined: not counted. */
-export interface ThreadFigures {
+export interface ThreadFigures extends Partial<CallCounts> {
   readonly cpuMicros: Breakdown;
   readonly wakeUps: Breakdown;
   readonly systemCalls: Breakdown | undefined;
@@ -65,7 +66,7 @@ export function ratioOf(above: readonly number[], below: readonly number[]): Rat
   return { median: round(median(pairs)), min: Math.min(...pairs), max: Math.max(...pairs), pairs };
 }
 
-function sideOf({ rounds, latencyRun, counts }: WorkResult): Side {
+function sideOf({ rounds, latencyRun, counts, callCounts }: WorkResult): Side {
   const middle = (of: (one: Measurement) => number, decimals?: number): number =>
     round(median(rounds.map(of)), decimals);
   const all = latencyRun === undefined ? rounds : [...rounds, latencyRun];
@@ -80,6 +81,7 @@ function sideOf({ rounds, latencyRun, counts }: WorkResult): Side {
       wakeUps: medianBreakdown(rounds.map(({ wakeUps }) => wakeUps)),
       systemCalls: counts?.systemCalls,
       allocatedBytes: counts?.allocatedBytes,
+      ...callCounts,
     },
     afterwardsCpuMicros: middle(({ afterwardsCpuMicros }) => afterwardsCpuMicros),
     restAfterMs: rounds.map(({ restAfterMs }) =>

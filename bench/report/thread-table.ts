@@ -8,6 +8,8 @@ const COLUMNS = [
   { title: 'wake-ups', field: 'wakeUps', decimals: 2 },
   { title: 'system calls', field: 'systemCalls', decimals: 2 },
   { title: 'bytes allocated', field: 'allocatedBytes', decimals: 0 },
+  { title: 'functions', field: 'functions', decimals: 0 },
+  { title: 'calls', field: 'calls', decimals: 0 },
 ] as const satisfies readonly { field: keyof ThreadFigures; [other: string]: unknown }[];
 
 /** A thread with less of its system's CPU gets no line; `all` includes it. */
@@ -15,9 +17,10 @@ const SHARE_MIN = 0.002;
 
 export function printThreads({ work, sides }: Row): void {
   const systems = [...sides.values()].map(({ byThread }) => byThread);
+  const columns = COLUMNS.filter(({ field }) => systems.some((figures) => field in figures));
   const line = (label: string, of: (shares: readonly Share[]) => number | undefined) => [
     label,
-    ...COLUMNS.map(({ field, decimals }) =>
+    ...columns.map(({ field, decimals }) =>
       systems.map((figures) => cell(figures[field] && of(figures[field]), decimals)).join(' / '),
     ),
   ];
@@ -30,7 +33,7 @@ export function printThreads({ work, sides }: Row): void {
   printTable(
     [
       `${work.name}, per request: ${[...sides.keys()].join(' / ')}`,
-      ...COLUMNS.map(({ title }) => title),
+      ...columns.map(({ title }) => title),
     ],
     [...lines, line('all processes', totalOf)],
   );
