@@ -91,6 +91,7 @@ export async function serveConsensus(
           group: GROUP,
           node: name,
           secret,
+          localTag: connection.localTag,
           tls: nats.tls,
           lanes,
           plainLinks,

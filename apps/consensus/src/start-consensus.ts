@@ -1,6 +1,13 @@
 /** Starts the consensus service in a process of its own: a Nest microservice over NATS. */
+import { newLocalTag } from '@kvstore/contract';
 import { ControlTransport, ServiceApp } from '@kvstore/nest-kit';
-import { joinCluster, nodeIdOf, serveMetrics, type ServiceStart } from '@kvstore/process';
+import {
+  joinCluster,
+  nodeIdOf,
+  serveMetrics,
+  type ServiceStart,
+  signingLanes,
+} from '@kvstore/process';
 import { ConsensusModule } from './consensus.module.ts';
 import { serveConsensus } from './serve-consensus.ts';
 
@@ -13,10 +20,12 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   }
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
+  // With links, a frame is signed only once it is known to leave over NATS.
+  const localTag = config.linkPort === undefined ? undefined : newLocalTag();
   await serveConsensus(start, {
-    connection,
+    connection: { ...connection, localTag },
     nats: connection.lanes,
-    lanes: connection.lanes,
+    lanes: localTag === undefined ? connection.lanes : signingLanes(connection, localTag),
     serveControl: (control, options) =>
       ServiceApp.start(
         ConsensusModule.register(() => control),

@@ -5,9 +5,9 @@
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
-import { JoinedBus, MemoryBus, PortServer, SigningBus } from '@kvstore/bus';
+import { JoinedBus, MemoryBus, PortServer } from '@kvstore/bus';
 import { type ConsensusControl, serveConsensus } from '@kvstore/consensus';
-import { frameSigner, type Lanes, LeaseBoard } from '@kvstore/contract';
+import { type Lanes, LeaseBoard } from '@kvstore/contract';
 import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
 import { ControlServer, type ControlServerOptions } from '@kvstore/nest-kit';
@@ -42,16 +42,12 @@ await runMain(async () => {
   const onStatus = (): void => {
     for (const each of servers) each.publishStatus();
   };
-  const { connection, nats, follow, known, moved } = await joinNodes(start, {
+  const { connection, lanes, nats, follow, known, moved } = await joinNodes(start, {
     group: GROUP,
+    localTag,
     onStatus,
   });
   const { subjects, metrics } = connection;
-  const sign = frameSigner(connection.secret, localTag);
-  const lanes = {
-    data: new SigningBus(connection.lanes.data, sign),
-    control: new SigningBus(connection.lanes.control, sign),
-  };
   observeThread(metrics, { thread: THREAD });
   const near = new MemoryBus();
   const isShared = (subject: string): boolean => subjects.isShared(subject);

@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import type { LinkEndpoint } from '@kvstore/bus';
+import type { Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import {
   keepPeers,
@@ -14,6 +15,7 @@ import {
   type ServiceStart,
   connectToMesh,
   connectToNats,
+  signingLanes,
 } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
 import { hostPort, reachableHost } from '@kvstore/std';
@@ -21,6 +23,8 @@ import type { KnownNodes } from './thread-messages.ts';
 
 export interface JoinedNodes {
   readonly connection: ClusterConnection;
+  /** The lanes to the other nodes, for frames with the local tag. */
+  readonly lanes: Lanes;
   /** Undefined: there are no nats-servers. */
   readonly nats: NatsLanes | undefined;
   /** Called when the data directory belongs to this process. */
@@ -35,6 +39,7 @@ type Members = Pick<Sequencer, 'committedConfiguration' | 'configuration'>;
 
 interface JoinOptions {
   readonly group: string;
+  readonly localTag: Uint8Array;
   readonly onStatus: () => void;
 }
 
@@ -43,12 +48,12 @@ const MEMBERS_MS = 1_000;
 /** Throws `StartError`. */
 export async function joinNodes(
   start: ServiceStart,
-  { group, onStatus }: JoinOptions,
+  { group, localTag, onStatus }: JoinOptions,
 ): Promise<JoinedNodes> {
   const { config } = start;
   const node = nodeIdOf(config);
   if (config.peers !== undefined) {
-    const connection = await connectToMesh(start, { group, node, onStatus });
+    const connection = await connectToMesh(start, { group, node, localTag, onStatus });
     let members: Members | undefined;
     const follow = (sequencer: Members): void => {
       members = sequencer;
@@ -56,6 +61,7 @@ export async function joinNodes(
     };
     return {
       connection,
+      lanes: connection.lanes,
       nats: undefined,
       follow,
       known: () => knownNodes(connection, members),
@@ -73,6 +79,7 @@ export async function joinNodes(
   });
   return {
     connection,
+    lanes: signingLanes(connection, localTag),
     nats: connection.lanes,
     follow: () => undefined,
     known: () => undefined,

@@ -45,7 +45,7 @@ export class FrameMac {
   }
 
   verifies(frame: Uint8Array): boolean {
-    return endsWith(frame, this.#of(frame, frame.length - MAC_BYTES));
+    return endsWithTag(frame, this.#of(frame, frame.length - MAC_BYTES));
   }
 
   /** Valid until the next call. */
@@ -74,7 +74,7 @@ export class FrameMac {
 }
 
 /** Compares the last `MAC_BYTES` of the frame in constant time. */
-export function endsWith(frame: Uint8Array, mac: Uint8Array): boolean {
+export function endsWithTag(frame: Uint8Array, mac: Uint8Array): boolean {
   const at = frame.length - MAC_BYTES;
   let difference = 0;
   for (let i = 0; i < MAC_BYTES; i++) difference |= (frame[at + i] as number) ^ (mac[i] as number);

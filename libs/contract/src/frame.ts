@@ -10,7 +10,8 @@
  * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
  *
  * Between the services of one process a frame ends with the process's local tag in place of a MAC. The tag is random and never
- * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC.
+ * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC, unless it
+ * arrives on a link whose TLS session authenticates it. Such a link gives it the local tag (`link-frames.ts` of `bus`).
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -23,7 +24,7 @@ import {
   type Term,
   term,
 } from '@kvstore/std';
-import { endsWith, FrameMac, MAC_BYTES } from './frame-mac.ts';
+import { endsWithTag, FrameMac, MAC_BYTES } from './frame-mac.ts';
 
 const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
@@ -101,9 +102,8 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.encryptedArchive]: ['consensus'],
 };
 
-/** Never sent with a local tag: they always leave the process, or their receivers have none. */
+/** Never sent with a local tag: they are rare or stored, and some of their receivers have none. */
 const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
-  FrameKind.raft,
   FrameKind.mark,
   FrameKind.beacon,
   FrameKind.controlRequest,
@@ -155,7 +155,7 @@ export interface FrameIdentity {
   readonly group: string;
   readonly sender: Sender;
   readonly secret: FrameSecret;
-  /** Shared by all services of a process that has several. Its buses to other processes must apply `frameSigner`. */
+  /** Shared by the services and links of a process. Its other buses to other processes must apply `frameSigner`. */
   readonly localTag?: Uint8Array | undefined;
 }
 
@@ -170,7 +170,7 @@ export function frameSigner(
 ): (frame: Uint8Array) => Uint8Array {
   const mac = new FrameMac(secret instanceof Uint8Array ? secret : secret[0]);
   return (frame) => {
-    if (!endsWith(frame, localTag)) return frame;
+    if (!endsWithTag(frame, localTag)) return frame;
     const signed = pooledBytes(frame.length);
     signed.set(frame);
     mac.sign(signed);
@@ -290,7 +290,7 @@ export class FrameCodec {
       const from = reader.name8();
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
-      const isLocal = localTag !== undefined && endsWith(bytes, localTag);
+      const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
       const isUnderFirst = isLocal || this.#mac.verifies(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
       if (!isUnderFirst && this.#secondMac?.verifies(bytes) !== true) {

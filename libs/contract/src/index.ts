@@ -115,6 +115,7 @@ export {
   newLocalTag,
   SenderRole,
 } from './frame.ts';
+export { endsWithTag, MAC_BYTES } from './frame-mac.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
 export type { GivenLease, Moment } from './lease-board.ts';

@@ -16,6 +16,7 @@ export type { CheckResult } from './monitoring/health-registry.ts';
 export { observeProcess, serveMetrics } from './monitoring/process-metrics.ts';
 export { joinCluster, connectToNats } from './join-cluster.ts';
 export type { NatsClusterConnection, ClusterConnection } from './join-cluster.ts';
+export { signingLanes } from './network/signing-lanes.ts';
 export { connectToMesh } from './network/mesh-connection.ts';
 export type { MeshConnection } from './network/mesh-connection.ts';
 export { keepPeers, readPeers, writePeers } from './files/peers-file.ts';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';
-import { greet, HANDSHAKE_MS, type LinkIdentity } from './handshake.ts';
+import { type AuthenticatedLink, greet, HANDSHAKE_MS, type LinkIdentity } from './handshake.ts';
 import { LinkError } from './link-error.ts';
 import { checkDialled, linkTlsOptions } from './link-tls.ts';
 
@@ -25,7 +25,7 @@ export async function dialLink(
   identity: LinkIdentity,
   { lane, to, endpoint: { host, port } }: LinkTarget,
   signal: AbortSignal,
-): Promise<Socket> {
+): Promise<AuthenticatedLink> {
   const tls = identity.tls?.();
   const socket =
     tls === undefined ? connect({ host, port }) : secure({ host, port, ...linkTlsOptions(tls) });
@@ -38,7 +38,7 @@ export async function dialLink(
     if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
     socket.setNoDelay(true);
     const link = await greet(socket, identity, { lane, to });
-    if (link.destroyed) throw new LinkError('hung-up');
+    if (link.socket.destroyed) throw new LinkError('hung-up');
     return link;
   } catch (error) {
     socket.destroy();

@@ -6,12 +6,17 @@
  * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
  * Version 0.1 takes the offer for random bytes, and makes none.
  *
+ * Frames on the link carry a link tag in place of a MAC (`link-frames.ts`) if both nonces offer that
+ * too. Version 0.2 does not.
+ *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
  *      test guesses of the secret against.
  *   2. It ends within `HANDSHAKE_MS`, and buffers at most one short piece from an unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
  *   4. A wrong proof is answered, so that both sides learn that they have different secrets.
+ *   5. Both sides derive the same link tag, or neither has one. Only a link with TLS has one, and its
+ *      session is bound to the proofs: by the channel binding, or by the pre-shared key.
  */
 import {
   createHmac,
@@ -23,11 +28,12 @@ import {
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { FrameSecret } from '@kvstore/contract';
+import { type FrameSecret, MAC_BYTES } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 import type { ReadTls } from '../nats/nats-tls.ts';
 import { encryptAccepted, encryptDialled } from './link-encryption.ts';
 import { LinkError, RefusedCallError } from './link-error.ts';
+import { type LinkFrames, linkFrames } from './link-frames.ts';
 import {
   decodeGreeting,
   encodeGreeting,
@@ -45,6 +51,8 @@ export interface LinkIdentity {
   readonly name: string;
   /** With two secrets, the first one signs and both are accepted. */
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. Required if frames with this tag are sent over the links. */
+  readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
   /** Whether a peer that cannot encrypt is refused: true once no member can be that old. */
@@ -53,38 +61,45 @@ export interface LinkIdentity {
   readonly hasNoStore?: () => boolean;
 }
 
-/** An authenticated link. */
-export interface Welcomed extends Greeting {
+export interface AuthenticatedLink {
   /** A `TLSSocket` unless the peer cannot encrypt. */
   readonly socket: Socket;
+  readonly frames: LinkFrames;
 }
 
 export const HANDSHAKE_MS = 5_000;
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
-/** How the nonce of a side that can encrypt begins. 24 random bytes follow. */
+/** How the nonce of a side that can encrypt begins. */
 const OFFER = Buffer.from('KVLINKTL', 'latin1');
+/** How it begins if the side also accepts a link tag. The rest of a nonce is random. */
+const OFFER_WITH_TAG = Buffer.concat([OFFER, Buffer.from('FRAMETAG', 'latin1')]);
 /** Sent in place of the listener's proof. */
 const NO_PROOF = new Uint8Array(1);
 
-/** The dialer's side of the handshake. Resolves with the socket to use. Rejects with `LinkError`. */
+/** The dialer's side of the handshake. Rejects with `LinkError`. */
 export function greet(
   socket: Socket,
   identity: LinkIdentity,
   { lane, to }: Pick<Greeting, 'lane' | 'to'>,
-): Promise<Socket> {
+): Promise<AuthenticatedLink> {
   const { cluster, group, name: from, secret } = identity;
   return converse(socket, async (talk) => {
-    const greeting = encodeGreeting({ nonce: newNonce(), cluster, group, lane, from, to });
+    const nonce = newNonce(identity);
+    const greeting = encodeGreeting({ nonce, cluster, group, lane, from, to });
     talk.say(greeting);
     const challenge = await talk.hear();
     if (challenge.length !== NONCE_BYTES) throw new LinkError('malformed');
     const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
     const own = proofs.own('dials');
     talk.say(own.proof);
-    if (proofs.keyOf('was dialled', await talk.hear()) === undefined) throw new LinkError('secret');
-    if (!needsEncryption(socket, identity, challenge)) return socket;
-    return encryptDialled(socket, proofs.sessionKey(own.key), talk.closed);
+    const key = proofs.keyOf('was dialled', await talk.hear());
+    if (key === undefined) throw new LinkError('secret');
+    const link = needsEncryption(socket, identity, challenge)
+      ? await encryptDialled(socket, proofs.sessionKey(own.key), talk.closed)
+      : socket;
+    const tag = agreesOnTag(link, [nonce, challenge]) ? proofs.linkTag(key) : undefined;
+    return { socket: link, frames: linkFrames(identity, tag) };
   });
 }
 
@@ -93,7 +108,7 @@ export function welcome(
   socket: Socket,
   identity: LinkIdentity,
   isServed: (lane: string) => boolean,
-): Promise<Welcomed> {
+): Promise<Greeting & AuthenticatedLink> {
   const { cluster, group, name, secret } = identity;
   return converse(socket, async (talk) => {
     const bytes = await talk.hear();
@@ -101,7 +116,7 @@ export function welcome(
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
     const isMeant = greeting.to === name;
     if (isMeant && !isServed(greeting.lane)) throw new LinkError('name');
-    const challenge = newNonce();
+    const challenge = newNonce(identity);
     talk.say(challenge);
     const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
     const key = proofs.keyOf('dials', await talk.hear());
@@ -113,22 +128,31 @@ export function welcome(
     if (!isMeant) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     talk.say(proofs.own('was dialled').proof);
-    if (!encrypts) return { ...greeting, socket };
-    return {
-      ...greeting,
-      socket: await encryptAccepted(socket, proofs.sessionKey(key), talk.closed),
-    };
+    const link = encrypts
+      ? await encryptAccepted(socket, proofs.sessionKey(key), talk.closed)
+      : socket;
+    const tag = agreesOnTag(link, [greeting.nonce, challenge]) ? proofs.linkTag(key) : undefined;
+    return { ...greeting, socket: link, frames: linkFrames(identity, tag) };
   });
 }
 
-function newNonce(): Uint8Array {
-  return Buffer.concat([OFFER, randomBytes(NONCE_BYTES - OFFER.length)]);
+function newNonce({ localTag }: LinkIdentity): Uint8Array {
+  const offer = localTag === undefined ? OFFER : OFFER_WITH_TAG;
+  return Buffer.concat([offer, randomBytes(NONCE_BYTES - offer.length)]);
+}
+
+function offers(nonce: Uint8Array, offer: Buffer): boolean {
+  return offer.equals(nonce.subarray(0, offer.length));
+}
+
+function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
+  return socket instanceof TLSSocket && nonces.every((nonce) => offers(nonce, OFFER_WITH_TAG));
 }
 
 /** False if it has TLS already, or the peer may do without. `nonce`: the peer's, authenticated. */
 function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
-  if (OFFER.equals(nonce.subarray(0, OFFER.length))) return true;
+  if (offers(nonce, OFFER)) return true;
   if (identity.refusesPlain()) throw new LinkError('plain');
   return false;
 }
@@ -162,6 +186,15 @@ class Proofs {
   /** `key`: the secret of the dialer's proof, which both sides have. */
   sessionKey(key: KeyObject): Uint8Array {
     return this.#mac(key, 'the key of TLS');
+  }
+
+  /**
+   * Undefined unless both sides sign with the same secret. Why: during a rotation, the MACs show the
+   * operator which processes still use the other one.
+   */
+  linkTag(peerKey: KeyObject): Uint8Array | undefined {
+    if (peerKey !== this.#keys[0]) return undefined;
+    return new Uint8Array(this.#mac(peerKey, 'the tag of frames').subarray(0, MAC_BYTES));
   }
 
   /** Domain separation: frames are signed with the same key, and none has this prefix. */

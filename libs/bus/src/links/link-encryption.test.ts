@@ -48,7 +48,9 @@ async function listen(accept: (socket: Socket) => void): Promise<number> {
 
 function dial(port: number, other: Partial<LinkIdentity> = {}): Promise<Socket> {
   const target = { lane: LANE, to: 'b', endpoint: { host: HOST, port } };
-  return dialLink(identityOf('a', other), target, new AbortController().signal).then(kept);
+  return dialLink(identityOf('a', other), target, new AbortController().signal).then(({ socket }) =>
+    kept(socket),
+  );
 }
 
 /** `change` gets every chunk that passes. */

@@ -43,7 +43,7 @@ afterEach(async () => {
 
 const dial = async (identity: LinkIdentity, lane = LANE): Promise<Socket> => {
   const endpoint = { host: HOST, port: b.listener.port };
-  const socket = await dialLink(identity, { lane, to: 'b', endpoint }, never);
+  const { socket } = await dialLink(identity, { lane, to: 'b', endpoint }, never);
   sockets.push(socket);
   return socket;
 };

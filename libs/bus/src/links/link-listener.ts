@@ -146,10 +146,11 @@ export class LinkListener {
     const { remoteAddress: address = '' } = accepted;
     try {
       const isServed = (lane: string): boolean => this.#lanes.has(lane);
-      const { lane, from, socket } = await welcome(accepted, this.identity, isServed);
+      const { lane, from, socket, frames } = await welcome(accepted, this.identity, isServed);
       if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
       if (this.#lanes.get(lane)?.isSingle === true) this.#keep(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
+        frames,
         take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
         receiptMs: this.#lanes.get(lane)?.receiptMs ?? RECEIPT_MS,
         onRefused: ({ code }) => this.#refuse(socket, code),

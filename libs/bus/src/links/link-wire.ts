@@ -6,7 +6,8 @@
  *
  *   greeting    u8 version · 32 bytes nonce · u8+cluster · u8+group · u8+lane · u8+from · u8+to
  *   challenge   32 bytes nonce
- *   nonce       8 bytes that offer encryption, or random ones · 24 random bytes; with two offers TLS begins after the proofs
+ *   nonce       8 bytes that offer encryption · 8 bytes that offer a link tag · 16 random bytes; an offer that is
+ *               not made is random too; with two offers of encryption TLS begins after the proofs
  *   proof       32 bytes MAC (`handshake.ts`)
  *   message     u8+subject · payload
  *   receipt     u32: so many bytes of messages more have arrived, their lengths included; all ones: another process has
@@ -68,8 +69,11 @@ export function encodePiece(bytes: Uint8Array): Uint8Array {
   return new ByteWriter(LENGTH_BYTES + bytes.length).bytes32(bytes).finish();
 }
 
-/** The whole piece, in one or two buffers. */
-export function encodeMessage({ subject, payload }: LinkMessage): readonly Uint8Array[] {
+/** The whole piece, in up to three buffers. `tag` is sent in place of the payload's last bytes. */
+export function encodeMessage(
+  { subject, payload }: LinkMessage,
+  tag?: Uint8Array,
+): readonly Uint8Array[] {
   assert(subject.length <= 0xff, 'the subject of a link has at most 255 characters');
   const headBytes = LENGTH_BYTES + 1 + subject.length;
   const isJoined = payload.length <= JOINED_BYTES_MAX;
@@ -78,8 +82,9 @@ export function encodeMessage({ subject, payload }: LinkMessage): readonly Uint8
   head.writeUInt8(subject.length, LENGTH_BYTES);
   // Tokens of subjects are ASCII.
   head.write(subject, LENGTH_BYTES + 1, 'latin1');
-  if (!isJoined) return [head, payload];
+  if (!isJoined) return tag ? [head, payload.subarray(0, -tag.length), tag] : [head, payload];
   head.set(payload, headBytes);
+  if (tag) head.set(tag, head.length - tag.length);
   return [head];
 }
 

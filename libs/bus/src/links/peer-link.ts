@@ -117,8 +117,8 @@ export class PeerLink {
     const { identity, lane, ackTimeoutMs, onDoubt, onEvent } = this.#options;
     const peer = this.#peer;
     try {
-      const socket = await dialLink(identity, { lane, to: peer, endpoint }, signal);
-      this.#link = new SendingLink(socket, {
+      const link = await dialLink(identity, { lane, to: peer, endpoint }, signal);
+      this.#link = new SendingLink(link, {
         ackTimeoutMs,
         onDoubt,
         onClosed: (why) => this.#lost(why),

@@ -9,6 +9,7 @@
 import type { Socket } from 'node:net';
 import { DecodeError } from '@kvstore/std';
 import { LinkError } from './link-error.ts';
+import type { LinkFrames } from './link-frames.ts';
 import {
   decodeMessage,
   encodeReceipt,
@@ -26,6 +27,7 @@ import {
 export type Taken = boolean | 'name-taken';
 
 export interface ReceivingOptions {
+  readonly frames: LinkFrames;
   readonly take: (message: LinkMessage) => Taken;
   /** Well below the sender's `ackTimeoutMs`. */
   readonly receiptMs: number;
@@ -60,6 +62,7 @@ export class ReceivingLink {
     for (const message of this.#messagesOf(chunk)) {
       // An earlier message may have closed the socket.
       if (!this.#socket.writable) return;
+      this.#options.frames.accept(message.payload);
       const taken = this.#options.take(message);
       if (taken !== true) {
         if (taken === 'name-taken') this.#socket.end(encodeReceipt(NAME_TAKEN));

@@ -10,10 +10,11 @@
  */
 import type { Socket } from 'node:net';
 import { DecodeError } from '@kvstore/std';
+import type { AuthenticatedLink } from './handshake.ts';
 import type { LinkFault } from './link-error.ts';
+import type { LinkFrames } from './link-frames.ts';
 import {
   decodeReceipt,
-  encodeMessage,
   type LinkMessage,
   messageBytes,
   NAME_TAKEN,
@@ -43,6 +44,7 @@ const DRAIN_MS = 500;
 
 export class SendingLink {
   readonly #socket: Socket;
+  readonly #frames: LinkFrames;
   readonly #options: SendingOptions;
   readonly #receipts = new PieceReader(RECEIPT_BYTES);
   #sentBytes = 0;
@@ -58,8 +60,9 @@ export class SendingLink {
   #isFinished = false;
   #why: LinkFault = 'hung-up';
 
-  constructor(socket: Socket, options: SendingOptions) {
+  constructor({ socket, frames }: AuthenticatedLink, options: SendingOptions) {
     this.#socket = socket;
+    this.#frames = frames;
     this.#options = options;
     socket.on('data', (chunk: Buffer) => this.#hear(chunk));
     socket.on('close', () => this.#closed());
@@ -82,7 +85,7 @@ export class SendingLink {
       this.#keptBytes += bytes;
     }
     this.#cork();
-    for (const part of encodeMessage(message)) this.#socket.write(part);
+    for (const part of this.#frames.encode(message)) this.#socket.write(part);
     if (this.#timer === undefined) this.#checkIn(this.#options.ackTimeoutMs);
     return true;
   }

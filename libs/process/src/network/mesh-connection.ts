@@ -53,6 +53,8 @@ export interface MeshConnection extends ClusterConnection {
 export interface MeshConnectionOptions {
   readonly group: string;
   readonly node: NodeId;
+  /** See `FrameIdentity`. The links replace it in the frames that they send. */
+  readonly localTag: Uint8Array;
   /** Called when connectivity may have changed. */
   readonly onStatus: () => void;
 }
@@ -60,7 +62,7 @@ export interface MeshConnectionOptions {
 /** Throws `StartError`. What it opens is closed by `shutdown`. */
 export async function connectToMesh(
   { config, log, shutdown }: ServiceStart,
-  { group, node, onStatus }: MeshConnectionOptions,
+  { group, node, localTag, onStatus }: MeshConnectionOptions,
 ): Promise<MeshConnection> {
   const { cluster } = config;
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
@@ -86,7 +88,7 @@ export async function connectToMesh(
     else alarm.raise(`a node at ${address} calls this one, ${OF_ANOTHER_STORE}`);
   };
   const listener = await listen(
-    { config, group, node, secret, tls, plainLinks, metrics, log, onRefused },
+    { config, group, node, secret, localTag, tls, plainLinks, metrics, log, onRefused },
     host,
     first,
     isFixed ? first : first + PORTS_MAX,

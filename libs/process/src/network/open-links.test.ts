@@ -52,6 +52,7 @@ function optionsOf(node: NodeId, config: Partial<LinksOptions['config']> = {}) {
     group: 'g0',
     node,
     secret,
+    localTag: undefined,
     tls: undefined,
     lanes: { data: bus, control: bus },
     plainLinks: { areRefused: false, peers: () => [] },

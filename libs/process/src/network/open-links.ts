@@ -37,6 +37,8 @@ export interface LinksOptions {
   readonly group: string;
   readonly node: NodeId;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. `lanes` must sign the frames that have it. */
+  readonly localTag: Uint8Array | undefined;
   /** Certificates of the cluster; undefined: links are encrypted by the secret. */
   readonly tls: ReadTls | undefined;
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
@@ -87,7 +89,7 @@ export async function listen(
   first: number,
   last = first,
 ): Promise<LinkListener> {
-  const { config, group, node: name, secret, tls, plainLinks, metrics, log } = options;
+  const { config, group, node: name, secret, localTag, tls, plainLinks, metrics, log } = options;
   const { cluster } = config;
   if (tls !== undefined && tls().own === undefined) {
     const remedy = 'Name a certificate and its key by nats_tls, or remove link_port.';
@@ -101,7 +103,15 @@ export async function listen(
   for (let port = first; ; port++) {
     try {
       const listener = await LinkListener.open({
-        identity: { cluster, group, name, secret, tls, refusesPlain: () => plainLinks.areRefused },
+        identity: {
+          cluster,
+          group,
+          name,
+          secret,
+          localTag,
+          tls,
+          refusesPlain: () => plainLinks.areRefused,
+        },
         host,
         port,
         onRefused: (refusal) => {

@@ -1,0 +1,42 @@
+/**
+ * Authenticates the frames on one link (ADR 26).
+ *
+ * If the handshake has agreed on a link tag, a frame of this process travels with that tag in place
+ * of a MAC, and the receiver replaces it with its own local tag. On any other link the frame is signed.
+ *
+ * Invariants
+ *   1. The local tag never leaves the process, and the link tag never leaves its TLS session.
+ *   2. Any other payload passes unchanged. So a link does not vouch for a frame that arrived with a
+ *      MAC, valid or not.
+ *   3. A message is not changed by sending it: it may be sent again over the fallback bus.
+ */
+import { endsWithTag, type FrameIdentity, frameSigner } from '@kvstore/contract';
+import { encodeMessage, type LinkMessage } from './link-wire.ts';
+
+export interface LinkFrames {
+  /** Returns the buffers to write. */
+  encode(message: LinkMessage): readonly Uint8Array[];
+  /** Prepares a received payload, in place, for the codecs of this process. */
+  accept(payload: Uint8Array): void;
+}
+
+export function linkFrames(
+  { secret, localTag }: Pick<FrameIdentity, 'secret' | 'localTag'>,
+  linkTag: Uint8Array | undefined,
+): LinkFrames {
+  if (localTag === undefined) return { encode: encodeMessage, accept: () => undefined };
+  if (linkTag === undefined) {
+    const sign = frameSigner(secret, localTag);
+    return {
+      encode: ({ subject, payload }) => encodeMessage({ subject, payload: sign(payload) }),
+      accept: () => undefined,
+    };
+  }
+  return {
+    encode: (message) =>
+      encodeMessage(message, endsWithTag(message.payload, localTag) ? linkTag : undefined),
+    accept: (payload) => {
+      if (endsWithTag(payload, linkTag)) payload.set(localTag, payload.length - localTag.length);
+    },
+  };
+}
