@@ -12,6 +12,7 @@ import {
   ConsensusOperation,
   ControlOperation,
   FrameKind,
+  payloadBytes,
   StorageOperation,
 } from '@kvstore/contract';
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
@@ -232,7 +233,7 @@ test('random bytes, forged, foreign, cut, damaged and repeated frames on every s
   const subjects = everySubject();
   const authentic: { readonly subject: string; readonly payload: Uint8Array }[] = [];
   const listening = admin.subscribe('kv.dev.>', ({ subject, payload }) => {
-    if (authentic.length < 2_000) authentic.push({ subject, payload });
+    if (authentic.length < 2_000) authentic.push({ subject, payload: payloadBytes(payload) });
   });
   const before = cluster.file.processes.map(({ pid }) => pid);
   await counter.advance(20);
@@ -283,7 +284,7 @@ test('bad answers that come before the true ones change nothing', async () => {
   // Why not by subject: the name of an inbox ends in a random part, which only a question tells.
   const answering = admin.subscribe('kv.dev.g0.>', ({ payload, respond }) => {
     if (random.below(2) === 0) return;
-    const answers = [...badPayloads(random, secret, [{ payload }])];
+    const answers = [...badPayloads(random, secret, [{ payload: payloadBytes(payload) }])];
     respond(answers[random.below(answers.length)] as Uint8Array);
   });
   for (let i = 0; i < 20; i++) await counter.advance(1);

@@ -4,7 +4,14 @@
  * killed at that very line. A publish that is dropped counts as handed over, as on a network; a
  * request that is dropped is told that nobody listens.
  */
-import type { Bus, BusMessage, BusStatus, BusSubscription } from '@kvstore/contract';
+import {
+  type Bus,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  type Payload,
+  payloadBytes,
+} from '@kvstore/contract';
 
 /** False: the message is lost. */
 export type Passes = (subject: string, payload: Uint8Array) => boolean;
@@ -29,18 +36,18 @@ export class FaultyBus implements Bus {
     this.#dead = true;
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, payload: Payload): boolean {
     return this.#leaves(subject, payload) ? this.#inner.publish(subject, payload) : true;
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
     const target = this.#leaves(subject, payload) ? subject : NOWHERE;
     return this.#inner.request(target, payload, timeoutMs);
   }
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     return this.#inner.subscribe(subject, (message) => {
-      if (this.#dead || !this.arrives(message.subject, message.payload)) return;
+      if (this.#dead || !this.arrives(message.subject, payloadBytes(message.payload))) return;
       handler({
         ...message,
         respond: (payload) => {
@@ -62,9 +69,9 @@ export class FaultyBus implements Bus {
     return this.#inner.close();
   }
 
-  #leaves(subject: string, payload: Uint8Array): boolean {
+  #leaves(subject: string, payload: Payload): boolean {
     // Why in this order: the test may let the process die at this very message.
-    return !this.#dead && this.leaves(subject, payload) && !this.#dead;
+    return !this.#dead && this.leaves(subject, payloadBytes(payload)) && !this.#dead;
   }
 }
 

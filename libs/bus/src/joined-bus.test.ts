@@ -1,5 +1,5 @@
 /** The bus of a process with two threads, alone and with others over NATS. Both threads are this one. */
-import { type Bus, BusError, Limits } from '@kvstore/contract';
+import { type Bus, BusError, Limits, payloadBytes } from '@kvstore/contract';
 import { busConformance, eventually, NatsServer } from '@kvstore/testing';
 import { JoinedBus } from './joined-bus.ts';
 import { MemoryBus } from './memory/memory-bus.ts';
@@ -88,7 +88,9 @@ describe('with another process behind NATS', () => {
     );
     const seen: string[][] = buses.map(() => []);
     for (const [i, bus] of buses.entries()) {
-      bus.subscribe('mark', ({ payload }) => seen[i]?.push(Buffer.from(payload).toString()));
+      bus.subscribe('mark', ({ payload }) =>
+        seen[i]?.push(Buffer.from(payloadBytes(payload)).toString()),
+      );
     }
     for (const bus of buses) await settled(bus);
     for (const [i, bus] of buses.entries()) bus.publish('mark', Buffer.from(String(i)));

@@ -6,7 +6,7 @@
  *      subscriber, or else to the remote bus, never to both.
  *   2. A message arrives once: the remote bus does not echo what is published on it.
  */
-import type { Bus, BusMessage, BusStatus, BusSubscription } from '@kvstore/contract';
+import type { Bus, BusMessage, BusStatus, BusSubscription, Payload } from '@kvstore/contract';
 import type { MemoryBus } from './memory/memory-bus.ts';
 
 export class JoinedBus implements Bus {
@@ -26,13 +26,13 @@ export class JoinedBus implements Bus {
     return this.#near.status === 'closed' ? 'closed' : this.#far.status;
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, payload: Payload): boolean {
     if (!this.#near.hears(subject)) return this.#far.publish(subject, payload);
     const isSent = this.#near.publish(subject, payload);
     return this.#isShared(subject) ? this.#far.publish(subject, payload) || isSent : isSent;
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
     const bus = this.#near.hears(subject) ? this.#near : this.#far;
     return bus.request(subject, payload, timeoutMs);
   }

@@ -6,18 +6,18 @@
 import { randomInt } from 'node:crypto';
 import { BusError, type BusErrorCode } from '@kvstore/contract';
 
-interface Caller {
+interface Caller<Answer> {
   readonly subject: string;
-  readonly resolve: (answer: Uint8Array) => void;
+  readonly resolve: (answer: Answer) => void;
   readonly reject: (error: BusError) => void;
 }
 
-interface Pending {
+interface Pending<Answer> {
   /**
    * Cleared when the request is settled. The tables that a long-lived `Map` has outgrown keep their
    * entries until the next full collection, and would keep the answers with them.
    */
-  caller: Caller | undefined;
+  caller: Caller<Answer> | undefined;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
 }
@@ -25,8 +25,8 @@ interface Pending {
 /** Ids wrap around at 32 bits, long after a request with the same id has ended. */
 const ID_MAX = 0xffff_ffff;
 
-export class PendingRequests {
-  readonly #pending = new Map<number, Pending>();
+export class PendingRequests<Answer = Uint8Array> {
+  readonly #pending = new Map<number, Pending<Answer>>();
   /** Why not 0: an answer to an earlier process of this name may still come. */
   #last = randomInt(ID_MAX);
   /** Keeps the process alive only while a request waits. */
@@ -34,7 +34,7 @@ export class PendingRequests {
   #dueMs = Number.POSITIVE_INFINITY;
 
   /** Sends a request by calling `send` with its number, and waits for the answer. */
-  open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Uint8Array> {
+  open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#last = (this.#last % ID_MAX) + 1;
       const id = this.#last;
@@ -50,7 +50,7 @@ export class PendingRequests {
     });
   }
 
-  answered(id: number, answer: Uint8Array): void {
+  answered(id: number, answer: Answer): void {
     this.#take(id)?.resolve(answer);
   }
 
@@ -66,7 +66,7 @@ export class PendingRequests {
     for (const id of Array.from(this.#pending.keys())) this.failed(id, 'TIMEOUT', why);
   }
 
-  #take(id: number): Caller | undefined {
+  #take(id: number): Caller<Answer> | undefined {
     const pending = this.#pending.get(id);
     if (pending === undefined) return undefined;
     this.#pending.delete(id);

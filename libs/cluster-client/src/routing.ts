@@ -21,6 +21,7 @@ import {
   FrameRefusal,
   type Lanes,
   type Mark,
+  type Payload,
   STORAGE_SILENT_MS,
   type Subjects,
 } from '@kvstore/contract';
@@ -206,7 +207,7 @@ export class Routing {
     return healthy;
   }
 
-  #onMark(payload: Uint8Array): void {
+  #onMark(payload: Payload): void {
     this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
     const received = this.#options.frames.receive(payload, FrameKind.mark, decodeMark);
     if (received === undefined || !this.#follows(received.body)) return;
@@ -233,7 +234,7 @@ export class Routing {
     return true;
   }
 
-  #onBeacon(payload: Uint8Array): void {
+  #onBeacon(payload: Payload): void {
     this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
     const { frames, clock } = this.#options;
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);

@@ -13,6 +13,7 @@
  *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once.
  */
 import {
+  type BatchOutcomeBytes,
   type Bus,
   BusError,
   ConsensusOperation,
@@ -26,11 +27,11 @@ import {
   FrameKind,
   type LiveSession,
   OutcomeStatus,
+  type Payload,
   type ProposeReply,
   RefusalReason,
   StorageOperation,
   type Subjects,
-  type BatchOutcomeBytes,
 } from '@kvstore/contract';
 import {
   assert,
@@ -359,7 +360,7 @@ export class Writer {
 
   // --- outcomes ---------------------------------------------------------------------------------
 
-  #onOutcomes(payload: Uint8Array): void {
+  #onOutcomes(payload: Payload): void {
     const frame = this.#options.frames.open(payload, FrameKind.outcomes);
     if (frame === undefined) return;
     if (isNodeId(frame.sender.name)) this.#options.routing.answered(frame.sender.name);

@@ -7,6 +7,7 @@
  */
 import { ByteReader, ByteWriter, DecodeError, term } from '@kvstore/std';
 import { type FrameCodec, FrameKind } from './frame.ts';
+import type { Payload } from './payload.ts';
 
 const UNDER_RULES = {
   [FrameKind.readReply]: FrameKind.readReplyUnderRules,
@@ -40,9 +41,9 @@ export function sealAnswer(
 export function openAnswer(
   frames: FrameCodec,
   kind: PlainAnswer,
-  bytes: Uint8Array,
+  payload: Payload,
 ): OpenedAnswer | undefined {
-  const frame = frames.open(bytes, kind, UNDER_RULES[kind]);
+  const frame = frames.open(payload, kind, UNDER_RULES[kind]);
   if (frame === undefined) return undefined;
   if (frame.kind === kind) return { access: 0, body: frame.body };
   const reader = new ByteReader(frame.body);

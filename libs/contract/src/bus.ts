@@ -1,17 +1,20 @@
 /**
- * The port between services: bytes in, bytes out. It guarantees no more than core NATS. Messages may be lost, delayed, and
+ * The port between services, which carries bytes or values (`payload.ts`).
+ * It guarantees no more than core NATS. Messages may be lost, delayed, and
  * reordered between subjects; all but requests may be duplicated. A request arrives at most once, so after a refusal no copy
  * of it exists elsewhere.
  * Adapters: `memory` and `nats`. Both pass one contract suite.
  */
+import type { Payload } from './payload.ts';
+
 export interface BusMessage {
   readonly subject: string;
   /** Immutable: shared by all receivers, valid for as long as it is referenced. */
-  readonly payload: Uint8Array;
+  readonly payload: Payload;
   /** Whether its sender waits for an answer. */
   readonly isRequest: boolean;
-  /** Answers a request; no effect on a published message. The bytes are the bus's afterwards. */
-  respond(payload: Uint8Array): void;
+  /** Answers a request; no effect on a published message. The payload is the bus's afterwards. */
+  respond: (payload: Payload) => void;
 }
 
 export interface BusSubscription {
@@ -20,19 +23,20 @@ export interface BusSubscription {
 
 export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
+/** What takes a payload is a property, not a method, so that the compiler refuses an adapter that takes only bytes. */
 export interface Bus {
   readonly status: BusStatus;
   /**
-   * Hands the bytes over: they are the bus's afterwards and never change again. Delivery is never
-   * synchronous. False when they were certainly not handed over (disconnected, closed).
+   * Hands the payload over: it is the bus's afterwards and never changes again. Delivery is never
+   * synchronous. False when it was certainly not handed over (disconnected, closed).
    */
-  publish(subject: string, payload: Uint8Array): boolean;
+  publish: (subject: string, payload: Payload) => boolean;
   /**
    * Publishes and waits for the first answer. Rejects with `BusError`. NO_RESPONDERS (no subscriber) and NOT_SENT (the bytes
    * were not handed over) mean that no process has seen the request. TIMEOUT means that no answer came; the request may have
    * been carried out.
    */
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
+  request: (subject: string, payload: Payload, timeoutMs: number) => Promise<Payload>;
   /** Messages of one subject arrive in the order in which one sender published them. */
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription;
   /**

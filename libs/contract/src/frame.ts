@@ -25,6 +25,7 @@ import {
   term,
 } from '@kvstore/std';
 import { endsWithTag, FrameMac, MAC_BYTES } from './frame-mac.ts';
+import { type Payload, payloadBytes } from './payload.ts';
 
 const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
@@ -122,13 +123,21 @@ export interface Sender {
   readonly incarnation: number;
 }
 
-export interface Frame {
+export interface Frame<Body = Uint8Array> {
   readonly kind: FrameKind;
   readonly sender: Sender;
   /** The sender's Raft term as far as it knows; 0 when it knows none. */
   readonly term: Term;
-  /** A view into the frame's bytes. */
-  readonly body: Uint8Array;
+  /** Shares memory with the frame's bytes, or with the sender's value. */
+  readonly body: Body;
+}
+
+/** The body of one kind of frame. Its receiver must treat a value and its decoded encoding alike. */
+export interface BodyFormat<Body> {
+  readonly kind: FrameKind;
+  readonly encode: (body: Body) => Uint8Array;
+  /** Throws `DecodeError`. */
+  readonly decode: (bytes: Uint8Array) => Body;
 }
 
 export const FrameRefusal = {
@@ -179,8 +188,8 @@ export function frameSigner(
 }
 
 /** What a frame says that it is, unverified: for a subject that takes frames of several kinds. */
-export function claimedKind(bytes: Uint8Array): number | undefined {
-  return bytes[1];
+export function claimedKind(payload: Payload): number | undefined {
+  return payload instanceof ValueFrame ? payload.kind : payloadBytes(payload)[1];
 }
 
 /** Seals and opens the frames of one sender in one group. */
@@ -240,8 +249,8 @@ export class FrameCodec {
   }
 
   /** The frame, or undefined when it is refused. `kinds`: what this receiver takes here. */
-  open(bytes: Uint8Array, ...kinds: readonly FrameKind[]): Frame | undefined {
-    const result = this.#open(bytes, kinds);
+  open(payload: Payload, ...kinds: readonly FrameKind[]): Frame | undefined {
+    const result = this.#open(payloadBytes(payload), kinds);
     if (typeof result !== 'string') return result;
     this.#refuse(result);
     return undefined;
@@ -252,11 +261,11 @@ export class FrameCodec {
    * a body that cannot be decoded is of a faulty build: refused as malformed.
    */
   receive<Body>(
-    bytes: Uint8Array,
+    payload: Payload,
     kind: FrameKind,
     decode: (body: Uint8Array) => Body,
   ): { readonly frame: Frame; readonly body: Body } | undefined {
-    const frame = this.open(bytes, kind);
+    const frame = this.open(payload, kind);
     if (frame === undefined) return undefined;
     try {
       return { frame, body: decode(frame.body) };
@@ -265,6 +274,24 @@ export class FrameCodec {
       this.#refuse(FrameRefusal.malformed);
       return undefined;
     }
+  }
+
+  /** A frame that is sealed only if it leaves this thread. The body must never change afterwards. */
+  wrap<Body>(format: BodyFormat<Body>, atTerm: Term, body: Body): Payload {
+    const { sender } = this.#identity;
+    assert(sendersOf[format.kind].includes(sender.role), 'this role may not send this kind');
+    return new ValueFrame(this, format, sender, atTerm, body);
+  }
+
+  /** The frame with its body as a value, however it travelled. Undefined when it is refused. */
+  unwrap<Body>(payload: Payload, format: BodyFormat<Body>): Frame<Body> | undefined {
+    if (payload instanceof ValueFrame && payload.format === format) {
+      const { cluster, group } = payload.codec.#identity;
+      const isOurs = cluster === this.#identity.cluster && group === this.#identity.group;
+      if (isOurs) return payload as Frame<Body>;
+    }
+    const received = this.receive(payload, format.kind, format.decode);
+    return received && { ...received.frame, body: received.body };
   }
 
   /** Counts a frame that its receiver refuses for what is in its body. */
@@ -309,5 +336,36 @@ export class FrameCodec {
       if (error instanceof DecodeError) return FrameRefusal.malformed;
       throw error;
     }
+  }
+}
+
+/** A frame whose body is still a value. */
+class ValueFrame<Body> implements Frame<Body> {
+  readonly codec: FrameCodec;
+  readonly format: BodyFormat<Body>;
+  readonly sender: Sender;
+  readonly term: Term;
+  readonly body: Body;
+
+  constructor(
+    codec: FrameCodec,
+    format: BodyFormat<Body>,
+    sender: Sender,
+    atTerm: Term,
+    body: Body,
+  ) {
+    this.codec = codec;
+    this.format = format;
+    this.sender = sender;
+    this.term = atTerm;
+    this.body = body;
+  }
+
+  get kind(): FrameKind {
+    return this.format.kind;
+  }
+
+  encode(): Uint8Array {
+    return this.codec.seal(this.kind, this.term, this.format.encode(this.body));
   }
 }

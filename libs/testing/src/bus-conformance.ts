@@ -2,7 +2,14 @@
  * Tests for every `Bus`. They use two handles on one transport, so that messages pass between
  * processes.
  */
-import { type Bus, type BusError, type BusMessage, Limits } from '@kvstore/contract';
+import {
+  type Bus,
+  type BusError,
+  type BusMessage,
+  Limits,
+  type Payload,
+  payloadBytes,
+} from '@kvstore/contract';
 import { eventually } from './local-cluster.ts';
 
 export interface BusPair {
@@ -45,7 +52,7 @@ export function busConformance(
       new Promise((resolve) => {
         const payloads: Uint8Array[] = [];
         bus.subscribe(subject, ({ payload }) => {
-          payloads.push(payload);
+          payloads.push(payloadBytes(payload));
           if (payloads.length === count) resolve(payloads);
         });
       });
@@ -56,6 +63,16 @@ export function busConformance(
       await pair.settle();
       for (const text of texts) expect(a.publish('x', Buffer.from(text))).toBe(true);
       for (const payloads of await Promise.all(all)) expect(payloads.map(textOf)).toEqual(texts);
+    });
+
+    test('a value arrives as itself or as its encoding: published, asked and answered', async () => {
+      const valueOf = (text: string): Payload => ({ encode: () => Buffer.from(text) });
+      const arrived = received(b, 'x', 1);
+      b.subscribe('exclaim', ({ payload, respond }) => respond(valueOf(`${textOf(payload)}!`)));
+      await pair.settle();
+      a.publish('x', valueOf('published'));
+      expect(textOf(await a.request('exclaim', valueOf('asked'), TIMEOUT_MS))).toBe('asked!');
+      expect((await arrived).map(textOf)).toEqual(['published']);
     });
 
     test('delivery is never synchronous', async () => {
@@ -84,7 +101,9 @@ export function busConformance(
           Uint8Array.from({ length }, (_, i) => random[(i + length) % random.length] as number),
         ),
       ];
-      b.subscribe('echo', ({ payload, respond }) => respond(Uint8Array.from(payload)));
+      b.subscribe('echo', ({ payload, respond }) =>
+        respond(Uint8Array.from(payloadBytes(payload))),
+      );
       const arrived = received(b, 'x', payloads.length);
       await pair.settle();
       for (const payload of payloads) a.publish('x', payload);
@@ -164,7 +183,7 @@ export function busConformance(
       });
       await pair.settle();
       const texts = Array.from({ length: 200 }, (_, i) => `message ${i}`);
-      const answers: Promise<Uint8Array>[] = [];
+      const answers: Promise<Payload>[] = [];
       for (const [i, text] of texts.entries()) {
         if (i % 2 === 1) answers.push(a.request('x', Buffer.from(text), TIMEOUT_MS));
         else a.publish('x', Buffer.from(text));
@@ -235,7 +254,9 @@ export function busConformance(
     test('a request that is not answered times out, and a late answer does no harm', async () => {
       const kept: BusMessage[] = [];
       b.subscribe('silent', (message) => kept.push(message));
-      b.subscribe('echo', ({ payload, respond }) => respond(Uint8Array.from(payload)));
+      b.subscribe('echo', ({ payload, respond }) =>
+        respond(Uint8Array.from(payloadBytes(payload))),
+      );
       await pair.settle();
       await expect(a.request('silent', X, 20)).rejects.toMatchObject({ code: 'TIMEOUT' });
       await eventually('the request arrived', () => kept.length === 1);
@@ -278,7 +299,9 @@ export function busConformance(
 
     test('reconnecting keeps the subscriptions', async () => {
       const arrived = received(b, 'x', 1);
-      b.subscribe('echo', ({ payload, respond }) => respond(Uint8Array.from(payload)));
+      b.subscribe('echo', ({ payload, respond }) =>
+        respond(Uint8Array.from(payloadBytes(payload))),
+      );
       await pair.settle();
       b.reconnect();
       await eventually('connected again', () => b.status === 'connected');
@@ -357,6 +380,6 @@ export function busConformance(
   });
 }
 
-function textOf(payload: Uint8Array | undefined): string {
-  return Buffer.from(payload ?? []).toString();
+function textOf(payload: Payload | undefined): string {
+  return Buffer.from(payload === undefined ? [] : payloadBytes(payload)).toString();
 }

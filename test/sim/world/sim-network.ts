@@ -16,6 +16,8 @@ import {
   type BusStatus,
   type BusSubscription,
   type Lanes,
+  type Payload,
+  payloadBytes,
 } from '@kvstore/contract';
 import type { Dice } from './dice.ts';
 import type { EventOwner, SimEvent } from './event-heap.ts';
@@ -265,11 +267,11 @@ export class Connection implements Bus {
     return this.#network.scheduler.nowUs < this.#backAtUs ? 'disconnected' : 'connected';
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, payload: Payload): boolean {
     return this.#send(subject, payload, undefined);
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const id = this.#nextRequest++;
       const timer = this.#network.scheduler.schedule(timeoutMs * 1000, this.process, () => {
@@ -336,10 +338,10 @@ export class Connection implements Bus {
     return pending;
   }
 
-  #send(subject: string, payload: Uint8Array, request: number | undefined): boolean {
+  #send(subject: string, payload: Payload, request: number | undefined): boolean {
     if (this.status !== 'connected' || !this.process.isAlive) return false;
     const network = this.#network;
-    const copy = new Uint8Array(payload);
+    const copy = new Uint8Array(payloadBytes(payload));
     network.tap.sent(
       this.process,
       copy,
@@ -385,7 +387,7 @@ export class Connection implements Bus {
     const handlers = this.#handlers.get(subject);
     if (handlers === undefined || this.status !== 'connected') return;
     this.#network.tap.delivered(this.process, payload);
-    const respond = (answer: Uint8Array): void => {
+    const respond = (answer: Payload): void => {
       if (request !== undefined) this.#respond(from, request, answer);
     };
     for (const handler of handlers) {
@@ -393,9 +395,9 @@ export class Connection implements Bus {
     }
   }
 
-  #respond(to: Connection, request: number, answer: Uint8Array): void {
+  #respond(to: Connection, request: number, answer: Payload): void {
     if (this.status !== 'connected' || !this.process.isAlive) return;
-    const copy = new Uint8Array(answer);
+    const copy = new Uint8Array(payloadBytes(answer));
     this.#network.tap.sent(this.process, copy, to.exchange(request));
     this.#network.carry(this, to.process, to.process, 'inbox', true, () => {
       const pending = to.#take(request);

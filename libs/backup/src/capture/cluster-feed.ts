@@ -12,6 +12,7 @@ import {
   FrameRefusal,
   type Lanes,
   type Mark,
+  type Payload,
   type Subjects,
 } from '@kvstore/contract';
 import { ConsensusPulls, StoragePeers } from '@kvstore/replica';
@@ -73,7 +74,7 @@ export class ClusterFeed {
     for (const each of this.#subscriptions) each.unsubscribe();
   }
 
-  #onMark(payload: Uint8Array): void {
+  #onMark(payload: Payload): void {
     const mark = this.#options.frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark === undefined || !this.#isOurs(mark.clusterTag)) return;
     // Why: the marks of two leaders may arrive out of order.
@@ -84,7 +85,7 @@ export class ClusterFeed {
     this.pulls.heardMembers(mark.members);
   }
 
-  #onBeacon(payload: Uint8Array): void {
+  #onBeacon(payload: Payload): void {
     const { frames, clock } = this.#options;
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);
     if (received === undefined || this.#clusterTag === undefined) return;

@@ -5,6 +5,7 @@ import {
   type FrameIdentity,
   FrameKind,
   newLocalTag,
+  payloadBytes,
 } from '@kvstore/contract';
 import { term } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
@@ -43,7 +44,9 @@ async function startReceiver(identity: Partial<LinkIdentity>) {
   const { bus, listener } = await processes.start('b', identity);
   const next = (): Promise<Uint8Array> =>
     new Promise((resolve) => {
-      bus.subscribe(subjectOf('b'), ({ payload }) => resolve(Uint8Array.from(payload)));
+      bus.subscribe(subjectOf('b'), ({ payload }) =>
+        resolve(Uint8Array.from(payloadBytes(payload))),
+      );
     });
   return { next, target: { lane: LANE, to: 'b', endpoint: { host: HOST, port: listener.port } } };
 }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { Limits } from '@kvstore/contract';
+import { Limits, payloadBytes } from '@kvstore/contract';
 import { busConformance, eventually, TcpProxy } from '@kvstore/testing';
 import { MemoryBus } from '../memory/memory-bus.ts';
 import { welcome } from './handshake.ts';
@@ -72,7 +72,9 @@ busConformance('LinkedBus, for subjects without a peer', async () => {
 test('messages for a peer take the link as soon as it is open, and all others the bus behind', async () => {
   const [a, b] = [await processes.start('a'), await processes.start('b')];
   const others: string[] = [];
-  b.bus.subscribe('mark', ({ payload }) => others.push(Buffer.from(payload).toString()));
+  b.bus.subscribe('mark', ({ payload }) =>
+    others.push(Buffer.from(payloadBytes(payload)).toString()),
+  );
   expect(a.bus.publish(subjectOf('b'), Buffer.from('first'))).toBe(true);
   await eventually('it arrives without a link', () => b.texts.includes('first'));
   await untilLinked(a.bus, 'b');

@@ -17,6 +17,8 @@ import {
   type BusStatus,
   type BusSubscription,
   Limits,
+  type Payload,
+  payloadBytes,
 } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import type { LinkListener } from './link-listener.ts';
@@ -106,7 +108,8 @@ export class LinkedBus implements Bus {
     return [...this.#peers.values()].filter(({ open }) => open !== undefined).length;
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, sent: Payload): boolean {
+    const payload = payloadBytes(sent);
     assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
     if (this.#isClosed) return false;
     const peer = this.#options.peerOf(subject);
@@ -114,7 +117,7 @@ export class LinkedBus implements Bus {
     return this.#send(this.#linkTo(peer), { subject, payload });
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
     return this.#behind.request(subject, payload, timeoutMs);
   }
 

@@ -1,4 +1,5 @@
 /** Processes with links to each other, over one memory bus behind them. */
+import { payloadBytes } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
 import { MemoryBus } from '../memory/memory-bus.ts';
 import type { LinkEndpoint } from './dial-link.ts';
@@ -74,7 +75,9 @@ export class LinkedProcesses {
       ...options,
     });
     const texts: string[] = [];
-    bus.subscribe(subjectOf(name), ({ payload }) => texts.push(Buffer.from(payload).toString()));
+    bus.subscribe(subjectOf(name), ({ payload }) =>
+      texts.push(Buffer.from(payloadBytes(payload)).toString()),
+    );
     const process = { bus, listener, events, refusals, texts };
     this.#open.push(process);
     return process;

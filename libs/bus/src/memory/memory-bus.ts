@@ -1,7 +1,7 @@
 /**
  * The bus within one thread. It needs no server, and promises the same as NATS core.
  *
- * Payloads are not copied: by the port, they never change once they are handed over.
+ * Payloads are neither copied nor encoded: by the port, they never change once they are handed over.
  */
 import {
   type Bus,
@@ -9,6 +9,7 @@ import {
   type BusStatus,
   type BusSubscription,
   Limits,
+  type Payload,
 } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import { MemoryExchange } from './memory-exchange.ts';
@@ -24,7 +25,7 @@ export class MemoryBus implements Bus {
   readonly #delivery: Delivery | undefined;
   readonly #exchange: MemoryExchange;
   readonly #hearsItself: boolean;
-  readonly #requests = new PendingRequests();
+  readonly #requests = new PendingRequests<Payload>();
   readonly #listening = new Set<() => void>();
   #isClosed = false;
 
@@ -48,11 +49,11 @@ export class MemoryBus implements Bus {
     return this.#exchange.hears(subject, this);
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, payload: Payload): boolean {
     return this.#post(subject, payload, undefined, ignore);
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
     return this.#requests.open(subject, timeoutMs, (id) =>
       this.#post(
         subject,
@@ -92,17 +93,17 @@ export class MemoryBus implements Bus {
   /** `answered` is undefined when no answer is awaited. */
   #post(
     subject: string,
-    payload: Uint8Array,
-    answered: ((answer: Uint8Array) => void) | undefined,
+    payload: Payload,
+    answered: ((answer: Payload) => void) | undefined,
     noResponders: () => void,
   ): boolean {
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    checkSize(payload);
     if (this.#isClosed || this.#exchange.isFull) return false;
     const posted = {
       subject,
       payload,
       isRequest: answered !== undefined,
-      respond: (answer: Uint8Array) => this.#respond(subject, answer, answered),
+      respond: (answer: Payload) => this.#respond(subject, answer, answered),
       from: this,
       noResponders,
     };
@@ -113,14 +114,19 @@ export class MemoryBus implements Bus {
 
   #respond(
     subject: string,
-    answer: Uint8Array,
-    answered: ((answer: Uint8Array) => void) | undefined,
+    answer: Payload,
+    answered: ((answer: Payload) => void) | undefined,
   ): void {
-    assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    checkSize(answer);
     if (answered === undefined) return;
     if (this.#delivery === undefined) answered(answer);
     else this.#delivery(`${subject} (answer)`, () => answered(answer));
   }
+}
+
+function checkSize(payload: Payload): void {
+  if (!ArrayBuffer.isView(payload)) return;
+  assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
 }
 
 function ignore(): void {}

@@ -17,6 +17,8 @@ import {
   type BusStatus,
   type BusSubscription,
   Limits,
+  type Payload,
+  payloadBytes,
 } from '@kvstore/contract';
 import { assert, DecodeError, isLoopback } from '@kvstore/std';
 import type { LinkEndpoint } from '../links/dial-link.ts';
@@ -100,7 +102,8 @@ export class MeshBus implements Bus {
     return this.#links.get(peer)?.open !== undefined;
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, sent: Payload): boolean {
+    const payload = payloadBytes(sent);
     assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
     if (this.#isClosed) return false;
     const name = meshName(MeshKind.publish, 0, subject);
@@ -114,7 +117,8 @@ export class MeshBus implements Bus {
     return isSent || !isLost;
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, sent: Payload, timeoutMs: number): Promise<Uint8Array> {
+    const payload = payloadBytes(sent);
     return this.#requests.open(subject, timeoutMs, (id) => {
       assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
       if (this.#isClosed) return false;
@@ -301,7 +305,8 @@ export class MeshBus implements Bus {
 
   #answer(from: string, id: number, subject: string, payload: Uint8Array): void {
     let isOpen = true;
-    const respond = (answer: Uint8Array): void => {
+    const respond = (sent: Payload): void => {
+      const answer = payloadBytes(sent);
       checkAnswer(answer);
       if (isOpen && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
       isOpen = false;
@@ -314,7 +319,7 @@ export class MeshBus implements Bus {
   #deliver(
     subject: string,
     payload: Uint8Array,
-    respond: ((answer: Uint8Array) => void) | undefined,
+    respond: ((answer: Payload) => void) | undefined,
   ): boolean {
     const handlers = this.#handlers.get(subject);
     if (handlers === undefined) return false;
@@ -330,6 +335,6 @@ export class MeshBus implements Bus {
   }
 }
 
-function checkAnswer(answer: Uint8Array): void {
-  assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
+function checkAnswer(answer: Payload): void {
+  assert(payloadBytes(answer).length <= Limits.frameBytesMax, 'a payload fits one frame');
 }

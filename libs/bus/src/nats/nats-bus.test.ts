@@ -1,3 +1,4 @@
+import { payloadBytes } from '@kvstore/contract';
 import { spawnSync } from 'node:child_process';
 import { type AddressInfo, connect as dial, createServer } from 'node:net';
 import { busConformance, eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
@@ -45,7 +46,9 @@ function kinds(events: readonly BusEvent[]): readonly string[] {
 /** The messages that arrive at `subject`, as text. */
 function textsAt(bus: NatsBus, subject: string): string[] {
   const texts: string[] = [];
-  bus.subscribe(subject, ({ payload }) => texts.push(Buffer.from(payload).toString()));
+  bus.subscribe(subject, ({ payload }) =>
+    texts.push(Buffer.from(payloadBytes(payload)).toString()),
+  );
   return texts;
 }
 

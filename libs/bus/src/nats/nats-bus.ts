@@ -20,6 +20,8 @@ import {
   type BusStatus,
   type BusSubscription,
   Limits,
+  type Payload,
+  payloadBytes,
 } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import {
@@ -176,11 +178,11 @@ export class NatsBus implements Bus {
     return this.#socket?.writableLength ?? 0;
   }
 
-  publish(subject: string, payload: Uint8Array): boolean {
+  publish(subject: string, payload: Payload): boolean {
     return this.#send(subject, '', payload);
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
     return this.#requests.open(subject, timeoutMs, (reply) => this.#send(subject, reply, payload));
   }
 
@@ -220,7 +222,8 @@ export class NatsBus implements Bus {
     return this.#closing;
   }
 
-  #send(subject: string, reply: string, payload: Uint8Array): boolean {
+  #send(subject: string, reply: string, sent: Payload): boolean {
+    const payload = payloadBytes(sent);
     assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
     const socket = this.#socket;
     if (socket?.writable !== true || this.#isFull(socket, payload.length)) {
@@ -264,7 +267,7 @@ export class NatsBus implements Bus {
     const reply = message.reply ?? '';
     const isRequest = reply !== '';
     const respond = isRequest
-      ? (answer: Uint8Array): void => void this.#send(reply, '', answer)
+      ? (answer: Payload): void => void this.#send(reply, '', answer)
       : ignore;
     try {
       handler({ subject, payload: message.data, isRequest, respond });

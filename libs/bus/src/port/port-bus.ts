@@ -12,6 +12,8 @@ import {
   type BusStatus,
   type BusSubscription,
   Limits,
+  type Payload,
+  payloadBytes,
 } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import { PendingRequests } from '../pending-requests.ts';
@@ -48,13 +50,13 @@ export class PortBus implements Bus {
   }
 
   /** True also when the bus over there is disconnected: it may have listeners of its own. */
-  publish(subject: string, payload: Uint8Array): boolean {
-    return this.#send(PortOperation.publish, 0, 0, subject, payload);
+  publish(subject: string, payload: Payload): boolean {
+    return this.#send(PortOperation.publish, 0, 0, subject, payloadBytes(payload));
   }
 
-  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
     return this.#requests.open(subject, timeoutMs, (id) =>
-      this.#send(PortOperation.request, id, timeoutMs, subject, payload),
+      this.#send(PortOperation.request, id, timeoutMs, subject, payloadBytes(payload)),
     );
   }
 
@@ -117,7 +119,8 @@ export class PortBus implements Bus {
     const subscribed = this.#subscribed.get(subscription);
     if (subscribed === undefined) return;
     const { subject, handler } = subscribed;
-    const respond = (answer: Uint8Array): void => {
+    const respond = (sent: Payload): void => {
+      const answer = payloadBytes(sent);
       if (token === 0) assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
       else this.#send(PortOperation.respond, token, 0, '', answer);
     };

@@ -1,5 +1,11 @@
 /** Serves a bus of this thread to another one, which has a `PortBus`. */
-import { type Bus, BusError, type BusMessage, type BusSubscription } from '@kvstore/contract';
+import {
+  type Bus,
+  BusError,
+  type BusMessage,
+  type BusSubscription,
+  payloadBytes,
+} from '@kvstore/contract';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
@@ -73,7 +79,7 @@ export class PortServer {
   ): Promise<void> {
     try {
       const answer = await this.#bus.request(subject, payload, timeoutMs);
-      this.#channel.send(PortOperation.answer, id, 0, '', answer);
+      this.#channel.send(PortOperation.answer, id, 0, '', payloadBytes(answer));
     } catch (error) {
       if (!(error instanceof BusError)) throw error;
       const code = FAILURES.indexOf(error.code);
@@ -84,7 +90,13 @@ export class PortServer {
   /** A message that the other thread has no room for is dropped, as on any bus. */
   #pass(subscription: number, message: BusMessage): void {
     const token = message.isRequest ? this.#keep(message) : 0;
-    this.#channel.send(PortOperation.message, subscription, token, '', message.payload);
+    this.#channel.send(
+      PortOperation.message,
+      subscription,
+      token,
+      '',
+      payloadBytes(message.payload),
+    );
   }
 
   #keep(message: BusMessage): number {

@@ -10,6 +10,8 @@ import {
   FrameCodec,
   FrameKind,
   LeaseBoard,
+  type Payload,
+  payloadBytes,
   SenderRole,
 } from '@kvstore/contract';
 import { type NodeId, nodeId, term } from '@kvstore/std';
@@ -90,8 +92,12 @@ class Group {
   /** Notes what leaves, published or as an answer, when it does. */
   #watched(from: NodeId): Bus {
     const { bus } = this;
-    const note = (payload: Uint8Array): void => {
-      this.left.push({ from, ...toldBy(payload), readable: this.boards.get(from)!.read() });
+    const note = (payload: Payload): void => {
+      this.left.push({
+        from,
+        ...toldBy(payloadBytes(payload)),
+        readable: this.boards.get(from)!.read(),
+      });
     };
     return {
       status: 'connected',
@@ -102,7 +108,7 @@ class Group {
       request: (subject, payload, timeoutMs) => bus.request(subject, payload, timeoutMs),
       subscribe: (subject, handler) =>
         bus.subscribe(subject, (message) => {
-          const respond = (payload: Uint8Array): void => {
+          const respond = (payload: Payload): void => {
             note(payload);
             message.respond(payload);
           };

@@ -1,4 +1,4 @@
-import type { OutcomeRoute } from '@kvstore/contract';
+import { type OutcomeRoute, type Payload, payloadBytes } from '@kvstore/contract';
 import { nodeId } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import { LiveLane } from './live-lane.ts';
@@ -20,8 +20,8 @@ function live(number: number, routes: readonly OutcomeRoute[] = [own], bytes = 1
 
 function into(list: number[]) {
   return {
-    publish: (_: string, [number = 0]: Uint8Array) => {
-      list.push(number);
+    publish: (_: string, payload: Payload) => {
+      list.push(payloadBytes(payload)[0]!);
       return true;
     },
   };

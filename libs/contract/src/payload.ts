@@ -1,0 +1,13 @@
+/**
+ * What a bus carries: bytes, or a value that can be encoded. A bus within one thread delivers a value as it is. Every other
+ * bus calls `payloadBytes` where the message leaves the thread.
+ *
+ * Invariant: nothing that a payload refers to changes after it was handed to a bus. The sender copies views of memory that
+ * is reused, such as the records of a store, and receivers only read.
+ */
+export type Payload = Uint8Array | { encode(): Uint8Array };
+
+/** The bytes that another thread or process receives. */
+export function payloadBytes(payload: Payload): Uint8Array {
+  return ArrayBuffer.isView(payload) ? payload : payload.encode();
+}
