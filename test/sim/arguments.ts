@@ -15,6 +15,7 @@ export const USAGE = `usage: npm run sim -- [options]
   --last-group     damage the last group of a log right after its sync, in every seed without old copies
   --comparisons    let storages compare their data in every seed
   --short-history  let storages drop history in every seed
+  --own-storages   let followers feed the storages of their nodes in every seed
   --lease-reads    read by the leases of leaders in every seed
   --slow-clock     so too, with clocks that leases do not allow for: reads may be stale
   --mutant ID      run with one seeded bug, until an invariant catches it
@@ -63,6 +64,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
       ...(values['last-group'] === true && { lastGroup: true }),
       ...(values.comparisons === true && { comparisons: true }),
       ...(values['short-history'] === true && { shortHistory: true }),
+      ...(values['own-storages'] === true && { ownStorages: true }),
       ...(values['lease-reads'] === true && { leaseReads: true }),
       ...(values['slow-clock'] === true && { slowClock: true }),
     },
@@ -72,7 +74,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
 /** The command that runs a seed so again. */
 export function commandOf(seed: number, reduction: Reduction, mutant: string | undefined): string {
   const { without, clientsMax, safetyMsMax, rewinds, comparisons, shortHistory } = reduction;
-  const { only, lastGroup, leaseReads, slowClock } = reduction;
+  const { only, lastGroup, ownStorages, leaseReads, slowClock } = reduction;
   return [
     `npm run sim -- --seed ${seed}`,
     without.length > 0 ? `--without ${without.join(',')}` : '',
@@ -83,6 +85,7 @@ export function commandOf(seed: number, reduction: Reduction, mutant: string | u
     lastGroup === true ? '--last-group' : '',
     comparisons === true ? '--comparisons' : '',
     shortHistory === true ? '--short-history' : '',
+    ownStorages === true ? '--own-storages' : '',
     leaseReads === true ? '--lease-reads' : '',
     slowClock === true ? '--slow-clock' : '',
     mutant === undefined ? '' : `--mutant ${mutant}`,
@@ -114,6 +117,7 @@ function parse(args: readonly string[]) {
         'last-group': flag,
         comparisons: flag,
         'short-history': flag,
+        'own-storages': flag,
         'lease-reads': flag,
         'slow-clock': flag,
       },

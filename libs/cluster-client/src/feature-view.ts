@@ -99,14 +99,21 @@ function participant(name: string, status: { readonly knows?: number } | undefin
     : { name, knows: status.knows ?? LEVEL_MIN, isSure: true };
 }
 
-/** From the storage with the highest applied index: others may list ended sessions and lack new ones. */
+/**
+ * From the storage with the highest applied index: others may list ended sessions and lack new ones. The names of gateways
+ * come from any storage, because not every one gets the routes of a session.
+ */
 function liveSessions(nodes: readonly NodeStatus[]): readonly LiveSession[] {
   let furthest: NodeStatus['storage'];
+  const named = new Map<number, LiveSession>();
   for (const { storage } of nodes) {
     if (storage?.sessions === undefined) continue;
+    for (const session of storage.sessions) {
+      if (session.gateway !== undefined) named.set(session.id, session);
+    }
     if (furthest === undefined || storage.appliedIndex > furthest.appliedIndex) furthest = storage;
   }
-  return furthest?.sessions ?? [];
+  return furthest?.sessions?.map((session) => named.get(session.id) ?? session) ?? [];
 }
 
 function gatewayOf(

@@ -39,7 +39,7 @@ class StandInCluster {
       Object.entries(this.members).map(([node, { consensus, storage }]) => ({
         node,
         consensus: consensus === 'silent' ? undefined : this.#consensus(consensus),
-        storage: storage === 'silent' ? undefined : this.#storage(storage),
+        storage: storage === 'silent' ? undefined : this.#storage(storage, node),
       })),
     );
   }
@@ -49,8 +49,11 @@ class StandInCluster {
     return said as Consensus;
   }
 
-  #storage(knows: number): Storage {
-    const sessions = [...this.sessions].map(([id, gateway]) => ({ id, gateway }));
+  /** Only the storage of node-2 has seen the routes that name gateways. */
+  #storage(knows: number, node: string): Storage {
+    const sessions = [...this.sessions].map(([id, gateway]) =>
+      node === 'node-2' ? { id, gateway } : { id },
+    );
     const more = knows === 1 ? {} : { knows, featureLevel: this.level, sessions };
     const said: Partial<Storage> = { appliedIndex: 7, ...more };
     return said as Storage;

@@ -69,6 +69,7 @@ export const FrameKind = {
   readReplyUnderRules: 27,
   queryReplyUnderRules: 28,
   encryptedArchive: 29,
+  commitNotice: 30,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -101,6 +102,7 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.readReplyUnderRules]: ['storage'],
   [FrameKind.queryReplyUnderRules]: ['storage'],
   [FrameKind.encryptedArchive]: ['consensus'],
+  [FrameKind.commitNotice]: ['consensus'],
 };
 
 /** Never sent with a local tag: they are rare or stored, and some of their receivers have none. */

@@ -18,6 +18,7 @@ import {
   term,
 } from '@kvstore/std';
 import { hostileBytes, type HostileDecoder } from '@kvstore/testing';
+import { decodeCommitNotice, encodeCommitNotice } from './commit-notice.ts';
 import {
   appendCommand,
   beginBatch,
@@ -123,6 +124,20 @@ messages(
   ],
   encodeLive,
   decodeLive,
+);
+messages(
+  'commit notice',
+  [
+    {
+      clusterTag: 7,
+      firstIndex: logIndex(3),
+      lastIndex: logIndex(5),
+      lastTerm: entry.term,
+      routes: [route],
+    },
+  ],
+  encodeCommitNotice,
+  decodeCommitNotice,
 );
 messages('pull', [{ from: logIndex(4), maxBytes: 1000 }], encodePull, decodePull);
 messages(

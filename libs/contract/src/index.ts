@@ -94,6 +94,7 @@ export {
   encodePull,
   encodePullReply,
 } from './entries.ts';
+export { type CommitNotice, decodeCommitNotice, encodeCommitNotice } from './commit-notice.ts';
 export type { Archived, Live, LogEntry, Pull, PullReply } from './entries.ts';
 export {
   ErrorCodes,

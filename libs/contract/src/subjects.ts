@@ -25,7 +25,7 @@ export const ConsensusOperation = {
   propose: 'propose',
   readIndex: 'read-index',
   pull: 'pull',
-  /** Appends and their answers, on the data lane. */
+  /** Appends, their answers and commit notices, on the data lane. */
   raft: 'raft',
   /** Votes and heartbeats, on the control lane. */
   vote: 'vote',

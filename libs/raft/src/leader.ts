@@ -211,6 +211,10 @@ export class Leader {
     return true;
   }
 
+  hasSent(to: NodeId, index: LogIndex): boolean {
+    return this.#tracker.of(to)?.hasSent(index) === true && this.#tracker.isActive(to, this.#tick);
+  }
+
   onLoaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
     this.#replication.onLoaded(to, previous, entries);
   }

@@ -608,3 +608,13 @@ describe('a configuration', () => {
     expect(() => new RaftNode(config, { ...empty, ...wrong })).toThrow(InvariantError);
   });
 });
+
+test('a commit notice counts only in the present term, and for an entry that the log holds', () => {
+  const { node } = new DrivenNode({ log: logOf(1, 2), term: 3 });
+  const learns = (leaderTerm: number, index: number, of: number): boolean =>
+    node.learnCommitted(term(leaderTerm), logIndex(index), term(of));
+  expect([learns(2, 2, 2), learns(4, 2, 2), learns(3, 2, 3), learns(3, 3, 2)]).not.toContain(true);
+  expect(node.hasReady()).toBe(false);
+  expect(learns(3, 2, 2)).toBe(true);
+  expect(node.ready()).toMatchObject({ commitIndex: 2, messages: [] });
+});

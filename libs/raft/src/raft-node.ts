@@ -153,6 +153,23 @@ export class RaftNode {
     this.#roles.onHardStateDurable();
   }
 
+  /** Whether this replica leads, hears the follower `to`, and has sent it the entries up to `index`. */
+  hasSent(to: NodeId, index: LogIndex): boolean {
+    return this.#roles.leading?.hasSent(to, index) ?? false;
+  }
+
+  /**
+   * The leader of `leaderTerm` has committed its entry at `index` of `term`. It works like an empty append that is not
+   * answered. Returns false, without effect, unless this replica is in that term and holds that entry.
+   */
+  learnCommitted(leaderTerm: Term, index: LogIndex, term: Term): boolean {
+    const { hardState, log } = this.#state;
+    if (this.#roles.leading !== undefined || leaderTerm !== hardState.term) return false;
+    if (log.termAt(index) !== term) return false;
+    log.commitTo(index);
+    return true;
+  }
+
   /** Answers a `LoadRequest`: `entries` follow `previous`, which is at `from` − 1. */
   loaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
     this.#roles.leading?.onLoaded(to, previous, entries);
@@ -251,6 +268,11 @@ export class RaftNode {
   /** Term of an entry of the log; undefined when the log does not reach it. */
   termAt(index: LogIndex): Term | undefined {
     return this.#state.log.termAt(index);
+  }
+
+  /** An entry, while the core has it in memory. */
+  entryAt(index: LogIndex): Entry | undefined {
+    return this.#state.log.entryAt(index);
   }
 
   /** Entries in memory from `from` on: one, then as many more as fit. None when `from` is not in memory. */

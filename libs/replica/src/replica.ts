@@ -457,7 +457,8 @@ export class Replica {
     for (const entry of entries) {
       while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
       // Why again: entries held meanwhile may have been applied.
-      if (this.#isNext(entry)) this.#apply({ entry, routes: [] }, node);
+      const applied = this.#isNext(entry) ? this.#apply({ entry, routes: [] }, node) : undefined;
+      if (applied !== undefined) this.#pulled.keep(entry, applied);
     }
     this.#applyHeld();
   }
@@ -502,8 +503,8 @@ export class Replica {
       .catch((error: unknown) => this.failed(error));
   }
 
-  /** `node` is set if the entry was pulled from its consensus. */
-  #apply({ entry, routes }: Arrived, node?: NodeId): void {
+  /** `node` is set if the entry was pulled from its consensus. Returns undefined if it was not applied. */
+  #apply({ entry, routes }: Arrived, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
     const startMs = this.#options.clock.monotonicMs();
     let applied: Applied;
@@ -512,15 +513,15 @@ export class Replica {
     } catch (error) {
       if (error instanceof DivergedError) this.#refuse(entry.index, error, node);
       else this.failed(error);
-      return;
+      return undefined;
     }
     this.#count(entry, applied, startMs);
     if (featureLevel < FEATURE_LEVEL) this.#heedLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
-    else this.#pulled.keep(entry, applied);
     this.#waiters.reached(this.#reached());
     if (this.#stateMachine.isBehind) this.#beacons.behind();
     this.#whenCaughtUp();
+    return applied;
   }
 
   #count({ index, body }: LogEntry, { batches }: Applied, startMs: number): void {

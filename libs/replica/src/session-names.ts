@@ -11,7 +11,7 @@ const SESSIONS_MAX = 1_024;
 export class SessionNames {
   readonly #known = new Map<number, LiveSession>();
 
-  /** Remembers the sessions of one entry's batches. A pulled entry has no routes. */
+  /** Remembers the sessions of one entry's batches. Only the leader's storage and their homes are sure to get the routes. */
   note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
     for (const [place, { session, batchNo }] of batches.entries()) {
       const gateway = routes[place]?.gateway;

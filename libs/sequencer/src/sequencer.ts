@@ -45,6 +45,7 @@ import { FullDisk } from './log/full-disk.ts';
 import { LeaderMonitor } from './monitors/leader-monitor.ts';
 import { decodeBaseNote } from './wire/log-base-codec.ts';
 import { LeaseKeeper } from './reads/lease-keeper.ts';
+import { LiveLane } from './storages/live-lane.ts';
 import { LogCutter, type LogReader } from './log/log-cutter.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
@@ -60,6 +61,7 @@ import {
 } from './sequencer-options.ts';
 import type { SequencerCounters } from './sequencer-report.ts';
 import { SilenceMonitor, type SilentPart } from './monitors/silence-monitor.ts';
+import { StorageFeed } from './storages/storage-feed.ts';
 import { Storages } from './storages/storages.ts';
 import { SuccessionMonitor } from './monitors/succession-monitor.ts';
 import { REST_MS, Ticker } from './ticker.ts';
@@ -101,6 +103,9 @@ export class Sequencer {
   readonly #proposer: Proposer;
   readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
+  /** Undefined: this process has no storage, and publishes each committed entry at once. */
+  readonly #liveLane: LiveLane | undefined;
+  readonly #feed: StorageFeed;
   readonly #cutter: LogCutter;
   readonly #leaderMonitor: LeaderMonitor;
   readonly #clockMonitor: ClockMonitor;
@@ -167,6 +172,13 @@ export class Sequencer {
     this.#proposer = this.#newProposer(clusterClock);
     this.#memberRequests = this.#newMemberRequests();
     this.#committedLog = new CommittedLog(options.log, this.#raft);
+    this.#liveLane = options.storageLanes && this.#newLiveLane(options.storageLanes.gateway);
+    this.#feed = new StorageFeed({
+      raft: this.#raft,
+      log: this.#committedLog,
+      deliver: (entry, routes) => this.#wire.live('near', entry, routes),
+      onError: (error) => this.#readFailed(error),
+    });
     this.#cutter = this.#newCutter();
     this.#writer = new LogWriter(
       this.#raft,
@@ -242,6 +254,7 @@ export class Sequencer {
     this.#leases?.withdraw();
     this.#ticker.stop();
     this.#outgoing.flush();
+    this.#liveLane?.flush();
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
@@ -310,6 +323,23 @@ export class Sequencer {
    */
   get committedConfiguration(): Configuration | undefined {
     return this.#members.committed?.configuration;
+  }
+
+  #newLiveLane(gateway: string): LiveLane {
+    const { node, clock, timers } = this.#options;
+    return new LiveLane({
+      node,
+      gateway,
+      raft: this.#raft,
+      clock,
+      timers,
+      members: () => this.#members.all,
+      notify: (follower, notice) => {
+        this.#outgoing.flushTo(follower, notice.lastIndex);
+        this.#wire.notify(follower, notice);
+      },
+      broadcast: (entry, routes) => this.#wire.live('far', entry, routes),
+    });
   }
 
   #newCutter(): LogCutter {
@@ -528,9 +558,10 @@ export class Sequencer {
     for (const entry of entries) {
       this.#headers.committed(entry);
       const routes = this.#proposer.committed(entry.index);
-      // Why only the leader: otherwise storages would get every entry from every replica.
+      // Why only the leader: it has the routes. A follower waits for the commit notice, which brings them.
       if (!leads) continue;
-      this.#wire.live(entry, routes);
+      this.#wire.live(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
+      this.#liveLane?.publish(entry, routes);
     }
     if (first) this.#publishMark();
     if (!leads) return;
@@ -542,6 +573,7 @@ export class Sequencer {
   #become(soft: SoftState): void {
     const led = this.#soft.role === Role.leader;
     this.#outgoing.reset();
+    this.#liveLane?.reset();
     this.#soft = soft;
     this.#clusterMonitor.follow(soft, this.#options.clock.monotonicMs());
     if ((soft.role === Role.leader) !== led) this.#silenceMonitor.reset();
@@ -596,6 +628,8 @@ export class Sequencer {
     const { archiveFrom } = this.#cutter;
     this.#cutter.marked(cutPoint, archiveFrom);
     const forChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
+    // Why first: a storage pulls what a mark names and it does not have.
+    this.#liveLane?.flush();
     this.#wire.mark({
       commitIndex: this.#commitIndex,
       chain,
@@ -661,9 +695,16 @@ export class Sequencer {
   #listener(): WireListener {
     const { clock } = this.#options;
     return {
-      propose: (propose, reply) => this.#proposer.take(propose, reply),
-      readIndex: (reply) => this.#requestRead(reply),
+      propose: (propose, reply) => {
+        if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
+        this.#proposer.take(propose, reply);
+      },
+      readIndex: ({ name }, reply) => {
+        this.#liveLane?.asked(name);
+        this.#requestRead(reply);
+      },
       pull: (pull, { role, name }, reply) => {
+        if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.hasReaders(name);
         if (role === SenderRole.backup && pull.maxBytes === 0) {
           this.#cutter.backedUp(name, pull.from, clock.monotonicMs());
         }
@@ -678,11 +719,12 @@ export class Sequencer {
       // The mark may be this node's own, or that of a deposed leader. A cut point stays valid for ever, because voters
       // change only if a majority of their storages holds every earlier cut point.
       mark: ({ cutPoint, archiveFrom }) => this.#cutter.marked(cutPoint, archiveFrom),
-      raft: (message, { wallMs, restMs, isDiskFull }) => {
+      raft: (message, { wallMs, restMs, isDiskFull, feedsStorage }) => {
         // Why first: this vote may make the node leader, which stamps its opening entry at once.
         this.#storages.hearWall(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.heard(message.from, clock.monotonicMs());
         if (isDiskFull !== undefined) this.#raft.setReluctant(message.from, isDiskFull);
+        if (feedsStorage !== undefined) this.#liveLane?.heard(message.from, feedsStorage);
         if (message.term === this.#soft.term) this.#outgoing.heard(message);
         if (!this.#step(message)) return;
         this.#advance();
@@ -692,6 +734,10 @@ export class Sequencer {
         if (restMs === 0 || message.from !== this.#soft.leader) return;
         this.#ticker.restWithLeader(restMs);
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
+      },
+      committed: (notice, leaderTerm) => {
+        this.#feed.take(notice, leaderTerm);
+        this.#advance();
       },
       foreign: (name) => this.hearForeign(name),
     };

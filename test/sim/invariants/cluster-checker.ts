@@ -239,7 +239,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     if (frame.kind === FrameKind.raft) {
       const { message, restMs } = decodeMessage(frame.body);
       this.#elections.sent(message);
-      if (restMs > 0) {
+      if (message.kind === 'heartbeat-request' && restMs > 0) {
         this.#commits.rests(message.from, restMs, this.#scheduler.nowMs);
         this.#atlas.count(FaultClass.leaderRested);
       }

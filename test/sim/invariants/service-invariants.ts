@@ -3,6 +3,7 @@
  * granted read indexes.
  */
 import {
+  decodeCommitNotice,
   decodeLive,
   decodeMark,
   decodeProposeReply,
@@ -57,6 +58,9 @@ export class ServiceInvariants {
       case FrameKind.pullReply:
         this.#served(from, decodePullReply(body).entries, commitIndex);
         return;
+      case FrameKind.commitNotice:
+        this.#notified(from, body, commitIndex);
+        return;
       case FrameKind.mark:
         this.#marked(from, body);
         return;
@@ -81,6 +85,14 @@ export class ServiceInvariants {
         return `${from.machine} serves entry ${index}, its commit index is ${commitIndex}, ${isCommitted ? '' : 'and it is not committed'}`;
       });
     }
+  }
+
+  #notified(from: SimProcess, body: Uint8Array, commitIndex: number): void {
+    const { lastIndex } = decodeCommitNotice(body);
+    this.#leases.tells(from.machine as NodeId, lastIndex);
+    this.#ledger.expect('S1', lastIndex <= commitIndex, () => {
+      return `${from.machine} sends a notice of entry ${lastIndex}, its commit index is ${commitIndex}`;
+    });
   }
 
   #marked(from: SimProcess, body: Uint8Array): void {

@@ -25,6 +25,30 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: 'B80',
+    title: 'a follower believes a commit notice without looking for the entry in its log',
+    edits: [
+      {
+        file: 'libs/raft/src/raft-node.ts',
+        find: 'if (log.termAt(index) !== term) return false;',
+        replace: '',
+      },
+    ],
+    options: ['--own-storages'],
+  },
+  {
+    id: 'B81',
+    title: 'a follower feeds its storage beyond the end of a commit notice',
+    edits: [
+      {
+        file: 'libs/sequencer/src/storages/storage-feed.ts',
+        find: 'index <= notice.lastIndex; index++',
+        replace: '; index++',
+      },
+    ],
+    options: ['--own-storages'],
+  },
+  {
     id: 'M36',
     title: 'a batch that is there already is applied again',
     edits: [

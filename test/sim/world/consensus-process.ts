@@ -4,6 +4,7 @@ import {
   type LeaseBoard,
   type MemberQuestion,
   type StatusRequest,
+  type StorageLanes,
 } from '@kvstore/contract';
 import type { Entry } from '@kvstore/raft';
 import { openHardState, openSegmentedLog, openStarts, type StartFileOptions } from '@kvstore/disk';
@@ -40,6 +41,7 @@ export interface ConsensusOptions extends MemberStartOptions {
   readonly tellsStarts: boolean;
   readonly onStarts: (starts: StartStore) => void;
   readonly leaseBoard: LeaseBoard;
+  readonly storageLanes: StorageLanes | undefined;
   readonly witness: StoreWitness;
   readonly onFatal: (error: unknown) => void;
   readonly onNotice: (notice: SequencerNotice) => void;
@@ -84,6 +86,7 @@ export async function startConsensus(options: ConsensusOptions): Promise<Sequenc
     random: new SeededRandom(options.seed),
     config: options.config,
     leaseBoard: options.leaseBoard,
+    ...(options.storageLanes && { storageLanes: options.storageLanes }),
     onFatal: options.onFatal,
     onNotice: options.onNotice,
   });

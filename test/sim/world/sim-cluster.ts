@@ -213,6 +213,7 @@ export class SimCluster {
       mustExist: node.established,
       tellsStarts: this.#options.rewinds,
       leaseBoard: node.leaseBoard,
+      storageLanes: this.#options.ownStorages ? this.network.storageLanesOf(process) : undefined,
       onRemembered: (by, token) => {
         this.#remembered.set(token, (this.#remembered.get(token) ?? new Set()).add(by));
       },

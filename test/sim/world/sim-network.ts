@@ -18,6 +18,7 @@ import {
   type Lanes,
   type Payload,
   payloadBytes,
+  type StorageLanes,
 } from '@kvstore/contract';
 import type { Dice } from './dice.ts';
 import type { EventOwner, SimEvent } from './event-heap.ts';
@@ -93,6 +94,16 @@ export class SimNetwork {
     };
     this.#connections.set(process, lanes);
     return lanes;
+  }
+
+  /** The routes of a consensus to the storage of its own machine, and to the others. */
+  storageLanesOf(process: SimProcess): StorageLanes {
+    const data = this.connectionOf(process, 'data') as Connection;
+    return {
+      near: data.towards(({ machine }) => machine === process.machine),
+      far: data.towards(({ machine }) => machine !== process.machine),
+      gateway: process.machine,
+    };
   }
 
   address(name: string): Address {
@@ -271,6 +282,11 @@ export class Connection implements Bus {
     return this.#send(subject, payload, undefined);
   }
 
+  /** Publishes only to some of the subscribers. */
+  towards(reaches: (to: SimProcess) => boolean): Pick<Bus, 'publish'> {
+    return { publish: (subject, payload) => this.#send(subject, payload, undefined, reaches) };
+  }
+
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const id = this.#nextRequest++;
@@ -338,7 +354,12 @@ export class Connection implements Bus {
     return pending;
   }
 
-  #send(subject: string, payload: Payload, request: number | undefined): boolean {
+  #send(
+    subject: string,
+    payload: Payload,
+    request: number | undefined,
+    reaches?: (to: SimProcess) => boolean,
+  ): boolean {
     if (this.status !== 'connected' || !this.process.isAlive) return false;
     const network = this.#network;
     const copy = new Uint8Array(payloadBytes(payload));
@@ -357,6 +378,7 @@ export class Connection implements Bus {
     }
     for (const receiver of receivers) {
       const to = receiver.process;
+      if (reaches?.(to) === false) continue;
       const owner = network.address(to.address);
       network.carry(this, to, owner, subject, request === undefined, () =>
         this.#arrive(to, owner, subject, copy, request),

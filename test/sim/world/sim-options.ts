@@ -55,6 +55,8 @@ export interface Reduction {
   readonly comparisons?: boolean;
   /** Little history is kept whatever the seed says. */
   readonly shortHistory?: boolean;
+  /** Followers feed the storages of their nodes whatever the seed says. */
+  readonly ownStorages?: boolean;
   /** Nodes have gateways that read by their leases, whatever the seed says. */
   readonly leaseReads?: boolean;
   /** So too, and the clocks of one node are slower than leases allow: reads may be stale, and have to be found out. */
@@ -116,6 +118,8 @@ export interface SimOptions {
   readonly comparisons: boolean;
   /** A client lets go of history, and minutes pass by all clocks again and again. */
   readonly shortHistory: boolean;
+  /** Each consensus feeds the storage of its node, as in the layout `nodes`. */
+  readonly ownStorages: boolean;
   /** Beside each node is a gateway that reads by its lease. */
   readonly leaseReads: boolean;
   /** The clocks of one node are slower than leases allow. */
@@ -140,6 +144,7 @@ const LAST_GROUP_AT = 7;
 /** Comparisons are messages, and change what happens when: in seeds that the search for a seeded bug needs least. */
 const COMPARED_EVERY = 32;
 const COMPARED_AT = 14;
+const OWN_STORAGES_EVERY = 16;
 /** Gateways beside the nodes would change what happens when in all seeds. */
 const LEASE_READS_EVERY = 32;
 const LEASE_READS_AT = 3;
@@ -220,6 +225,7 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
     comparisons:
       reduction.comparisons === true || (seed % COMPARED_EVERY === COMPARED_AT && !leaseReads),
     shortHistory,
+    ownStorages: reduction.ownStorages === true || seed % OWN_STORAGES_EVERY === 0,
     leaseReads,
     slowClock,
   };

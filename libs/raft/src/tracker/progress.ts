@@ -63,6 +63,11 @@ export class Progress {
     this.#contactTick = tick;
   }
 
+  /** Whether the entries up to `index` have reached the follower, or are on their way. */
+  hasSent(index: LogIndex): boolean {
+    return this.#mode === 'replicate' && index < this.#nextIndex;
+  }
+
   /** Whether another append with entries may leave. */
   get hasRoom(): boolean {
     return this.#inflights.hasRoom;

@@ -1,46 +1,46 @@
-import { type OutcomeRoute, type Payload, payloadBytes } from '@kvstore/contract';
-import { nodeId } from '@kvstore/std';
+import type { OutcomeRoute } from '@kvstore/contract';
+import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import { LiveLane } from './live-lane.ts';
 
-const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
+const [n1, n2, n3] = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
 const own: OutcomeRoute = { home: n1, gateway: 'gateway-1' };
 
 let time: VirtualTime;
 let lane: LiveLane;
-/** Entries that were sent, by the first byte of their frame. */
-let near: number[];
+/** The indexes of the entries that were published. */
 let far: number[];
+let notices: string[];
+/** The followers to which Raft has sent all entries. */
+let current: NodeId[];
 
-function live(number: number, routes: readonly OutcomeRoute[] = [own], bytes = 100): void {
-  const frame = new Uint8Array(bytes);
-  frame[0] = number;
-  lane.publish(frame, routes);
-}
-
-function into(list: number[]) {
-  return {
-    publish: (_: string, payload: Payload) => {
-      list.push(payloadBytes(payload)[0]!);
-      return true;
-    },
-  };
+function live(index: number, routes: readonly OutcomeRoute[] = [own], bytes = 100): void {
+  const body = new Uint8Array(bytes);
+  lane.publish({ index: logIndex(index), term: term(1), kind: 1, chain: chain(0), body }, routes);
 }
 
 beforeEach(() => {
   time = new VirtualTime();
-  [near, far] = [[], []];
-  const lanes = { near: into(near), far: into(far), gateway: 'gateway-1' };
-  lane = new LiveLane({ node: n1, lanes, subject: 'live', clock: time, timers: time });
+  [far, notices, current] = [[], [], [n2, n3]];
+  lane = new LiveLane({
+    node: n1,
+    gateway: 'gateway-1',
+    raft: { hasSent: (follower) => current.includes(follower) },
+    clock: time,
+    timers: time,
+    members: () => [n1, n2, n3],
+    notify: (to, { firstIndex, lastIndex }) => notices.push(`${to} ${firstIndex}-${lastIndex}`),
+    broadcast: ({ index }) => far.push(index),
+  });
 });
 
-test('an entry after a pause goes everywhere at once, and those that follow it go to others together', () => {
+test('an entry after a pause leaves at once, and those that follow it go together', () => {
   lane.hasReaders(n2);
   live(1);
-  expect([near, far]).toEqual([[1], [1]]);
+  expect(far).toEqual([1]);
   live(2);
   live(3);
-  expect([near, far]).toEqual([[1, 2, 3], [1]]);
+  expect(far).toEqual([1]);
   time.goTo(time.nowMs + 4);
   expect(far).toEqual([1, 2, 3]);
   time.goTo(time.nowMs + 4);
@@ -85,4 +85,35 @@ test('what waits is bounded', () => {
   expect(far).toEqual([1]);
   live(3, [own], 40_000);
   expect(far).toEqual([1, 2, 3]);
+});
+
+describe('followers that feed their storages', () => {
+  beforeEach(() => {
+    live(1);
+    far = [];
+    for (const follower of [n2, n3]) lane.heard(follower, true);
+  });
+
+  test('only the home of a write is notified at once, and of no entry twice', () => {
+    const route = { home: n2, gateway: 'gateway-2' };
+    live(2);
+    live(3, [route, route]);
+    live(4);
+    expect(notices).toEqual(['node-2 2-3']);
+    lane.flush();
+    expect(notices).toEqual(['node-2 2-3', 'node-2 4-4', 'node-3 2-4']);
+    expect(far).toEqual([]);
+  });
+
+  test.each<[string, NodeId, () => unknown]>([
+    ['is behind', n3, () => current.pop()],
+    ['no longer asks for notices', n3, () => lane.heard(n3, false)],
+    ['was not heard in this term', n3, () => lane.reset()],
+    ['is no member', nodeId('node-4'), () => undefined],
+  ])('the entries are published at once for a home that %s', (_, home, change) => {
+    change();
+    live(2);
+    live(3, [{ home, gateway: 'gateway-3' }]);
+    expect([far, notices]).toEqual([[2, 3], []]);
+  });
 });

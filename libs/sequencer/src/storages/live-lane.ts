@@ -1,13 +1,20 @@
 /**
- * Committed entries on their way to storages. The storage in this process gets each entry at once. The storages of other
- * nodes get the entries of some milliseconds together: every message wakes two threads there, which takes longer than
- * applying one entry. The pause is short while one of them has readers (`Readers` of `replica`), and longer otherwise.
+ * A leader's committed entries on their way to the storages of other nodes (ADRs 27 and 34).
  *
- * Invariant: an entry waits only while nothing beyond this process waits for it. That is a gateway which gets its outcome from
- * another storage, or which asked how far it has to read.
+ * A follower has each entry from Raft already, so it gets only a commit notice, and feeds its storage from its own log
+ * (`storage-feed.ts`). While some follower cannot do that, the entries themselves are published on _live_.
+ *
+ * The entries of some milliseconds go together: every message wakes two threads at a follower, which takes longer than
+ * applying one entry. The pause is short while a storage has readers (`Readers` of `replica`), and longer otherwise.
+ *
+ * Invariants
+ *   1. An entry waits only while nothing at that follower waits for it. That is a gateway which gets its outcome there, or
+ *      which asked how far it has to read.
+ *   2. A notice goes only to a follower that has said that it feeds its storage, and that was sent the entries.
  */
-import type { OutcomeRoute, StorageLanes } from '@kvstore/contract';
-import type { Clock, NodeId, Timer, Timers } from '@kvstore/std';
+import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
+import type { RaftNode } from '@kvstore/raft';
+import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
 
 /** Shorter than the time after which a storage would pull the missing entry. */
 const PAUSE_MS = 4;
@@ -18,40 +25,63 @@ const HELD_BYTES_MAX = 64 * 1024;
 
 export interface LiveLaneOptions {
   readonly node: NodeId;
-  readonly lanes: StorageLanes;
-  readonly subject: string;
+  /** The gateway of this process. */
+  readonly gateway: string;
+  readonly raft: Pick<RaftNode, 'hasSent'>;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly members: () => readonly NodeId[];
+  readonly notify: (follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>) => void;
+  readonly broadcast: (entry: LogEntry, routes: readonly OutcomeRoute[]) => void;
+}
+
+interface Held {
+  readonly entry: LogEntry;
+  readonly routes: readonly OutcomeRoute[];
 }
 
 export class LiveLane {
   readonly #options: LiveLaneOptions;
-  #held: Uint8Array[] = [];
+  readonly #due: Alarm;
+  /** The followers that feed their storages. */
+  readonly #feeders = new Set<NodeId>();
+  /** Consecutive entries of one leadership. */
+  #held: Held[] = [];
   #heldBytes = 0;
+  /** How many of the held entries a follower was notified of ahead of the others. */
+  readonly #notified = new Map<NodeId, number>();
   #sentAtMs = Number.NEGATIVE_INFINITY;
   #readUntilMs = Number.NEGATIVE_INFINITY;
-  #timer: Timer | undefined;
 
   constructor(options: LiveLaneOptions) {
     this.#options = options;
+    this.#due = new Alarm(options.clock, options.timers, () => this.flush());
   }
 
-  publish(frame: Uint8Array, routes: readonly OutcomeRoute[]): void {
-    const { node, lanes, subject, clock, timers } = this.#options;
-    lanes.near.publish(subject, frame);
-    this.#held.push(frame);
-    this.#heldBytes += frame.length;
+  publish(entry: LogEntry, routes: readonly OutcomeRoute[]): void {
+    const { node, clock } = this.#options;
+    this.#held.push({ entry, routes });
+    this.#heldBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
-    const pauseMs = nowMs < this.#readUntilMs ? PAUSE_MS : UNREAD_PAUSE_MS;
-    const restMs = this.#sentAtMs + pauseMs - nowMs;
-    const isAwaited = routes.some(({ home }) => home !== node);
-    if (restMs <= 0 || isAwaited || this.#heldBytes > HELD_BYTES_MAX) this.flush();
-    else this.#timer ??= timers.after(restMs, () => this.flush());
+    const dueMs = this.#sentAtMs + (nowMs < this.#readUntilMs ? PAUSE_MS : UNREAD_PAUSE_MS);
+    if (dueMs <= nowMs || this.#heldBytes > HELD_BYTES_MAX) return this.flush();
+    if (this.#held.length === 1) this.#due.set(dueMs);
+    for (const { home } of routes) {
+      if (home === node) continue;
+      if (!this.#canFeed(home, entry)) return this.flush();
+      this.#notify(home);
+    }
+  }
+
+  /** Each response of a follower says whether it feeds its storage. */
+  heard(follower: NodeId, feedsStorage: boolean): void {
+    if (feedsStorage) this.#feeders.add(follower);
+    else this.#feeders.delete(follower);
   }
 
   /** A process has requested a read index. */
   asked(process: string): void {
-    if (process !== this.#options.lanes.gateway) this.flush();
+    if (process !== this.#options.gateway) this.flush();
   }
 
   /** The storage of `node` serves reads or watches. */
@@ -61,14 +91,45 @@ export class LiveLane {
     this.flush();
   }
 
+  /** The term or the role has changed. */
+  reset(): void {
+    this.#feeders.clear();
+    this.flush();
+  }
+
   flush(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    if (this.#held.length === 0) return;
-    const { lanes, subject, clock } = this.#options;
-    for (const frame of this.#held) lanes.far.publish(subject, frame);
+    const last = this.#held.at(-1);
+    if (last === undefined) return;
+    const { node, clock, members, broadcast } = this.#options;
+    const followers = members().filter((member) => member !== node);
+    const isFed = (each: NodeId): boolean => each === node || this.#canFeed(each, last.entry);
+    // Why the homes, too: a gateway may still use the storage of a member that was just removed.
+    if (followers.every(isFed) && last.routes.every(({ home }) => isFed(home))) {
+      for (const follower of followers) this.#notify(follower);
+    } else {
+      for (const { entry, routes } of this.#held) broadcast(entry, routes);
+    }
+    this.#due.cancel();
     this.#held = [];
     this.#heldBytes = 0;
+    this.#notified.clear();
     this.#sentAtMs = clock.monotonicMs();
+  }
+
+  #canFeed(follower: NodeId, { index }: LogEntry): boolean {
+    return this.#feeders.has(follower) && this.#options.raft.hasSent(follower, index);
+  }
+
+  #notify(follower: NodeId): void {
+    const first = this.#held[this.#notified.get(follower) ?? 0];
+    const last = this.#held.at(-1);
+    if (first === undefined || last === undefined) return;
+    this.#notified.set(follower, this.#held.length);
+    this.#options.notify(follower, {
+      firstIndex: first.entry.index,
+      lastIndex: last.entry.index,
+      lastTerm: last.entry.term,
+      routes: last.routes,
+    });
   }
 }

@@ -145,3 +145,16 @@ test.each([1, 2, 3])(
     }
   },
 );
+
+test('an append does not wait for a follower at which a write or a commit notice needs it', () => {
+  write(1);
+  accept(n2, 1);
+  taken();
+  sender.expedite(n3);
+  write(2);
+  write(3);
+  sender.flushTo(n3, logIndex(2));
+  expect(taken()).toEqual(['n2 2', 'n3 2', 'n2 3']);
+  sender.flushTo(n3, logIndex(3));
+  expect(taken()).toEqual(['n3 3']);
+});

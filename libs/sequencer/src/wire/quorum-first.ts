@@ -12,7 +12,7 @@
  *   3. Nothing waits for a learner, or while the configuration is joint.
  */
 import type { Configuration, Message } from '@kvstore/raft';
-import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
+import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 
 type Append = Extract<Message, { kind: 'append-request' }>;
 
@@ -79,6 +79,19 @@ export class QuorumFirst {
         if (round <= this.#byHeartbeats.reached) this.#heartbeats.delete(to);
       }
     }
+  }
+
+  /** The next append to `follower` leaves at once: a write waits for its outcome there. */
+  expedite(follower: NodeId): void {
+    this.#sentAtMs.delete(follower);
+  }
+
+  /** Sends the append that waits for `follower`, if it has an entry up to `index`. */
+  flushTo(follower: NodeId, index: LogIndex): void {
+    const held = this.#appends.get(follower);
+    if (held === undefined || held.previousIndex >= index) return;
+    this.#appends.delete(follower);
+    this.#transmit(held);
   }
 
   /** Sends all that waits. The heartbeats of a tick must reach every follower. */

@@ -8,13 +8,17 @@ import {
   type Beacon,
   type BusMessage,
   type BusSubscription,
+  claimedKind,
   clusterTagOf,
+  type CommitNotice,
   ConsensusOperation,
   ControlOperation,
   decodeBeacon,
+  decodeCommitNotice,
   decodeMark,
   decodePropose,
   decodePull,
+  encodeCommitNotice,
   encodeLive,
   encodeMark,
   encodeProposeReply,
@@ -40,19 +44,19 @@ import {
 import type { Message } from '@kvstore/raft';
 import { isNodeId, type NodeId, type Term } from '@kvstore/std';
 import { FormerStarts } from '../start/former-starts.ts';
-import { LiveLane } from '../storages/live-lane.ts';
 import { decodeMessage, encodeMessage, type Envelope } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
 
 /** Receives decoded messages. Each reply is given once, at once or later. */
 export interface WireListener {
   propose(propose: Propose, reply: (reply: ProposeReply) => void): void;
-  readIndex(reply: (reply: ReadIndexReply) => void): void;
+  readIndex(sender: Sender, reply: (reply: ReadIndexReply) => void): void;
   pull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
   beacon(node: NodeId, beacon: Beacon): void;
   mark(mark: Mark): void;
   raft(message: Message, envelope: Heard): void;
+  committed(notice: CommitNotice, leaderTerm: Term): void;
   /** A Raft message of a process with this name came from a cluster with another founding. */
   foreign(name: string): void;
 }
@@ -60,6 +64,8 @@ export interface WireListener {
 export interface Heard extends Omit<Envelope, 'clusterTag'> {
   /** Whether the sender's disk is full. Undefined for messages that do not say. */
   readonly isDiskFull: boolean | undefined;
+  /** Whether the sender takes commit notices. Undefined for messages that do not say. */
+  readonly feedsStorage: boolean | undefined;
 }
 
 const HELLO_MS = 500;
@@ -68,6 +74,8 @@ const HELLO_MS = 500;
  * `66b2b92` parses that field and ignores it in responses.
  */
 const DISK_FULL = 1;
+/** Replaces it in responses to heartbeats and appends while the follower takes commit notices. Earlier releases ignore it. */
+const FEEDS_STORAGE = 2;
 
 type WireOptions = Pick<
   SequencerOptions,
@@ -80,7 +88,6 @@ type WireOptions = Pick<
   | 'lanes'
   | 'storageLanes'
   | 'clock'
-  | 'timers'
 >;
 
 export class Wire {
@@ -89,7 +96,6 @@ export class Wire {
   readonly #term: () => Term;
   readonly #subjects: Subjects;
   readonly #formerStarts = new FormerStarts();
-  readonly #liveLane: LiveLane | undefined;
   readonly #subscriptions: BusSubscription[] = [];
   #clusterTag = 0;
 
@@ -104,9 +110,6 @@ export class Wire {
       sender: { role: SenderRole.consensus, name: options.node, incarnation: options.incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);
-    const { node, storageLanes: lanes, clock, timers } = options;
-    const { live: subject } = this.#subjects;
-    this.#liveLane = lanes && new LiveLane({ node, lanes, subject, clock, timers });
   }
 
   /** Begins to send and receive as a member of the cluster that was founded under this id. */
@@ -115,7 +118,12 @@ export class Wire {
     const { node } = this.#options;
     const own = (operation: ConsensusOperation): string =>
       this.#subjects.consensus(node, operation);
-    const raft = (message: BusMessage): void => this.#onRaft(message, listener);
+    const raft = (message: BusMessage): void => {
+      // Why on the subject of appends: a notice must not overtake the entries that it names.
+      if (claimedKind(message.payload) === FrameKind.commitNotice)
+        this.#onNotice(message, listener);
+      else this.#onRaft(message, listener);
+    };
     this.#listen('data', own(ConsensusOperation.propose), (m) => this.#onPropose(m, listener));
     this.#listen('data', own(ConsensusOperation.readIndex), (m) => this.#onReadIndex(m, listener));
     this.#listen('data', own(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
@@ -127,7 +135,6 @@ export class Wire {
 
   stop(): void {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
-    this.#liveLane?.flush();
   }
 
   /**
@@ -148,26 +155,28 @@ export class Wire {
         {
           clusterTag: this.#clusterTag,
           wallMs: this.#options.clock.wallMs(),
-          restMs: restField(message, restMs, isDiskFull),
+          restMs: this.#restField(message, restMs, isDiskFull),
         },
         message,
       ),
     );
   }
 
-  /** Sends a committed entry to all storages. */
-  live(entry: Live['entry'], routes: Live['routes']): void {
+  /** Sends a committed entry to the storage of this process, or to those of other processes. */
+  live(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
     const body = encodeLive({ clusterTag: this.#clusterTag, entry, routes });
-    if (this.#liveLane === undefined) {
-      this.#publish('data', this.#subjects.live, FrameKind.live, body);
-    } else {
-      this.#liveLane.publish(this.#seal(FrameKind.live, body), routes);
-    }
+    const { storageLanes, lanes } = this.#options;
+    const bus = storageLanes?.[to] ?? lanes.data;
+    bus.publish(this.#subjects.live, this.#seal(FrameKind.live, body));
+  }
+
+  notify(follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>): void {
+    const subject = this.#subjects.consensus(follower, ConsensusOperation.raft);
+    const body = encodeCommitNotice({ clusterTag: this.#clusterTag, ...notice });
+    this.#publish('data', subject, FrameKind.commitNotice, body);
   }
 
   mark(mark: Omit<Mark, 'clusterTag'>): void {
-    // Why first: a storage pulls what a mark names and it does not have.
-    this.#liveLane?.flush();
     const body = encodeMark({ clusterTag: this.#clusterTag, ...mark });
     this.#publish('control', this.#subjects.mark, FrameKind.mark, body);
   }
@@ -196,8 +205,7 @@ export class Wire {
   #onReadIndex(message: BusMessage, listener: WireListener): void {
     const frame = this.frames.open(message.payload, FrameKind.readIndex);
     if (frame === undefined) return;
-    this.#liveLane?.asked(frame.sender.name);
-    listener.readIndex((reply) => {
+    listener.readIndex(frame.sender, (reply) => {
       message.respond(this.#seal(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });
   }
@@ -206,9 +214,6 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.pull, decodePull);
     if (received === undefined) return;
     const { sender } = received.frame;
-    if (received.body.from === 0 && sender.role === SenderRole.storage) {
-      this.#liveLane?.hasReaders(sender.name);
-    }
     listener.pull(received.body, sender, (reply) => {
       const body = encodePullReply({ clusterTag: this.#clusterTag, ...reply });
       message.respond(this.#seal(FrameKind.pullReply, body));
@@ -229,6 +234,16 @@ export class Wire {
     else listener.foreign(received.frame.sender.name);
   }
 
+  #onNotice(message: BusMessage, listener: WireListener): void {
+    const received = this.frames.receive(
+      message.payload,
+      FrameKind.commitNotice,
+      decodeCommitNotice,
+    );
+    if (received === undefined || !this.#isOurs(received.body)) return;
+    listener.committed(received.body, received.frame.term);
+  }
+
   #onRaft(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.raft, decodeMessage);
     if (received === undefined) return;
@@ -243,12 +258,20 @@ export class Wire {
       this.frames.refuse(FrameRefusal.former);
       return;
     }
-    const isAnswer = raftMessage.kind === 'heartbeat-response';
+    const isAnswer = isFollowerResponse(raftMessage);
     listener.raft(raftMessage, {
       wallMs,
       restMs: isAnswer ? 0 : restMs,
-      isDiskFull: isAnswer ? restMs === DISK_FULL : undefined,
+      isDiskFull: raftMessage.kind === 'heartbeat-response' ? restMs === DISK_FULL : undefined,
+      feedsStorage: isAnswer ? restMs === FEEDS_STORAGE : undefined,
     });
+  }
+
+  #restField(message: Message, restMs: number, isDiskFull: boolean): number {
+    if (message.kind === 'heartbeat-request') return restMs;
+    if (isDiskFull) return message.kind === 'heartbeat-response' ? DISK_FULL : 0;
+    const hasStorage = this.#options.storageLanes !== undefined;
+    return hasStorage && isFollowerResponse(message) ? FEEDS_STORAGE : 0;
   }
 
   /** Whether the message is from this founded cluster. Others are counted. */
@@ -267,7 +290,6 @@ export class Wire {
   }
 }
 
-function restField({ kind }: Message, restMs: number, isDiskFull: boolean): number {
-  if (kind === 'heartbeat-request') return restMs;
-  return kind === 'heartbeat-response' && isDiskFull ? DISK_FULL : 0;
+function isFollowerResponse({ kind }: Message): boolean {
+  return kind === 'append-response' || kind === 'heartbeat-response';
 }

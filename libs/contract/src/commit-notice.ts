@@ -1,0 +1,48 @@
+/**
+ * A leader's notice to a follower that entries are committed. The follower passes them from its own log to the storage of
+ * its process, so they do not cross the network a second time (ADR 34).
+ *
+ *   u64 cluster tag · u64 first index · u64 last index · u64 last term · u16 routes × route
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  logIndex,
+  type LogIndex,
+  term,
+  type Term,
+} from '@kvstore/std';
+import { decodeRoute, encodeRoute, type OutcomeRoute } from './propose.ts';
+
+export interface CommitNotice {
+  readonly clusterTag: number;
+  readonly firstIndex: LogIndex;
+  readonly lastIndex: LogIndex;
+  readonly lastTerm: Term;
+  /** The routes of the last entry. An entry with a route to the receiver always ends a notice. */
+  readonly routes: readonly OutcomeRoute[];
+}
+
+export function encodeCommitNotice(notice: CommitNotice): Uint8Array {
+  const writer = ByteWriter.pooled(34 + notice.routes.length * 98)
+    .u64(notice.clusterTag)
+    .u64(notice.firstIndex)
+    .u64(notice.lastIndex)
+    .u64(notice.lastTerm)
+    .u16(notice.routes.length);
+  for (const route of notice.routes) encodeRoute(writer, route);
+  return writer.finish();
+}
+
+export function decodeCommitNotice(body: Uint8Array): CommitNotice {
+  const reader = new ByteReader(body);
+  const clusterTag = reader.u64();
+  const firstIndex = logIndex(reader.u64());
+  const lastIndex = logIndex(reader.u64());
+  const lastTerm = term(reader.u64());
+  const routes = reader.list(reader.u16(), decodeRoute);
+  reader.end();
+  if (firstIndex === 0 || firstIndex > lastIndex) throw new DecodeError('a notice of no entries');
+  return { clusterTag, firstIndex, lastIndex, lastTerm, routes };
+}

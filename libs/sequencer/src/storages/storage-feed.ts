@@ -1,0 +1,71 @@
+/**
+ * A follower's side of a commit notice: passes the entries that it names from the own log to the storage of this process.
+ * They need not be durable here, because a majority has them on disk.
+ *
+ * Invariant: an entry is passed only when the core has committed it. A notice that does not match this log has no effect,
+ * like a lost one: the storage pulls what it misses.
+ */
+import { type CommitNotice, Limits, type LogEntry, type OutcomeRoute } from '@kvstore/contract';
+import type { RaftNode } from '@kvstore/raft';
+import { logIndex, type Term } from '@kvstore/std';
+import type { CommittedLog } from '../log/committed-log.ts';
+
+export interface StorageFeedOptions {
+  readonly raft: Pick<RaftNode, 'learnCommitted' | 'entryAt'>;
+  readonly log: Pick<CommittedLog, 'read'>;
+  readonly deliver: (entry: LogEntry, routes: readonly OutcomeRoute[]) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Beyond so many reads of a slow disk, the storage is left to pull. */
+const LOADS_MAX = 16;
+
+export class StorageFeed {
+  readonly #options: StorageFeedOptions;
+  #loads = 0;
+
+  constructor(options: StorageFeedOptions) {
+    this.#options = options;
+  }
+
+  /** The notice comes from the leader of `leaderTerm`. */
+  take(notice: CommitNotice, leaderTerm: Term): void {
+    const { raft } = this.#options;
+    if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
+    const next = this.#passFromMemory(notice, notice.firstIndex);
+    if (next <= notice.lastIndex && this.#loads < LOADS_MAX) void this.#load(notice, next);
+  }
+
+  /** Returns the first index that was not passed. */
+  #passFromMemory(notice: CommitNotice, from: number): number {
+    for (let index = from; index <= notice.lastIndex; index++) {
+      const entry = this.#options.raft.entryAt(logIndex(index));
+      if (entry === undefined) return index;
+      this.#pass(notice, entry);
+    }
+    return notice.lastIndex + 1;
+  }
+
+  /** An append or a heartbeat has brought the commit index first, and large entries have left memory since. */
+  async #load(notice: CommitNotice, from: number): Promise<void> {
+    const { log, onError } = this.#options;
+    this.#loads += 1;
+    try {
+      let next = from;
+      while (next <= notice.lastIndex) {
+        const { entries } = await log.read(logIndex(next), Limits.entryBytesMax);
+        if (entries.length === 0) return;
+        for (const entry of entries) if (entry.index <= notice.lastIndex) this.#pass(notice, entry);
+        next = this.#passFromMemory(notice, next + entries.length);
+      }
+    } catch (error) {
+      onError(error);
+    } finally {
+      this.#loads -= 1;
+    }
+  }
+
+  #pass({ lastIndex, routes }: CommitNotice, entry: LogEntry): void {
+    this.#options.deliver(entry, entry.index === lastIndex ? routes : []);
+  }
+}
