@@ -31,7 +31,7 @@ import {
   encodeCommand as encode,
   encodeIndexSpec,
   encodeSinkBody,
-  ETCD_LEVEL,
+  NESTED_TRANSACTIONS_LEVEL,
   EXEMPT,
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
@@ -110,7 +110,10 @@ const LOGS: Readonly<Record<string, Kind>> = {
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
-const MIRRORS_FROM: Readonly<Record<number, number>> = { [MIRRORS_LEVEL]: 150, [ETCD_LEVEL]: 240 };
+const MIRRORS_FROM: Readonly<Record<number, number>> = {
+  [MIRRORS_LEVEL]: 150,
+  [NESTED_TRANSACTIONS_LEVEL]: 240,
+};
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
   const { stamp, batches } = decodeEntryBody(body);
@@ -542,7 +545,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     );
   };
   const command = (writer: ByteWriter): void => {
-    if (level >= ETCD_LEVEL && due.length > 0)
+    if (level >= NESTED_TRANSACTIONS_LEVEL && due.length > 0)
       return encodeCommand(writer, due.shift() as Encodable);
     if (level >= ID_BASE_LEVEL && index > 250 && random.below(20) === 0) {
       const write = { principal: 'restore', namespace: 'default', ...NOT_ONCE };
@@ -552,7 +555,8 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     if (level >= PATCH_LEVEL && random.below(3) === 0) {
       return encodeCommand(writer, random.below(3) === 0 ? putJson() : patchOrAdd());
     }
-    if (level >= ETCD_LEVEL && random.below(2) === 0) return encodeCommand(writer, ofEtcd());
+    if (level >= NESTED_TRANSACTIONS_LEVEL && random.below(2) === 0)
+      return encodeCommand(writer, ofEtcd());
     if (level >= STAMPS_LEVEL && random.below(15) === 0) return encodeCommand(writer, putStamped());
     if (level >= ACTIVE_LEVEL && index > 150 && random.below(3) === 0) {
       return encodeCommand(writer, ofActive());

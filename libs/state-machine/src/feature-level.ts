@@ -31,7 +31,13 @@
  */
 export const FEATURE_LEVEL = 24;
 
-export const ETCD_LEVEL = 17;
+export const NESTED_TRANSACTIONS_LEVEL = 17;
+export const TRANSACTION_UPLOADS_LEVEL = 17;
+export const WIDE_LEASES_LEVEL = 17;
+export const LEASE_LIST_LEVEL = 17;
+export const COMPACTION_MARKS_LEVEL = 17;
+export const RANGE_OPTIONS_LEVEL = 17;
+export const SPARED_REVISION_LEVEL = 17;
 export const PATCH_LEVEL = 20;
 export const REGION_CHECKS_LEVEL = 21;
 export const LEASE_IMPORT_LEVEL = 24;

@@ -65,13 +65,14 @@ export {
   type FoundDefinition,
 } from './definition-table.ts';
 export {
-  ETCD_LEVEL,
   FEATURE_LEVEL,
   FeatureLevelError,
   LEASE_IMPORT_LEVEL,
+  NESTED_TRANSACTIONS_LEVEL,
   PATCH_LEVEL,
   REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
+  TRANSACTION_UPLOADS_LEVEL,
 } from './feature-level.ts';
 export { readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
 export type {

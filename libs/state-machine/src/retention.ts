@@ -19,7 +19,7 @@
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
-import { ETCD_LEVEL } from './feature-level.ts';
+import { SPARED_REVISION_LEVEL } from './feature-level.ts';
 import { after } from './log-time.ts';
 import {
   changeKey,
@@ -172,7 +172,7 @@ export class Retention {
   }
 
   get #spared(): number {
-    return this.#state.featureLevel < ETCD_LEVEL ? 0 : 1;
+    return this.#state.featureLevel < SPARED_REVISION_LEVEL ? 0 : 1;
   }
 
   #applyRule(): void {

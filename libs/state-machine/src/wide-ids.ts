@@ -3,7 +3,7 @@
  * A chosen id is an alias of the lease's own number, which keys and indexes go on using.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
-import { ETCD_LEVEL } from './feature-level.ts';
+import { WIDE_LEASES_LEVEL } from './feature-level.ts';
 import { readU32 } from './fixed-fields.ts';
 
 /** A number is a lease's own id. A bigint is its wide one, and needs feature level 17. */
@@ -36,19 +36,19 @@ function joined(high: number, low: number): bigint {
 }
 
 export function levelOfLeaseId(id: LeaseId): number {
-  return typeof id === 'bigint' ? ETCD_LEVEL : 3;
+  return typeof id === 'bigint' ? WIDE_LEASES_LEVEL : 3;
 }
 
 /** u64, and from level 17 on: u8 is wide · u64 or i64. */
 export function writeLeaseId(writer: ByteWriter, id: LeaseId, level: number): void {
   if (typeof id === 'bigint') writeWideId(writer.u8(1), id);
-  else if (level < ETCD_LEVEL) writer.u64(id);
+  else if (level < WIDE_LEASES_LEVEL) writer.u64(id);
   else writer.u8(0).u64(id);
 }
 
 /** Throws `DecodeError`. */
 export function readLeaseId(reader: ByteReader, level: number): LeaseId {
-  return level >= ETCD_LEVEL && reader.flag() ? readWideId(reader) : reader.u64();
+  return level >= WIDE_LEASES_LEVEL && reader.flag() ? readWideId(reader) : reader.u64();
 }
 
 /** For a field that cannot be 0. Throws `DecodeError`. */

@@ -1,8 +1,8 @@
 /** Tokens, roles and limits at the etcd port. */
 import { once } from 'node:events';
+import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
 import { encodeDocument, readCredentials, type User } from '@kvstore/service';
-import { EtcdTokens } from '@kvstore/features/etcd/api';
-import { ETCD_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';

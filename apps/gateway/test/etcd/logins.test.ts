@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ModernFakeTimers } from '@jest/fake-timers';
-import { EtcdTokens } from '@kvstore/features/etcd/api';
+import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
 import { Shutdown } from '@kvstore/lifecycle';
 import {
   type Authenticator,
@@ -13,7 +13,6 @@ import {
   openAuthenticator,
   readCredentials,
 } from '@kvstore/service';
-import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { SignJWT } from 'jose';
 import { Client } from 'ldapts';
 import {

@@ -1,7 +1,11 @@
 /** Transactions whose values are uploaded, where they meet schemas, indexes, limits and old processes. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
-import { ETCD_LEVEL, FEATURE_LEVEL, type NestedOperation } from '@kvstore/state-machine';
+import {
+  TRANSACTION_UPLOADS_LEVEL,
+  FEATURE_LEVEL,
+  type NestedOperation,
+} from '@kvstore/state-machine';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';
 
@@ -94,7 +98,7 @@ test.each<[string, () => readonly NestedOperation[], RegExp]>([
 });
 
 test('a cluster with old processes names them', async () => {
-  [client.featureLevel, client.upgradePending] = [ETCD_LEVEL - 1, ['storage n2']];
+  [client.featureLevel, client.upgradePending] = [TRANSACTION_UPLOADS_LEVEL - 1, ['storage n2']];
   const done = await transact(many(2, 200));
   [client.featureLevel, client.upgradePending] = [FEATURE_LEVEL, []];
   expect(done).toMatchObject({

@@ -15,7 +15,7 @@ import {
   Limits,
   orThrow,
 } from '@kvstore/contract';
-import { ETCD_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
+import { TRANSACTION_UPLOADS_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
 import type { TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
@@ -113,7 +113,7 @@ export class Values {
     const puts = putsToUpload(request);
     if (isFailure(puts)) return puts;
     return (
-      this.#refuseBelowLevel(tooLarge, ETCD_LEVEL) ??
+      this.#refuseBelowLevel(tooLarge, TRANSACTION_UPLOADS_LEVEL) ??
       this.#runUpload(steps, timeoutMs, (uploading) => transactWith(uploading, request, puts, send))
     );
   }

@@ -4,7 +4,7 @@
  *   once · u64 ttl ms · (from level 17 on) u8 is wide · [i64 id]
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { WIDE_LEASES_LEVEL } from '../feature-level.ts';
 import { leased } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
@@ -24,19 +24,20 @@ export interface LeaseGrantCommand extends Write {
 
 export const leaseGrant: WriteType<LeaseGrantCommand> = {
   number: NUMBER,
-  level: ({ wide }) => (wide === undefined ? 3 : ETCD_LEVEL),
+  level: ({ wide }) => (wide === undefined ? 3 : WIDE_LEASES_LEVEL),
   bytesMax: () => onKeyBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, ttlMs, wide }, level) {
     writeOnce(writer, idempotencyKey);
     writer.u64(ttlMs);
-    if (level >= ETCD_LEVEL) writer.u8(wide === undefined ? 0 : 1);
+    if (level >= WIDE_LEASES_LEVEL) writer.u8(wide === undefined ? 0 : 1);
     if (wide !== undefined) writeWideId(writer, wide.id);
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
     const start = reader.offset;
     const ttlMs = reader.u64();
-    const wide = level >= ETCD_LEVEL && reader.flag() && { wide: { id: readWideId(reader) } };
+    const wide = level >= WIDE_LEASES_LEVEL &&
+      reader.flag() && { wide: { id: readWideId(reader) } };
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
     return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs, ...wide };
   },

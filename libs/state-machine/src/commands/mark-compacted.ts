@@ -4,7 +4,7 @@
  *   u64 revision
  */
 import { revision, type Revision } from '@kvstore/std';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { COMPACTION_MARKS_LEVEL } from '../feature-level.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
@@ -20,7 +20,7 @@ const NOTHING = new Uint8Array(0);
 
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
-  level: () => ETCD_LEVEL,
+  level: () => COMPACTION_MARKS_LEVEL,
   bytesMax: () => onKeyBytesMax(NOTHING, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({

@@ -8,7 +8,7 @@
  */
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { compareLevel, readCompare, writeCompare } from '../compare.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   RECORD_BYTES_MAX,
@@ -74,7 +74,8 @@ export const transaction: WriteType<TransactionCommand> = {
   },
   encode(writer, { idempotencyKey, compares, success, failure }, level) {
     writeOnce(writer, idempotencyKey);
-    if (level >= ETCD_LEVEL) writeUploadIds(writer, uploadsOf(success, failure) ?? []);
+    if (level >= TRANSACTION_UPLOADS_LEVEL)
+      writeUploadIds(writer, uploadsOf(success, failure) ?? []);
     writer.u16(compares.length);
     for (const each of compares) writeCompare(writer, each);
     writeOperations(writer, success);
@@ -82,7 +83,7 @@ export const transaction: WriteType<TransactionCommand> = {
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
-    const uploads = level >= ETCD_LEVEL ? new UploadReader(reader) : undefined;
+    const uploads = level >= TRANSACTION_UPLOADS_LEVEL ? new UploadReader(reader) : undefined;
     const start = reader.offset;
     const compares = reader.list(reader.u16(), () => readCompare(reader, level));
     const read = (): Operation => readOperation(reader, level, uploads);

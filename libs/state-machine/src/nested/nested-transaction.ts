@@ -11,7 +11,7 @@ import { invalidKey } from '../command-validity.ts';
 import { digestOf, onKeyBytesMax, readOnce, writeOnce } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { NESTED_TRANSACTIONS_LEVEL } from '../feature-level.ts';
 import {
   invalidUploads,
   UPLOADED_BYTES,
@@ -33,7 +33,7 @@ export interface NestedTransactionCommand extends Write, Branch {
 
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: NUMBER,
-  level: () => ETCD_LEVEL,
+  level: () => NESTED_TRANSACTIONS_LEVEL,
   bytesMax(request) {
     const { compares, leaves, branches } = partsOf(request);
     let bytes =

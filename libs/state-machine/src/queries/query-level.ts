@@ -1,6 +1,6 @@
 /** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
 import { ACTIVE_LEVEL } from '../formats/active-state.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { COMPACTION_MARKS_LEVEL, LEASE_LIST_LEVEL, RANGE_OPTIONS_LEVEL } from '../feature-level.ts';
 import { levelOfIndexQuery } from '../formats/index-query.ts';
 import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
@@ -19,14 +19,14 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: nu
   mirror: MIRRORS_LEVEL,
   active: ACTIVE_LEVEL,
   usage: USAGE_LEVEL,
-  leases: ETCD_LEVEL,
-  compaction: ETCD_LEVEL,
+  leases: LEASE_LIST_LEVEL,
+  compaction: COMPACTION_MARKS_LEVEL,
 };
 
 /** The lowest feature level at which every storage can answer the query. */
 export function levelOfQuery(query: Query): number {
   if (query.kind === 'range' && (query.give === 'attributes' || query.countsRest === true))
-    return ETCD_LEVEL;
+    return RANGE_OPTIONS_LEVEL;
   if (query.kind === 'index') return levelOfIndexQuery(query);
   return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
 }

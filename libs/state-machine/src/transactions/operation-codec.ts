@@ -16,7 +16,7 @@ import {
   writeInteger,
   writeMore,
 } from '../commands/wire-fields.ts';
-import { ETCD_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
+import { TRANSACTION_UPLOADS_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
 import { STAMPS_LEVEL } from '../stamps.ts';
 import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
 import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
@@ -36,7 +36,7 @@ export function levelOfOperations(operations: readonly Operation[]): number {
   for (const each of operations) {
     if (isExpiringAdd(each)) return PATCH_LEVEL;
     if (each.kind !== 'put') continue;
-    if (each.uploaded !== undefined) level = ETCD_LEVEL;
+    if (each.uploaded !== undefined) level = TRANSACTION_UPLOADS_LEVEL;
     level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
   }
   return level;

@@ -13,9 +13,11 @@ import {
   orThrow,
 } from '@kvstore/contract';
 import { KvApi } from '@kvstore/service';
-import { ETCD_LEVEL } from '@kvstore/state-machine';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
+
+/** The feature level that has every command and query of the port. */
+export const ETCD_LEVEL = 17;
 
 const PRINCIPAL = 'etcd-port';
 

@@ -15,7 +15,7 @@ import {
   type DefinitionChange,
   DefinitionKinds,
   deleteRange,
-  ETCD_LEVEL,
+  TRANSACTION_UPLOADS_LEVEL,
   isNamespace,
   type Keyspace,
   type MirrorApplyCommand,
@@ -105,7 +105,7 @@ class Step {
       // From that level on, a revision may have several large values.
       case 'put-chunks':
         return void this.#pending.push(
-          keyspace.featureLevel < ETCD_LEVEL ? item : withItsChunks(keyspace, item),
+          keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : withItsChunks(keyspace, item),
         );
       case 'put-upload':
         return 'items that cannot be decoded';
@@ -190,7 +190,7 @@ class Step {
     const mirror = this.#keyspace.table(MirrorTable);
     const { stagedParts } = mirror.state;
     if (this.#pending.length === 0) return undefined;
-    if (featureLevel < ETCD_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
+    if (featureLevel < TRANSACTION_UPLOADS_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
       return 'a revision that is too large';
     // Why not refused: the mirror would never get past it. Repeating its deletes is harmless.
     if (stagedParts === StagedPartsMax.later) return this.#flush();
