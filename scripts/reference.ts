@@ -10,7 +10,7 @@ import { ErrorCodes, errorRow, GrpcStatus } from '@kvstore/contract';
 import { type ConfigTopic, configTopics } from '@kvstore/config';
 import { assertScalarType, buildSchema, printSchema } from 'graphql';
 import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
-import { SCHEMA } from '../apps/gateway/src/graphql/schema/index.ts';
+import { SCHEMA } from '../apps/gateway/src/graphql/schema.ts';
 import { findNatsServer } from '../apps/supervisor/src/nats/nats-binary.ts';
 import { faultsPage } from './faults-page.ts';
 import { type ServedMetric, servedMetrics } from './served-metrics.ts';

@@ -3,7 +3,7 @@
  * CHECKOUT is at the released commit, after `npm ci && npm run bundle`. Only its code writes the fixtures.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { killLeftovers } from '../support/node-process.ts';
@@ -47,7 +47,12 @@ try {
 } finally {
   killLeftovers();
 }
-const schema = join(checkout, 'apps/gateway/src/graphql/schema/index.ts');
+const graphql = join(checkout, 'apps/gateway/src/graphql');
+// Releases up to 0.2.0 have the schema in `schema/index.ts`.
+const schema = join(
+  graphql,
+  existsSync(join(graphql, 'schema.ts')) ? 'schema.ts' : 'schema/index.ts',
+);
 const { SCHEMA } = (await import(schema)) as { SCHEMA: string };
 writeFileSync(fixturePath(release, 'schema.graphql'), SCHEMA);
 const excluded = [`--exclude=${ADDONS}`, '--exclude=./node_modules'];

@@ -24,8 +24,8 @@ import type { Service } from '@kvstore/service';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
-import { serveGrpc } from './grpc/grpc-edge.ts';
-import { JsonEdge } from './json/json-edge.ts';
+import { serveGrpc } from './grpc-edge.ts';
+import { JsonEdge } from './json-edge.ts';
 import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
 

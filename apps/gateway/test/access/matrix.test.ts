@@ -5,7 +5,7 @@ import { type OperationName, operationNames } from '@kvstore/api';
 import { KvClient, KvError } from '@kvstore/client';
 import { encodeDocument, type Role, type User } from '@kvstore/service';
 import { buildSchema } from 'graphql';
-import { SCHEMA } from '../../src/graphql/schema/index.ts';
+import { SCHEMA } from '../../src/graphql/schema.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';

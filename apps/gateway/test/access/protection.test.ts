@@ -13,7 +13,7 @@ import { WebSocket } from 'ws';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { BROWSER_ACCEPT, GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
 import { openWatches, WatchClient } from '../../test-support/watch-client.ts';
-import { SCHEMA } from '../../src/graphql/schema/index.ts';
+import { SCHEMA } from '../../src/graphql/schema.ts';
 import { openApiDocument } from '../../src/http/openapi/document.ts';
 
 const TOKEN = 'first-token-0123456789';

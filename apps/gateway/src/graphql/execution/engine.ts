@@ -12,17 +12,17 @@ import {
   GraphQLSchemaHost,
 } from '@nestjs/graphql';
 import { defaultFieldResolver, isObjectType, type GraphQLSchema } from 'graphql';
-import { AnalyticsResolver } from '../resolvers/analytics-resolver.ts';
+import { AnalyticsResolver } from '../features/analytics/analytics-resolver.ts';
 import { fieldResolvers } from '../resolvers/field-resolvers.ts';
 import { replyField } from '../messages.ts';
-import { GraphResolver } from '../resolvers/graph-resolver.ts';
+import { GraphResolver } from '../features/indexes/graph-resolver.ts';
 import { LeaseResolver } from '../resolvers/lease-resolver.ts';
 import { MutationResolver } from '../resolvers/mutation-resolver.ts';
 import { QueryResolver } from '../resolvers/query-resolver.ts';
-import { SchemaResolver } from '../resolvers/schema-resolver.ts';
+import { SchemaResolver } from '../features/schemas/schema-resolver.ts';
 import { scalars } from '../resolvers/scalars.ts';
-import { SeriesResolver } from '../resolvers/series-resolver.ts';
-import { SCHEMA } from '../schema/index.ts';
+import { SeriesResolver } from '../features/series/series-resolver.ts';
+import { SCHEMA } from '../schema.ts';
 
 /** Passes errors on to GraphQL, which knows their path. Nest would log each of them. */
 @Catch()

@@ -11,7 +11,7 @@ import {
   type GraphQLOutputType,
   isListType,
 } from 'graphql';
-import { SCHEMA } from '../schema/index.ts';
+import { SCHEMA } from '../schema.ts';
 import { DocumentCache } from './document-cache.ts';
 import { execute, FIELDS_PER_TURN } from './execute.ts';
 import type { Variables } from './plan.ts';

@@ -7,7 +7,7 @@ import {
   findBreakingChanges,
   findDangerousChanges,
 } from 'graphql';
-import { SCHEMA } from './index.ts';
+import { SCHEMA } from '../schema.ts';
 
 const RELEASED = join(
   import.meta.dirname,

@@ -2,8 +2,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
-import type { Inbox } from '../exchange.ts';
-import type { EtcdRoutes, Route } from '../routes.ts';
+import type { Inbox } from './exchange.ts';
+import type { EtcdRoutes, Route } from './routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
 import { type PageSources, servePage } from './pages.ts';

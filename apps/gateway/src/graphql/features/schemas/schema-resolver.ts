@@ -1,8 +1,8 @@
 /** Resolves the fields of JSON Schemas. */
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
-import { orNull } from './or-null.ts';
-import type { GraphqlContext } from '../graphql-context.ts';
-import { type ValueInput, withValue } from './value-input.ts';
+import { orNull } from '../../resolvers/or-null.ts';
+import type { GraphqlContext } from '../../graphql-context.ts';
+import { type ValueInput, withValue } from '../../resolvers/value-input.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 

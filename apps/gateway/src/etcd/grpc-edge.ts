@@ -16,10 +16,10 @@ import {
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
-import { originOfCall } from '../../tls/client-certificate.ts';
-import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import type { EtcdRoutes } from '../routes.ts';
+import { readMessage, timeoutOf } from '../grpc/grpc-call.ts';
+import { originOfCall } from '../tls/client-certificate.ts';
+import type { StreamExchange, UnaryExchange } from './exchange.ts';
+import type { EtcdRoutes } from './routes.ts';
 
 const NO_MESSAGE = Buffer.alloc(0);
 

@@ -1,7 +1,7 @@
 /** Resolves the fields of time series. */
 import type { ReplyOf } from '@kvstore/api';
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
-import type { GraphqlContext } from '../graphql-context.ts';
+import type { GraphqlContext } from '../../graphql-context.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,8 @@
 /** Resolves `traverse`. Its limit is `first`, as in a listing, so that it counts for the complexity of a document. */
 import { refuse } from '@kvstore/contract';
 import { Args, Context, Query, Resolver } from '@nestjs/graphql';
-import { PAGE_SIZE } from '../execution/document-limits.ts';
-import type { GraphqlContext } from '../graphql-context.ts';
+import { PAGE_SIZE } from '../../execution/document-limits.ts';
+import type { GraphqlContext } from '../../graphql-context.ts';
 
 interface TraverseArgs extends Readonly<Record<string, unknown>> {
   readonly first?: number | null;

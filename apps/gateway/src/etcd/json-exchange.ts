@@ -18,8 +18,8 @@ import {
 } from '@kvstore/features/etcd/api';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { originOfRequest } from '../../tls/client-certificate.ts';
-import type { StreamExchange, UnaryExchange } from '../exchange.ts';
+import { originOfRequest } from '../tls/client-certificate.ts';
+import type { StreamExchange, UnaryExchange } from './exchange.ts';
 
 /** By gRPC status (google/rpc/code.proto). */
 const HTTP_STATUSES = [
