@@ -12,16 +12,10 @@ import {
   GraphQLSchemaHost,
 } from '@nestjs/graphql';
 import { defaultFieldResolver, isObjectType, type GraphQLSchema } from 'graphql';
-import { AnalyticsResolver } from '../features/analytics/analytics-resolver.ts';
 import { fieldResolvers } from '../resolvers/field-resolvers.ts';
 import { replyField } from '../messages.ts';
-import { GraphResolver } from '../features/indexes/graph-resolver.ts';
-import { LeaseResolver } from '../resolvers/lease-resolver.ts';
-import { MutationResolver } from '../resolvers/mutation-resolver.ts';
-import { QueryResolver } from '../resolvers/query-resolver.ts';
-import { SchemaResolver } from '../features/schemas/schema-resolver.ts';
 import { scalars } from '../resolvers/scalars.ts';
-import { SeriesResolver } from '../features/series/series-resolver.ts';
+import { RESOLVERS } from '../resolvers.ts';
 import { SCHEMA } from '../schema.ts';
 
 /** Passes errors on to GraphQL, which knows their path. Nest would log each of them. */
@@ -47,16 +41,7 @@ const options: GqlModuleOptions = {
 
 @Module({
   imports: [GraphQLModule.forRoot(options)],
-  providers: [
-    { provide: APP_FILTER, useClass: ErrorsAsValues },
-    QueryResolver,
-    AnalyticsResolver,
-    MutationResolver,
-    LeaseResolver,
-    SchemaResolver,
-    GraphResolver,
-    SeriesResolver,
-  ],
+  providers: [{ provide: APP_FILTER, useClass: ErrorsAsValues }, ...RESOLVERS],
 })
 class EngineModule {}
 

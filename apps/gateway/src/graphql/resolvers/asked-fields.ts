@@ -9,6 +9,8 @@ interface AskedFields {
   readonly ofEntries: readonly string[];
 }
 
+const COUNTED = new Set(['totalCount', 'revision', '__typename']);
+
 /** A plan passes the same `FieldInfo` in every request. */
 const known = new WeakMap<FieldInfo, AskedFields>();
 
@@ -19,6 +21,11 @@ export function askedFields(info: FieldInfo): AskedFields {
     known.set(info, asked);
   }
   return asked;
+}
+
+/** Whether these fields of a page can be answered without its entries. */
+export function needsOnlyCount(ofPage: readonly string[]): boolean {
+  return ofPage.every((name) => COUNTED.has(name));
 }
 
 function collect({ fieldNodes, fragments }: FieldInfo): AskedFields {

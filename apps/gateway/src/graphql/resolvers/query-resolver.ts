@@ -3,22 +3,21 @@
  * returns its reply.
  */
 import type { ReplyOf } from '@kvstore/api';
-import { type ErrorCode, failure, FailureException, refuse } from '@kvstore/contract';
+import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
 import { cursorBehind, historyCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
-import { askedFields } from './asked-fields.ts';
-import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { asPast } from './entry-identity.ts';
-import { presentOfKeys, presentOfRange, pastMarker } from './later-pages.ts';
 import { requestOf } from '../messages.ts';
+import { askedFields, needsOnlyCount } from './asked-fields.ts';
+import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
+import { asPast } from './entry-identity.ts';
+import { pastMarker, presentOfRange } from './later-pages.ts';
 import { readEntry } from './read-entry.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
-/** Fields of a connection and of an entry that can be answered without reading values. */
-const COUNTED = new Set(['totalCount', 'revision', '__typename']);
+/** Fields of an entry that can be answered without reading its value. */
 const WITHOUT_VALUE = new Set(['id', 'namespace', 'key', 'version', 'modRevision', '__typename']);
 
 @Resolver('Query')
@@ -46,7 +45,7 @@ export class QueryResolver {
       const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
       return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
     };
-    if (ofPage.every((name) => COUNTED.has(name))) {
+    if (needsOnlyCount(ofPage)) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
@@ -65,51 +64,6 @@ export class QueryResolver {
       prefixes: page.prefixes ?? [],
       totalCount: async () => (await countAt(page.revision)).count,
     };
-  }
-
-  @Query()
-  async index(
-    @Args() args: Arguments,
-    @Context() context: GraphqlContext,
-    @Info() info: FieldInfo,
-  ): Promise<object> {
-    const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
-    const { own: ofPage, ofEntries } = askedFields(info);
-    const countAt = (revision: unknown) =>
-      context.run('IndexQuery', { ...args, revision, countOnly: true });
-    if (
-      ofPage.includes('totalCount') &&
-      ofPage.every((name) => COUNTED.has(name)) &&
-      !args['after']
-    ) {
-      const { count, revision } = await countAt(args['revision']);
-      return { totalCount: count, revision };
-    }
-    const page = await context.run('IndexQuery', asked);
-    const markPast = await pastMarker(page, args, ofEntries, (keys) =>
-      presentOfKeys(keys, args, context),
-    );
-    return {
-      ...page,
-      nodes: page.entries?.map(markPast) ?? [],
-      totalCount: async () => (await countAt(page.revision)).count,
-    };
-  }
-
-  @Query()
-  async findOne(
-    @Args() args: Arguments & { readonly eq: readonly string[] },
-    @Context() context: GraphqlContext,
-  ): Promise<ListedEntry | null> {
-    if (args.eq.length === 0)
-      refuse('The list eq is empty, so any key would match: give the value to find.');
-    const query = { ...args, name: args['index'], limit: 1 };
-    let page = await context.run('IndexQuery', query);
-    // After many deletes a page may end before its first entry. The document's deadline bounds this.
-    while (!page.entries?.length && page.next_cursor) {
-      page = await context.run('IndexQuery', { ...query, cursor: page.next_cursor });
-    }
-    return page.entries?.[0] ?? null;
   }
 
   @Query()
