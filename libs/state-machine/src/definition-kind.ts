@@ -6,6 +6,7 @@
  */
 import type { DefinitionId, FoundDefinition } from './definition-table.ts';
 import type { Keyspace } from './keyspace.ts';
+import type { RejectCode } from './outcome.ts';
 import type { RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
 
 export interface DefinitionKind {
@@ -39,8 +40,8 @@ interface DefinitionEffects {
 
 /** A restore into a running cluster keeps the cluster's definitions, and adds those that it lacks. */
 interface RestorePolicy {
-  /** Converts the backup's body to the one that is added. Undefined: it is added unchanged. */
-  readonly convert: ((body: Uint8Array) => Uint8Array) | undefined;
+  /** Undefined: the definitions stay in force during a restore, and are added unchanged. */
+  readonly pause: RestorePause | undefined;
   /** Undefined: the result of a restore does not mention this kind. */
   readonly report:
     | {
@@ -57,12 +58,25 @@ interface RestorePolicy {
         restore: RestorePreview,
       ) => Promise<RestoreObstacle | undefined>)
     | undefined;
+  /** What to do when a definition refuses a restored key all the same, by the code of the refusal. */
+  readonly remedies: Readonly<Partial<Record<RejectCode, string>>>;
+}
+
+/** A restore of everything pauses the cluster's definitions before it removes a key, and adds the backup's paused. */
+export interface RestorePause {
+  pausedBody(body: Uint8Array): Uint8Array;
+  /** How long a gateway that has claimed a definition may still act on it after the pause. */
+  readonly claimMs: number;
+  /** Tells the operator how to resume these. */
+  warnings(paused: readonly DefinitionId[]): readonly string[];
 }
 
 interface MirrorPolicy {
   /** False: the definition concerns one region. A standby does not copy it, and may write its own. */
   isCopied(id: DefinitionId): boolean;
   readonly isWritableWhenDemoted: boolean;
+  /** Reads the result of `status`. A standby copies a definition once it is ready. Undefined: it always is. */
+  readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
   /** Names what an active-active namespace cannot support in this body. Undefined: it supports every body. */
   readonly unsupportedIfActive: ((body: Uint8Array) => string | undefined) | undefined;
 }

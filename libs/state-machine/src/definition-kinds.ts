@@ -37,10 +37,11 @@ export function opaqueKind(
     invalidReason: () => undefined,
     describe: (id) => `the ${name} ${id.name}`,
     effects: undefined,
-    restore: { convert: undefined, report: undefined, check: undefined },
+    restore: { pause: undefined, report: undefined, check: undefined, remedies: {} },
     mirror: {
       isCopied: () => isCopied,
       isWritableWhenDemoted: false,
+      phase: undefined,
       unsupportedIfActive: undefined,
     },
     permissions: { read: 'read', change: 'write' },

@@ -54,7 +54,7 @@ export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
 export type { Compare } from './compare.ts';
 export { firstFailed } from './conditions.ts';
-export type { DefinitionKind } from './definition-kind.ts';
+export type { DefinitionKind, RestorePause } from './definition-kind.ts';
 export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './definition-kinds.ts';
 export {
   type Definition,

@@ -14,11 +14,8 @@ import {
   type NamespacesResult,
   type PutOutcome,
   type RangeResult,
-  restoredSink,
+  type RestorePause,
   type RetentionRule,
-  SINK_CLAIM_MS,
-  SINK_KIND,
-  SINKS_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, type Revision, revision } from '@kvstore/std';
@@ -201,20 +198,10 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  sinks(): Promise<readonly DefinitionId[]> {
-    return this.#retrier.until(async () => {
-      const found = await this.#definitions.list(SINK_KIND, TIMEOUT_MS);
-      if (!isFailure(found)) return found.map(({ id }) => id);
-      if (this.#isBelow(SINKS_LEVEL)) return [];
-      throw unavailable(found);
-    });
-  }
-
-  async pauseSinks(): Promise<void> {
-    const claimEnds = await Promise.all((await this.sinks()).map((id) => this.#pause(id)));
-    // A gateway notices the pause within a second, and in any case when it cannot renew its claim.
-    const waitMs = Math.min(Math.max(0, ...claimEnds) - this.#clock.wallMs(), SINK_CLAIM_MS);
-    if (waitMs > 0) await sleep(waitMs);
+  async pauseDefinitions(): Promise<void> {
+    for (const { name, restore } of DEFINITION_KINDS.all) {
+      if (restore.pause !== undefined) await this.#pauseKind(name, restore.pause);
+    }
   }
 
   put(key: LiveKey): Promise<boolean> {
@@ -225,13 +212,21 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(() => presentReader(this.#client)(key));
   }
 
+  async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
+    const definitions = await this.definitions(kind);
+    const claimEnds = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
+    // A gateway notices the pause within a second, and in any case when it cannot renew its claim.
+    const waitMs = Math.min(Math.max(0, ...claimEnds) - this.#clock.wallMs(), pause.claimMs);
+    if (waitMs > 0) await sleep(waitMs);
+  }
+
   /** Returns when its claim expires. A conflict with the gateway that stores the cursor is retried. */
-  #pause(id: DefinitionId): Promise<number> {
+  #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
       if (found === undefined) return 0;
       if (isFailure(found)) throw unavailable(found);
-      const body = restoredSink(found.body);
+      const body = pause.pausedBody(found.body);
       const done = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
       if (isFailure(done)) throw unavailable(done);
       return found.claim?.expiresAt ?? 0;

@@ -6,6 +6,7 @@ import {
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Change,
   CHUNK_BYTES_MAX,
@@ -39,15 +40,9 @@ export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
-const INDEX_REMEDY =
-  'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
 const VERSION_REMEDY = 'Check that all its processes run the version of kvstore that restores.';
-/** The refusals that concern a single key. */
+/** The refusals that concern a single key, besides those by a definition. */
 const REMEDIES: Partial<Record<RejectCode, string>> = {
-  [RejectCode.quotaExceeded]:
-    'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',
-  [RejectCode.uniqueViolation]: INDEX_REMEDY,
-  [RejectCode.notIndexable]: INDEX_REMEDY,
   [RejectCode.featureLevel]: VERSION_REMEDY,
   [RejectCode.invalidArgument]: VERSION_REMEDY,
 };
@@ -86,9 +81,14 @@ function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decid
     throw new BackupError('NO_SOURCE', why, 'Restore again.');
   }
   const message = `the cluster refuses a write of the restore: ${why}`;
-  const remedy = outcome.kind === 'rejected' ? REMEDIES[outcome.code] : undefined;
+  const remedy = outcome.kind === 'rejected' ? remedyFor(outcome.code) : undefined;
   if (remedy !== undefined) throw new KeyRefusedError('REFUSED', message, remedy);
   throw new BackupError('REFUSED', message, VERSION_REMEDY);
+}
+
+function remedyFor(code: RejectCode): string | undefined {
+  const refusing = DEFINITION_KINDS.all.find(({ restore }) => code in restore.remedies);
+  return refusing?.restore.remedies[code] ?? REMEDIES[code];
 }
 
 export async function ask<Asked extends Query>(

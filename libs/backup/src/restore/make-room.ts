@@ -44,7 +44,7 @@ export async function makeRoom(
   // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
   if (isWhole) {
     await cluster.detachMirrors();
-    await cluster.pauseSinks();
+    await cluster.pauseDefinitions();
   }
   await removeKeys(options, range);
 

@@ -98,15 +98,11 @@ export class MemoryCluster implements RestoreTarget {
     return Promise.reject(new Error(`the history has no ${id.kind}`));
   }
 
-  async sinks(): Promise<readonly never[]> {
-    return [];
-  }
-
   async expectPrimary(): Promise<void> {}
 
   async detachMirrors(): Promise<void> {}
 
-  async pauseSinks(): Promise<void> {}
+  async pauseDefinitions(): Promise<void> {}
 
   /** Writes that are on their way arrive in any order. */
   async put(key: LiveKey): Promise<boolean> {

@@ -1,9 +1,18 @@
-import { pausedSinkWarnings } from './restore-definitions.ts';
+import { SINK_KIND } from '@kvstore/state-machine';
+import type { FoundDefinition } from '@kvstore/state-machine';
+import { pauseWarnings } from './restore-definitions.ts';
 
-test('a restore advises no resync for the hold of a standby', () => {
-  const hold = { name: 'mirror-0cf9aef97a0da' };
-  expect(pausedSinkWarnings([hold])).toEqual([]);
-  expect(pausedSinkWarnings([hold, { name: 'out' }])).toEqual([
+function storeWithSinks(...names: readonly string[]) {
+  const sinks = names.map((name) => ({ id: { kind: SINK_KIND, namespace: '', name } }));
+  return {
+    definitions: async (kind: string) => (kind === SINK_KIND ? (sinks as FoundDefinition[]) : []),
+  };
+}
+
+test('a restore advises no resync for the hold of a standby', async () => {
+  const hold = 'mirror-0cf9aef97a0da';
+  expect(await pauseWarnings(storeWithSinks(hold))).toEqual([]);
+  expect(await pauseWarnings(storeWithSinks(hold, 'out'))).toEqual([
     expect.stringContaining('paused: out.'),
   ]);
 });

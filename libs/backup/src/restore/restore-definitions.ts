@@ -3,18 +3,13 @@
  *
  * Invariants
  *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
- *      keeps its own. All sinks are paused, before a key is removed. A partial restore changes none.
+ *      keeps its own. Kinds with a `pause` are paused before a key is removed. A partial restore changes none.
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
  *   3. A warning names those that the cluster refuses, or has with other content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import {
-  type DefinitionId,
-  type FoundDefinition,
-  isHoldName,
-  SINK_KIND,
-} from '@kvstore/state-machine';
+import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
@@ -110,22 +105,26 @@ function listOf(all: readonly { readonly id: DefinitionId }[]): string {
   return `${named.join(', ')}${more}`;
 }
 
-export function sinksOf(scratch: ScratchStore): readonly DefinitionId[] {
-  return [...pagesOf(scratch, [SINK_KIND])].flat().map(({ id }) => id);
+export function definitionsIn(scratch: ScratchStore): Pick<RestoreTarget, 'definitions'> {
+  return { definitions: async (kind) => [...pagesOf(scratch, [kind])].flat() };
 }
 
-export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]): readonly string[] {
-  // The hold of a standby has no receiver.
-  const names = sinks.map(({ name }) => name).filter((name) => !isHoldName(name));
-  if (names.length === 0) return [];
-  return [
-    `These sinks are paused: ${names.join(', ')}. To make a receiver follow the restored keys, run \`kvstore sink resume NAME --resync\`.`,
-  ];
+/** Names the definitions of the restored store that stay paused. */
+export async function pauseWarnings(
+  store: Pick<RestoreTarget, 'definitions'>,
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for (const { name, restore } of DEFINITION_KINDS.all) {
+    if (restore.pause === undefined) continue;
+    const paused = await store.definitions(name);
+    warnings.push(...restore.pause.warnings(paused.map(({ id }) => id)));
+  }
+  return warnings;
 }
 
 function asRestored(found: FoundDefinition): FoundDefinition {
-  const { convert } = DEFINITION_KINDS.of(found.id.kind).restore;
-  return convert === undefined ? found : { ...found, body: convert(found.body) };
+  const { pause } = DEFINITION_KINDS.of(found.id.kind).restore;
+  return pause === undefined ? found : { ...found, body: pause.pausedBody(found.body) };
 }
 
 function* pagesOf(

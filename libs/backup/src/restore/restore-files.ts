@@ -18,7 +18,7 @@ import {
 } from '../scratch/scratch-store.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { lastIssued } from './last-issued.ts';
-import { pausedSinkWarnings, planDefinitions, sinksOf } from './restore-definitions.ts';
+import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definitions.ts';
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
@@ -61,7 +61,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
     const settings = { ...outcome, ...definitions };
-    const sinks = sinksOf(scratch);
+    const paused = await pauseWarnings(definitionsIn(scratch));
     const issued = await lastIssued(source, backup, scratch.machine, signal);
     const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
@@ -79,7 +79,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
         ...rebuilt.warnings,
         ...accessWarnings(settings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
-        ...pausedSinkWarnings(sinks),
+        ...paused,
       ],
     };
   } finally {

@@ -1,10 +1,5 @@
 /** The cluster that a restore writes to. */
-import type {
-  DefinitionId,
-  FoundDefinition,
-  RetentionRule,
-  ValueRecord,
-} from '@kvstore/state-machine';
+import type { FoundDefinition, RetentionRule, ValueRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
@@ -45,11 +40,10 @@ export interface RestoreTarget {
   entries(namespace: string, prefix: Uint8Array): AsyncIterable<PresentKey>;
   /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
-  sinks(): Promise<readonly DefinitionId[]>;
   /** Its standbys and edges keep what they have, and copy nothing that follows. */
   detachMirrors(): Promise<void>;
-  /** Pauses every sink as restored, and resolves when no gateway delivers one. */
-  pauseSinks(): Promise<void>;
+  /** Pauses those whose kind has a `pause`, such as sinks, and resolves when no gateway acts on one. */
+  pauseDefinitions(): Promise<void>;
   /**
    * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
    * lease has a key of this name, which stays. Rejects with `KeyRefusedError` if the key breaks a rule.

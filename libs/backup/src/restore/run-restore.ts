@@ -15,7 +15,7 @@ import { lastIssued } from './last-issued.ts';
 import { makeRoom } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
-import { copyDefinitions, pausedSinkWarnings, planDefinitions } from './restore-definitions.ts';
+import { copyDefinitions, pauseWarnings, planDefinitions } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { expectWithinRules } from './restore-rules.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
@@ -96,7 +96,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const copied = await copyDefinitions(scratch, options.cluster);
       const { settings } = progress.note.state;
       progress.update({ settings: settings && { ...settings, ...copied.outcomes } });
-      warnings.push(...copied.warnings, ...pausedSinkWarnings(await options.cluster.sinks()));
+      warnings.push(...copied.warnings, ...(await pauseWarnings(options.cluster)));
     }
     expectNoneRefused(progress, warnings);
     await compare(options, scratch, at, range);

@@ -1,5 +1,10 @@
 /** How the store treats the definitions of indexes. */
-import { decodeIndexSpec, type DefinitionKind, INDEXES_LEVEL } from '@kvstore/state-machine';
+import {
+  decodeIndexSpec,
+  type DefinitionKind,
+  INDEXES_LEVEL,
+  RejectCode,
+} from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
 import {
   INDEX_KIND,
@@ -7,9 +12,13 @@ import {
   invalidIndex,
   levelOfIndex,
 } from './index-definition.ts';
+import { decodeIndexState } from './index-state.ts';
 import { setIndex } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
 import { checkIndexable } from './restore-check.ts';
+
+const RESTORE_REMEDY =
+  'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
 
 export const indexKind: DefinitionKind = {
   name: INDEX_KIND,
@@ -25,13 +34,18 @@ export const indexKind: DefinitionKind = {
     delete: (keyspace, id) => keyspace.table(IndexTable).delete(id),
   },
   restore: {
-    convert: undefined,
+    pause: undefined,
     report: { setting: 'indexes', isEquivalent: equalBytes },
     check: checkIndexable,
+    remedies: {
+      [RejectCode.uniqueViolation]: RESTORE_REMEDY,
+      [RejectCode.notIndexable]: RESTORE_REMEDY,
+    },
   },
   mirror: {
     isCopied: () => true,
     isWritableWhenDemoted: false,
+    phase: (state) => decodeIndexState(state).phase,
     unsupportedIfActive: (body) => (decodeIndexSpec(body).isUnique ? 'unique indexes' : undefined),
   },
   permissions: { read: 'read', change: 'write' },

@@ -1,5 +1,5 @@
 /** How the store treats the definitions of quotas. */
-import { type DefinitionKind, DEFINITIONS_LEVEL } from '@kvstore/state-machine';
+import { type DefinitionKind, DEFINITIONS_LEVEL, RejectCode } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
 import { setQuota } from './counting.ts';
 import { QuotaTable } from './quota-table.ts';
@@ -16,11 +16,20 @@ export const quotaKind: DefinitionKind = {
     delete: (keyspace, { namespace }) => keyspace.table(QuotaTable).delete(namespace),
   },
   restore: {
-    convert: undefined,
+    pause: undefined,
     report: { setting: 'quotas', isEquivalent: equalBytes },
     check: checkRoom,
+    remedies: {
+      [RejectCode.quotaExceeded]:
+        'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',
+    },
   },
-  mirror: { isCopied: () => true, isWritableWhenDemoted: false, unsupportedIfActive: undefined },
+  mirror: {
+    isCopied: () => true,
+    isWritableWhenDemoted: false,
+    phase: undefined,
+    unsupportedIfActive: undefined,
+  },
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace'] },
   status: (keyspace, { namespace }) => keyspace.table(QuotaTable).storedUsage(namespace),

@@ -1,9 +1,7 @@
 /** How the store treats the definitions of schemas. */
-import { SCHEMA_KIND } from './schema-digests.ts';
-import { levelOfSchema } from './schema-digests.ts';
-import { SchemaDigests } from './schema-digests.ts';
-import { type DefinitionKind } from '@kvstore/state-machine';
+import type { DefinitionKind } from '@kvstore/state-machine';
 import { decodeUtf8, parseJsonText } from '@kvstore/std';
+import { levelOfSchema, SCHEMA_KIND, SchemaDigests } from './schema-digests.ts';
 
 export const schemaKind: DefinitionKind = {
   name: SCHEMA_KIND,
@@ -16,14 +14,20 @@ export const schemaKind: DefinitionKind = {
     delete: (keyspace, id) => keyspace.table(SchemaDigests).changed(id, undefined),
   },
   restore: {
-    convert: undefined,
+    pause: undefined,
     report: {
       setting: 'schemas',
       isEquivalent: (a, b) => isSameJson(enforcedSchema(a), enforcedSchema(b)),
     },
     check: undefined,
+    remedies: {},
   },
-  mirror: { isCopied: () => true, isWritableWhenDemoted: false, unsupportedIfActive: undefined },
+  mirror: {
+    isCopied: () => true,
+    isWritableWhenDemoted: false,
+    phase: undefined,
+    unsupportedIfActive: undefined,
+  },
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace', 'prefix', 'compatibility'] },
   status: undefined,

@@ -1,9 +1,11 @@
 /** How the store treats the definitions of sinks. */
 import {
+  type DefinitionId,
   type DefinitionKind,
   invalidSink,
   isHoldName,
   restoredSink,
+  SINK_CLAIM_MS,
   SINK_KIND,
   SINKS_LEVEL,
 } from '@kvstore/state-machine';
@@ -14,14 +16,29 @@ export const sinkKind: DefinitionKind = {
   invalidReason: invalidSink,
   describe: ({ name }) => `the sink ${name}`,
   effects: undefined,
-  restore: { convert: restoredSink, report: undefined, check: undefined },
+  restore: {
+    pause: { pausedBody: restoredSink, claimMs: SINK_CLAIM_MS, warnings: pauseWarnings },
+    report: undefined,
+    check: undefined,
+    remedies: {},
+  },
   mirror: {
     isCopied: ({ name }) => !isHoldName(name),
     // Why: a sink that cannot store its cursor would send its last changes again and again.
     isWritableWhenDemoted: true,
+    phase: undefined,
     unsupportedIfActive: undefined,
   },
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['name', 'prefix', 'destination', 'after', 'on_gap', 'reader'] },
   status: undefined,
 };
+
+function pauseWarnings(sinks: readonly DefinitionId[]): readonly string[] {
+  // The hold of a standby has no receiver.
+  const names = sinks.map(({ name }) => name).filter((name) => !isHoldName(name));
+  if (names.length === 0) return [];
+  return [
+    `These sinks are paused: ${names.join(', ')}. To make a receiver follow the restored keys, run \`kvstore sink resume NAME --resync\`.`,
+  ];
+}

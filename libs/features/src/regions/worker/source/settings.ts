@@ -1,7 +1,7 @@
 /** The rule for history and the definitions, as a standby gets them. */
-import { decodeIndexState, INDEX_KIND } from '@kvstore/features/indexes/apply';
 import { type FoundDefinition, type MirrorItem, SINK_KIND } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
+import { DEFINITION_KINDS } from '../../../apply.ts';
 import { cursorAfter } from '../../../sinks/worker/cursor.ts';
 import { decodeSink, encodeSink, type Sink } from '../../../sinks/worker/sink.ts';
 import { ask, type MirrorClient } from '../mirror/store.ts';
@@ -15,9 +15,8 @@ export async function settingItems(
   return [{ kind: 'retention', rule: { ageMs, revisions } }, ...definitions.map(itemOf)];
 }
 
-/** Only an index can be other than ready. */
 export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {
-  return id.kind === INDEX_KIND ? decodeIndexState(state).phase : 'ready';
+  return DEFINITION_KINDS.of(id.kind).mirror.phase?.(state) ?? 'ready';
 }
 
 /** A sink is copied paused and without its cursor, which means nothing in the other region. */
