@@ -18,6 +18,7 @@ import { indexId } from '@kvstore/features/indexes/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
+import { encodeSinkBody, SINK_KIND } from '@kvstore/features/sinks/apply';
 import {
   ACTIVE_LEVEL,
   type ActiveAction,
@@ -30,8 +31,6 @@ import {
   type Encodable,
   encodeCommand as encode,
   encodeIndexSpec,
-  encodeSinkBody,
-  NESTED_TRANSACTIONS_LEVEL,
   EXEMPT,
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
@@ -43,10 +42,10 @@ import {
   type MirrorItem,
   MIRRORS_LEVEL,
   type MirrorState,
+  NESTED_TRANSACTIONS_LEVEL,
   type NestedOperation,
   PATCH_LEVEL,
   SCHEMAS_LEVEL,
-  SINK_KIND,
   type SpanCompare,
   STAMPS_LEVEL,
   StateMachine,

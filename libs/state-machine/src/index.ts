@@ -42,6 +42,7 @@ export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
 export type { PutUploadCommand } from './commands/put-upload.ts';
 export type { PutCommand } from './commands/put.ts';
 export type { RaiseLevelCommand } from './commands/raise-level.ts';
+export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './commands/schema-digest.ts';
 export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
 export { setAccess, type SetAccessCommand } from './commands/set-access.ts';
 export { setRetention, type SetRetentionCommand } from './commands/set-retention.ts';
@@ -74,7 +75,7 @@ export {
   RELEASED_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
 } from './feature-level.ts';
-export { readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
+export { readU32, readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
 export type {
   ActiveAction,
   ActiveActiveCommand,
@@ -90,7 +91,6 @@ export {
   writeActivePosition,
   writeActiveState,
 } from './formats/active-state.ts';
-export { holdName, isHoldName } from './formats/hold-name.ts';
 export { type IndexQuery, type IndexResult, writeIndexResultHead } from './formats/index-query.ts';
 export {
   decodeIndexSpec,
@@ -123,18 +123,6 @@ export {
   readMirrorState,
   writeMirrorState,
 } from './formats/mirror-state.ts';
-export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './formats/schema-digest.ts';
-export {
-  decodeSinkBody,
-  encodeSinkBody,
-  HOLD_MAX,
-  invalidSink,
-  restoredSink,
-  SINK_CLAIM_MS,
-  SINK_KIND,
-  type SinkBody,
-  SINKS_LEVEL,
-} from './formats/sink-body.ts';
 export {
   USAGE_LEVEL,
   type UsageGroup,

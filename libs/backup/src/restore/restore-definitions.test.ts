@@ -1,4 +1,4 @@
-import { SINK_KIND } from '@kvstore/state-machine';
+import { SINK_KIND } from '@kvstore/features/sinks/apply';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { pauseWarnings } from './restore-definitions.ts';
 

@@ -1,9 +1,9 @@
 /** What a storage reports about sinks. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import { isHoldName } from '@kvstore/state-machine';
 import { MirrorTable } from '../regions/apply/mirror/mirror-table.ts';
 import type { StorageFeature } from '../storage-feature.ts';
+import { isHoldName } from './apply/hold-name.ts';
 import { type SinkLag, SinkTable } from './apply/sink-table.ts';
 
 export const sinkReports: StorageFeature = { observe: observeSinks };

@@ -16,7 +16,7 @@
  */
 import { assert, ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
-import { SCHEMAS_LEVEL } from '../formats/schema-digest.ts';
+import { SCHEMAS_LEVEL } from './schema-digest.ts';
 import type { Command, Encodable } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';

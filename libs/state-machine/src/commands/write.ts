@@ -31,7 +31,7 @@ export interface Write {
   readonly digest: number;
   /** Revision of the access rules that allowed it. Absent: there were none. */
   readonly allowedBy?: number;
-  /** Digest of the schemas that it was validated with (`formats/schema-digest.ts`). Absent: there were none. */
+  /** Digest of the schemas that it was validated with (`schema-digest.ts`). Absent: there were none. */
   readonly schemas?: number;
 }
 

@@ -1,6 +1,6 @@
 /** Shows and changes the role of the store, and serves its mirrors. */
 import type { MirrorPlan } from '@kvstore/api';
-import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
   clusterOf,
   decodeDocument,
@@ -10,10 +10,11 @@ import {
   refuseField,
   TimeLeft,
 } from '@kvstore/service';
-import { holdName, isHoldName, type MirrorState } from '@kvstore/state-machine';
+import type { MirrorState } from '@kvstore/state-machine';
 import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
 import { rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
+import { holdName, isHoldName } from '../../sinks/apply/hold-name.ts';
 import { commonRevisionOf } from '../worker/mirror/divergence.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';

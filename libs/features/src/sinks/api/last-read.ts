@@ -2,7 +2,8 @@
  * Whether a pull sink has a reader. Its cursor cannot tell, because it also stands still while nothing is
  * written. So the time of a read is stored with the sink, at most once a minute.
  */
-import { type FoundDefinition, isHoldName } from '@kvstore/state-machine';
+import type { FoundDefinition } from '@kvstore/state-machine';
+import { isHoldName } from '../apply/hold-name.ts';
 import { decodeSink, encodeSink, PULL, type Sink } from '../worker/sink.ts';
 import type { SinkRequest } from './sink-request.ts';
 

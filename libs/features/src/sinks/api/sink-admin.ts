@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
-import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
+import type { FoundDefinition } from '@kvstore/state-machine';
+import { SINK_KIND } from '../apply/sink-body.ts';
 import { type Cursor, cursorAfter } from '../worker/cursor.ts';
 import {
   decodeSink,

@@ -1,7 +1,8 @@
 /** A sink as the API shows it. Its state is derived from what is stored, so every gateway says the same. */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
-import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
+import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import { isHoldName } from '../apply/hold-name.ts';
 import { isInSnapshot } from '../worker/cursor.ts';
 import { decodeSink, hasGap, isPausedByRollback, PULL, type Sink } from '../worker/sink.ts';
 import { refusalOfOwner } from './feed-access.ts';

@@ -1,14 +1,7 @@
 /** How the store treats the definitions of sinks. */
-import {
-  type DefinitionId,
-  type DefinitionKind,
-  invalidSink,
-  isHoldName,
-  restoredSink,
-  SINK_CLAIM_MS,
-  SINK_KIND,
-  SINKS_LEVEL,
-} from '@kvstore/state-machine';
+import type { DefinitionId, DefinitionKind } from '@kvstore/state-machine';
+import { isHoldName } from './hold-name.ts';
+import { invalidSink, restoredSink, SINK_CLAIM_MS, SINK_KIND, SINKS_LEVEL } from './sink-body.ts';
 
 export const sinkKind: DefinitionKind = {
   name: SINK_KIND,

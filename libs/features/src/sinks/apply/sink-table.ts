@@ -4,17 +4,10 @@
  * Invariant: a cursor holds history while it is within `HOLD_MAX`. The hold of a standby has no limit of
  * age: a primary that was down for days must still have the writes that were not copied.
  */
-import {
-  decodeSinkBody,
-  HOLD_MAX,
-  isHoldName,
-  type Keyspace,
-  MIRRORS_LEVEL,
-  restoredSink,
-  SINK_KIND,
-  type SinkBody,
-} from '@kvstore/state-machine';
+import { type Keyspace, MIRRORS_LEVEL } from '@kvstore/state-machine';
 import type { LogTimeMs, Revision } from '@kvstore/std';
+import { isHoldName } from './hold-name.ts';
+import { decodeSinkBody, HOLD_MAX, restoredSink, SINK_KIND, type SinkBody } from './sink-body.ts';
 
 /** How far a sink is behind. */
 export interface SinkLag extends Pick<SinkBody, 'mode' | 'cursor'> {

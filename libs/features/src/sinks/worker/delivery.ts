@@ -15,7 +15,8 @@
 import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { type DefinitionChangedOutcome, SINK_CLAIM_MS } from '@kvstore/state-machine';
+import type { DefinitionChangedOutcome } from '@kvstore/state-machine';
+import { SINK_CLAIM_MS } from '../apply/sink-body.ts';
 import type { Cursor } from './cursor.ts';
 import type { Feed, Page } from './feed.ts';
 import { Sender, type SenderParts } from './sender.ts';

@@ -7,12 +7,8 @@ import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import {
-  type FoundDefinition,
-  type Retained,
-  SINK_CLAIM_MS,
-  SINK_KIND,
-} from '@kvstore/state-machine';
+import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import { SINK_CLAIM_MS, SINK_KIND } from '../apply/sink-body.ts';
 import { Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
 import type { Destination } from './destinations/destination.ts';
 import { Feed, type FeedParts, type Refusal } from './feed.ts';

@@ -1,16 +1,10 @@
 /**
- * A sink as it is stored: a definition whose body has the header of `formats/sink-body.ts`, which apply
+ * A sink as it is stored: a definition whose body has the header of `apply/sink-body.ts`, which apply
  * reads, and then JSON. Every change of it is a compare-and-set.
  */
-import {
-  decodeSinkBody,
-  type DefinitionId,
-  encodeSinkBody,
-  type FoundDefinition,
-  SINK_KIND,
-  type SinkBody,
-} from '@kvstore/state-machine';
+import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
+import { decodeSinkBody, encodeSinkBody, SINK_KIND, type SinkBody } from '../apply/sink-body.ts';
 import { type Cursor, isAhead, newRun, snapshotAt } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
 

@@ -3,14 +3,10 @@ import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas
 import {
   type Command,
   decodeResult,
-  encodeSinkBody,
-  HOLD_MAX,
-  holdName,
   type MirrorAction,
   type MirrorItem,
   type MirrorState,
   RejectCode,
-  SINK_KIND,
   startOver,
   writeMirrorItem,
 } from '@kvstore/state-machine';
@@ -27,6 +23,8 @@ import {
   TestMachine,
   write,
 } from '../../../../../state-machine/src/machine.test-support.ts';
+import { holdName } from '../../../sinks/apply/hold-name.ts';
+import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { MIRROR_CLAIM_MS } from './mirror-table.ts';
 
 const BASE = revision(2 ** 44);

@@ -3,12 +3,8 @@ import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/service';
-import {
-  decodeMirrorItems,
-  FEATURE_LEVEL,
-  type MirrorItem,
-  SINK_KIND,
-} from '@kvstore/state-machine';
+import { decodeMirrorItems, FEATURE_LEVEL, type MirrorItem } from '@kvstore/state-machine';
+import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { isForeign } from '../source/fingerprint.ts';
 import { settingItems } from '../source/settings.ts';
 import type { Peer } from './peer.ts';

@@ -5,8 +5,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { holdName, isHoldName, SINK_KIND } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { holdName, isHoldName } from '../../../sinks/apply/hold-name.ts';
+import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { cursorAfter } from '../../../sinks/worker/cursor.ts';
 import { decodeSink, encodeSink, PULL, type Sink, sinkId } from '../../../sinks/worker/sink.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';

@@ -1,7 +1,8 @@
 /** The rule for history and the definitions, as a standby gets them. */
-import { type FoundDefinition, type MirrorItem, SINK_KIND } from '@kvstore/state-machine';
+import type { FoundDefinition, MirrorItem } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
 import { DEFINITION_KINDS } from '../../../apply.ts';
+import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { cursorAfter } from '../../../sinks/worker/cursor.ts';
 import { decodeSink, encodeSink, type Sink } from '../../../sinks/worker/sink.ts';
 import { ask, type MirrorClient } from '../mirror/store.ts';

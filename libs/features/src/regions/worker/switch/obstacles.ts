@@ -5,7 +5,7 @@
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
 import { INDEX_KIND } from '@kvstore/features/indexes/apply';
-import { isHoldName } from '@kvstore/state-machine';
+import { isHoldName } from '../../../sinks/apply/hold-name.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
 import { phaseOf } from '../source/settings.ts';

@@ -1,6 +1,7 @@
 /** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
 import type { MirrorPlan } from '@kvstore/api';
-import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
+import type { MirrorState } from '@kvstore/state-machine';
+import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { decodeSink, PULL } from '../../../sinks/worker/sink.ts';
 import { commonRevisionOf } from '../mirror/divergence.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';

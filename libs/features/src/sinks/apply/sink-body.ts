@@ -4,9 +4,8 @@
  *
  *   body  u8 mode · u64 cursor · the rest
  */
+import { type DefinitionId, readU32, readU64 } from '@kvstore/state-machine';
 import { ByteWriter, type Revision } from '@kvstore/std';
-import type { DefinitionId } from '../definition-table.ts';
-import { readU32, readU64 } from '../fixed-fields.ts';
 
 export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;
