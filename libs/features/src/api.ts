@@ -8,14 +8,15 @@ import { schemasApi } from './schemas/api/feature.ts';
 import { seriesApi } from './series/api/feature.ts';
 import { sinksApi } from './sinks/api/feature.ts';
 
+/** In the order of their groups in `/docs`. */
 const features = [
-  quotasApi,
   indexesApi,
-  sinksApi,
-  regionsApi,
   schemasApi,
-  analyticsApi,
   seriesApi,
+  analyticsApi,
+  sinksApi,
+  quotasApi,
+  regionsApi,
 ] as const;
 
 export const API_FEATURES: readonly ApiFeature[] = features satisfies HandlingAll<typeof features>;

@@ -21,10 +21,28 @@ import type { WatchExpiryLimit } from './watch/region-watch.ts';
 
 export interface ApiFeature extends StatusSource {
   readonly handlers: Partial<Handlers>;
+  readonly docs: FeatureDocs;
   readonly traits?: TraitsByOperation;
   /** Called once for each gateway. */
   open?(gateway: GatewayParts): ApiHooks;
 }
+
+/** What the OpenAPI document needs besides the declaration in the proto. */
+interface FeatureDocs {
+  /** The group of its operations: a new one, or the name of one that the core has. */
+  readonly group: OperationGroup | string;
+  /** The descriptions of its path parameters, by `<collection>/<parameter>`. */
+  readonly pathParameters?: Readonly<Record<string, string>>;
+}
+
+interface OperationGroup {
+  readonly name: string;
+  readonly description: string;
+  /** The group of the core that it follows on the page. */
+  readonly after: string;
+}
+
+export type CoreHandlerName = keyof typeof coreHandlers;
 
 export interface GatewayParts {
   /** It makes no access checks. */
@@ -80,6 +98,6 @@ export type HandlingAll<Features extends readonly ApiFeature[]> = [Unhandled<Fea
 
 type Unhandled<Features extends readonly ApiFeature[]> = Exclude<
   HandlerName,
-  keyof typeof coreHandlers | HandledBy<Features[number]>
+  CoreHandlerName | HandledBy<Features[number]>
 >;
 type HandledBy<Feature> = Feature extends ApiFeature ? keyof Feature['handlers'] : never;

@@ -114,7 +114,10 @@ export class Calls {
     label = name.toLowerCase(),
   ): Endpoint<C, Answer> {
     const { features, hooks } = this.#parts;
-    const core: ApiFeature = { handlers: coreHandlers, traits: coreTraits };
+    const core: Pick<ApiFeature, 'handlers' | 'traits'> = {
+      handlers: coreHandlers,
+      traits: coreTraits,
+    };
     const owner = features.find((each) => name in each.handlers) ?? core;
     let handler = owner.handlers[name] as Handler<Name>;
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;

@@ -21,6 +21,7 @@ export type { WriteGate } from './access/write-gate.ts';
 export type {
   ApiFeature,
   ApiHooks,
+  CoreHandlerName,
   FeatureWorker,
   GatewayParts,
   HandlingAll,

@@ -36,7 +36,7 @@ import {
   queryParameters,
 } from './parameters.ts';
 import { type Schema, Schemas } from './schemas.ts';
-import { TAG_OF, TAGS } from './tags.ts';
+import { allTags, tagOf } from './tags.ts';
 import { type ValueOperation, valueOperations } from './value-operations.ts';
 import { watchPath } from './watch-path.ts';
 
@@ -73,7 +73,7 @@ export function openApiDocument(version: string): Schema {
     servers: [{ url: './' }],
     // The first is none: only a store with `auth_token_file` or users asks for credentials.
     security: [{}, { token: [] }, { user: [] }],
-    tags: Object.entries(TAGS).map(([name, description]) => ({ name, description })),
+    tags: allTags(),
     paths: { ...paths, ...watchPath(schemas), ...healthPaths },
     components: {
       securitySchemes: {
@@ -104,7 +104,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   const described = describedAs(name);
   const { request } = operationOf(described);
   const [example = {}] = declarationTexts().examples[name] ?? [];
-  const common = { tags: [TAG_OF[name]], ...textsOf(described) };
+  const common = { tags: [tagOf(name)], ...textsOf(described) };
   const path = pathParameters(route.path, example);
   const errors = problems(problemsOf(described, route, request));
   const method = route.method.toLowerCase();

@@ -1,6 +1,7 @@
 /** Parameters of the document: those in the path, the query and the header fields. */
 import { declarationTexts, type FieldSchema, type MessageSchema } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
+import { API_FEATURES } from '@kvstore/features/api';
 import { pathFields } from '../json/query-fields.ts';
 import type { ParameterTable } from '../query.ts';
 import type { Schema, Schemas } from './schemas.ts';
@@ -116,12 +117,6 @@ const KEY: Told = {
 const IN_PATH: Readonly<Record<string, Told>> = {
   key: KEY,
   'locks/name': { ...KEY, description: `The key that is the lock. ${KEY.description}` },
-  'indexes/name': { description: 'The name of an index.', schema: { type: 'string' } },
-  'series/name': {
-    description: 'The name of a series: 1 to 256 bytes. It may have `/`.',
-    schema: { type: 'string' },
-  },
-  'sinks/name': { description: 'The name of a sink.', schema: { type: 'string' } },
   prefix: { description: 'What the keys begin with.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },
   lease: { description: 'The id that `LeaseGrant` answered.', schema: COUNT },
@@ -143,7 +138,12 @@ export function pathParameters(path: string, example: Fields): readonly Paramete
 
 function pathText(path: string, name: string): Told {
   const collection = /([\w-]+)\/\{/.exec(path)?.[1];
-  const text = IN_PATH[`${collection}/${name}`] ?? IN_PATH[name];
+  const qualified = `${collection}/${name}`;
+  for (const { docs } of API_FEATURES) {
+    const description = docs.pathParameters?.[qualified];
+    if (description !== undefined) return { description, schema: { type: 'string' } };
+  }
+  const text = IN_PATH[qualified] ?? IN_PATH[name];
   if (text === undefined) throw new Error(`a path has ${name} without a text`);
   return text;
 }

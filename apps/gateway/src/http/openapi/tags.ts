@@ -1,17 +1,15 @@
-/** The groups of `/docs`, one for each task. */
+/** The groups of `/docs`, one for each task. A feature names its own in `ApiFeature.docs`. */
 import type { OperationName } from '@kvstore/api';
+import { API_FEATURES } from '@kvstore/features/api';
+import type { CoreHandlerName } from '@kvstore/service';
+import { assert } from '@kvstore/std';
 
 /** In the order of the page: what programs do, then what operators do. */
-export const TAGS = {
+const CORE_TAGS = {
   Keys: 'Read, write and list keys, and read their history.',
   Batches: 'Many keys in one request: each by itself, or all in one transaction.',
   Changes: 'Follow changes as they happen, or read them page by page.',
   Leases: 'Keys that expire with the client that wrote them, and locks.',
-  Indexes: 'Find keys by the fields of their values, and traverse graphs.',
-  Schemas: 'Validate the values under a prefix with a JSON Schema.',
-  Series: 'Append, read and delete samples of time series.',
-  Analytics: 'Add up sizes and values, and find the busiest keys.',
-  Sinks: 'Deliver changes to webhooks, brokers and consumers.',
   Access: 'Manage users and roles.',
   Limits: 'Set quotas and rate limits, and how much history is kept.',
   Backups: 'Take, verify and restore backups.',
@@ -20,12 +18,14 @@ export const TAGS = {
   Cluster:
     'Add and remove members. A change waits until it is committed, and answers with the members as they are ' +
     'then; asking again is harmless.',
-  Regions: 'Run standbys, edges and active-active regions, and fail over.',
   Health: 'For load balancers and supervisors.',
 } as const;
 
-/** There is no default: the build fails until a new operation is listed here. */
-export const TAG_OF: Readonly<Record<OperationName | 'Watch', keyof typeof TAGS>> = {
+/** `Changes` is handled by a feature, but readers look for it beside `Watch`. */
+type Listed = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
+
+/** There is no default: the build fails until a new operation of the core is listed here. */
+const TAG_OF: Readonly<Record<Listed, keyof typeof CORE_TAGS>> = {
   Put: 'Keys',
   Get: 'Keys',
   Patch: 'Keys',
@@ -52,35 +52,6 @@ export const TAG_OF: Readonly<Record<OperationName | 'Watch', keyof typeof TAGS>
   LockGet: 'Leases',
   LockRelease: 'Leases',
 
-  IndexAdd: 'Indexes',
-  IndexQuery: 'Indexes',
-  Traverse: 'Indexes',
-  IndexGet: 'Indexes',
-  IndexList: 'Indexes',
-  IndexRemove: 'Indexes',
-
-  SchemaSet: 'Schemas',
-  SchemaGet: 'Schemas',
-  SchemaList: 'Schemas',
-  SchemaCheck: 'Schemas',
-  SchemaValidate: 'Schemas',
-  SchemaDelete: 'Schemas',
-
-  SeriesAppend: 'Series',
-  SeriesGet: 'Series',
-  SeriesDelete: 'Series',
-
-  Usage: 'Analytics',
-  Aggregate: 'Analytics',
-  HotKeys: 'Analytics',
-
-  SinkAdd: 'Sinks',
-  SinkGet: 'Sinks',
-  SinkList: 'Sinks',
-  SinkPause: 'Sinks',
-  SinkResume: 'Sinks',
-  SinkRemove: 'Sinks',
-
   WhoAmI: 'Access',
   UserSet: 'Access',
   UserList: 'Access',
@@ -89,10 +60,6 @@ export const TAG_OF: Readonly<Record<OperationName | 'Watch', keyof typeof TAGS>
   RoleList: 'Access',
   RoleDelete: 'Access',
 
-  QuotaSet: 'Limits',
-  QuotaGet: 'Limits',
-  QuotaList: 'Limits',
-  QuotaDelete: 'Limits',
   LimitSet: 'Limits',
   LimitList: 'Limits',
   Retention: 'Limits',
@@ -121,15 +88,24 @@ export const TAG_OF: Readonly<Record<OperationName | 'Watch', keyof typeof TAGS>
   MemberPromote: 'Cluster',
   MemberPriority: 'Cluster',
   LeaderTransfer: 'Cluster',
-
-  MirrorStatus: 'Regions',
-  MirrorFollow: 'Regions',
-  MirrorDemote: 'Regions',
-  MirrorPromote: 'Regions',
-  MirrorRead: 'Regions',
-  FailoverStatus: 'Regions',
-  ActiveAdd: 'Regions',
-  ActiveList: 'Regions',
-  ActiveRemove: 'Regions',
-  ActiveRead: 'Regions',
 };
+
+export function allTags(): readonly { readonly name: string; readonly description: string }[] {
+  const added = API_FEATURES.map(({ docs }) => docs.group).filter(
+    (group) => typeof group !== 'string',
+  );
+  return Object.entries(CORE_TAGS)
+    .flatMap(([name, description]) => [
+      { name, description },
+      ...added.filter(({ after }) => after === name),
+    ])
+    .map(({ name, description }) => ({ name, description }));
+}
+
+export function tagOf(operation: OperationName | 'Watch'): string {
+  if (operation in TAG_OF) return TAG_OF[operation as Listed];
+  const feature = API_FEATURES.find(({ handlers }) => operation in handlers);
+  assert(feature !== undefined, `no feature handles ${operation}`);
+  const { group } = feature.docs;
+  return typeof group === 'string' ? group : group.name;
+}

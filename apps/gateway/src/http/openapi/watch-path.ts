@@ -5,7 +5,7 @@ import { queryFields } from '../json/query-fields.ts';
 import { problems } from './answers.ts';
 import { headerParameters, pathParameters, queryParameters } from './parameters.ts';
 import type { Schema, Schemas } from './schemas.ts';
-import { TAG_OF } from './tags.ts';
+import { tagOf } from './tags.ts';
 
 const EVENTS =
   'Server-sent events: `open`, then `change` for each revision, `progress` while there is none, and `compacted` where ' +
@@ -20,7 +20,7 @@ export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
   const [summary = '', ...rest] = (comments[name] ?? '').split(/\.(?: |$)/);
   const get = {
     operationId: name,
-    tags: [TAG_OF.Watch],
+    tags: [tagOf('Watch')],
     summary,
     description: rest.join('. '),
     parameters: [

@@ -5,5 +5,12 @@ import { KeySampler } from './key-sampler.ts';
 
 export const analyticsApi = {
   handlers: analyticsHandlers,
+  docs: {
+    group: {
+      name: 'Analytics',
+      description: 'Add up sizes and values, and find the busiest keys.',
+      after: 'Leases',
+    },
+  },
   open: () => ({ keyMonitor: new KeySampler() }),
 } satisfies ApiFeature;

@@ -5,6 +5,14 @@ import { indexHandlers } from './handlers.ts';
 
 export const indexesApi = {
   handlers: indexHandlers,
+  docs: {
+    group: {
+      name: 'Indexes',
+      description: 'Find keys by the fields of their values, and traverse graphs.',
+      after: 'Leases',
+    },
+    pathParameters: { 'indexes/name': 'The name of an index.' },
+  },
   traits: {
     IndexQuery: { audit: { subjectOf: subjectOfLookup } },
     Traverse: { audit: { subjectOf: subjectOfTraversal } },

@@ -5,5 +5,6 @@ import { quotaStatus } from './quota-status.ts';
 
 export const quotasApi = {
   handlers: quotaHandlers,
+  docs: { group: 'Limits' },
   status: (nodes) => ({ quotas: quotaStatus(nodes) }),
 } satisfies ApiFeature;

@@ -7,6 +7,13 @@ import { regionOf, RegionWorker } from './region-worker.ts';
 
 export const regionsApi = {
   handlers: { ...mirrorHandlers, ...activeHandlers, FailoverStatus: failoverStatus },
+  docs: {
+    group: {
+      name: 'Regions',
+      description: 'Run standbys, edges and active-active regions, and fail over.',
+      after: 'Cluster',
+    },
+  },
   // Every gateway of the other region asks for it once a second.
   traits: { FailoverStatus: { audit: { isRoutine: true } } },
   status(_nodes, context) {

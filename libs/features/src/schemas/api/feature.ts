@@ -5,6 +5,13 @@ import { SchemaGate } from './schema-gate.ts';
 
 export const schemasApi = {
   handlers: schemaHandlers,
+  docs: {
+    group: {
+      name: 'Schemas',
+      description: 'Validate the values under a prefix with a JSON Schema.',
+      after: 'Leases',
+    },
+  },
   traits: { SchemaCheck: { audit: { isRead: true } } },
   open() {
     let gate: SchemaGate | undefined;

@@ -5,6 +5,14 @@ import { seriesHandlers } from './handlers.ts';
 
 export const seriesApi = {
   handlers: seriesHandlers,
+  docs: {
+    group: {
+      name: 'Series',
+      description: 'Append, read and delete samples of time series.',
+      after: 'Leases',
+    },
+    pathParameters: { 'series/name': 'The name of a series: 1 to 256 bytes. It may have `/`.' },
+  },
   traits: { SeriesGet: { audit: { subjectOf } }, SeriesDelete: { audit: { subjectOf } } },
 } satisfies ApiFeature;
 

@@ -13,4 +13,14 @@ const handlers = {
   SinkRemove: async (...call) => (await admin()).remove(...call),
 } satisfies Pick<Handlers, 'Changes' | Extract<keyof Handlers, `Sink${string}`>>;
 
-export const sinksApi = { handlers } satisfies ApiFeature;
+export const sinksApi = {
+  handlers,
+  docs: {
+    group: {
+      name: 'Sinks',
+      description: 'Deliver changes to webhooks, brokers and consumers.',
+      after: 'Leases',
+    },
+    pathParameters: { 'sinks/name': 'The name of a sink.' },
+  },
+} satisfies ApiFeature;
