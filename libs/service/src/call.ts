@@ -86,6 +86,8 @@ export interface CallsParts {
 export interface ForeignOperation<Input, Output> {
   readonly name: string;
   readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
+  /** See `OperationTraits`. */
+  readonly isLongRunning: boolean;
   /** What the audit log says about a call. One that has failed has no `output`. */
   readonly subjectOf: (input: object, output?: object) => Subject;
 }
@@ -123,16 +125,16 @@ export class Calls {
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
     const traits: OperationTraits = owner.traits?.[name] ?? {};
     const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
-    const monitor = this.#parts.monitor.operation(protocol, label);
+    const monitor = this.#parts.monitor.operation(protocol, label, traits);
     return this.#endpointOf({ name, handler, codec, monitor, audit, traits });
   }
 
   foreignEndpoint<C extends Call, Input extends object, Output extends object, Answer>(
     protocol: Protocol,
-    { name, handler, subjectOf }: ForeignOperation<Input, Output>,
+    { name, handler, isLongRunning, subjectOf }: ForeignOperation<Input, Output>,
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
-    const monitor = this.#parts.monitor.operation(protocol, name.toLowerCase());
+    const monitor = this.#parts.monitor.operation(protocol, name.toLowerCase(), { isLongRunning });
     const audit = this.#parts.audit?.operation(protocol, name, {
       isAdministrative: false,
       subjectOf,

@@ -222,9 +222,10 @@ export class EtcdRoutes implements EtcdRegistry {
       if (why.code === 'QUOTA_EXCEEDED') this.alarm.noteRefusal();
       return codec.fail(call, why);
     };
+    const isLongRunning = name === 'Lock' || name === 'Campaign';
     return this.#calls.foreignEndpoint(
       'etcd',
-      { name, handler, subjectOf: this.#subjectOf },
+      { name, handler, isLongRunning, subjectOf: this.#subjectOf },
       { ...codec, fail },
     );
   }

@@ -100,6 +100,7 @@ test('the last minute leaves administrative and waiting requests out of its sums
   await own.request('/api/v1/keys/none');
   await own.request('/api/v1/keys/a?wait=1s');
   await own.request('/api/v1/admin/status');
+  await own.request('/api/v1/series/a');
   own.monitor.operation('grpc', 'put').record('NO_LEADER', performance.now(), { requestId: '' });
   const answer = await own.request('/api/v1/admin/metrics');
   await own.close();
@@ -108,6 +109,7 @@ test('the last minute leaves administrative and waiting requests out of its sums
     operations: [
       { op: 'get', errors: 0 },
       { op: 'put', count: 2 },
+      { op: 'seriesget' },
       { op: 'status' },
       { op: 'wait' },
     ],

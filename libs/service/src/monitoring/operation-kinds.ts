@@ -4,19 +4,6 @@ import { operationNames, operationOf } from '@kvstore/api';
 /** A GET with `?wait=`. */
 export const WAIT = 'wait';
 
-/** Operations that wait for other clients, or scan any number of keys. */
-export const WAITING: ReadonlySet<string> = new Set([
-  WAIT,
-  'lockacquire',
-  'lock',
-  'campaign',
-  'changes',
-  'usage',
-  'aggregate',
-  'seriesget',
-  'seriesdelete',
-]);
-
 /** Operations on the cluster, which may wait for members that do not answer. */
 export const ADMINISTRATIVE: ReadonlySet<string> = new Set(
   operationNames

@@ -8,7 +8,6 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
-import { WAITING } from './operation-kinds.ts';
 
 export type Protocol = 'rest' | 'grpc' | 'graphql' | 'etcd';
 
@@ -29,6 +28,7 @@ export function clientAddressOf({ forwardedFor, socket }: RequestFacts): string 
 interface Answered {
   readonly protocol: Protocol;
   readonly op: string;
+  readonly isLongRunning: boolean;
   readonly code: RequestCode;
   readonly durationMs: number;
   readonly facts: RequestFacts;
@@ -62,15 +62,15 @@ export class RequestLog {
     this.#log = log;
   }
 
-  wants(op: string, code: RequestCode, durationMs: number): boolean {
+  wants(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
-    if (this.#warningOf(op, code, durationMs) === undefined) return false;
+    if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;
     if (++this.#lines === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
     return this.#lines <= LINES_PER_SECOND_MAX;
   }
 
-  write({ protocol, op, code, durationMs, facts, traceId }: Answered): void {
-    const warning = this.#warningOf(op, code, durationMs);
+  write({ protocol, op, isLongRunning, code, durationMs, facts, traceId }: Answered): void {
+    const warning = this.#warningOf(code, durationMs, isLongRunning);
     this.#log.event(warning === undefined ? 'info' : 'warn', warning ?? 'request', {
       protocol,
       operation: op,
@@ -83,9 +83,9 @@ export class RequestLog {
     });
   }
 
-  #warningOf(op: string, code: RequestCode, durationMs: number): string | undefined {
+  #warningOf(code: RequestCode, durationMs: number, isLongRunning: boolean): string | undefined {
     if (!ORDINARY.has(code)) return 'failed request';
-    return durationMs >= this.#options.slowMs && !WAITING.has(op) ? 'slow request' : undefined;
+    return durationMs >= this.#options.slowMs && !isLongRunning ? 'slow request' : undefined;
   }
 
   #endSecond(): void {

@@ -10,6 +10,7 @@ import {
   type RequestCode,
 } from '@kvstore/metrics';
 import type { Trace, Tracer } from '@kvstore/tracing';
+import { WAIT } from './operation-kinds.ts';
 import type { Protocol, RequestFacts, RequestLog } from './request-log.ts';
 
 /** The field of an answer that names its trace (W3C Trace Context, level 2). */
@@ -30,6 +31,7 @@ export interface OperationMonitor {
 
 /** The last minute of one operation. Each request is in one of the histograms, which are made on first use. */
 export interface RecentRequests {
+  readonly isLongRunning: boolean;
   ofConsoles?: MinuteHistogram;
   ofOthers?: MinuteHistogram;
 }
@@ -56,7 +58,12 @@ export class RequestMonitor {
     return this.#recent;
   }
 
-  operation(protocol: Protocol, op: string): OperationMonitor {
+  operation(
+    protocol: Protocol,
+    op: string,
+    traits: { readonly isLongRunning?: boolean } = {},
+  ): OperationMonitor {
+    const isLongRunning = traits.isLongRunning === true || op === WAIT;
     const metrics = new OperationMetrics(this.#metrics, protocol, op);
     // Why: gRPC makes the id of a request only when it is asked for.
     const servesConsole = protocol === 'rest' || protocol === 'graphql';
@@ -66,23 +73,23 @@ export class RequestMonitor {
         const nowMs = performance.now();
         const durationMs = nowMs - startedMs;
         metrics.record(code, startedMs, nowMs);
-        recent ??= this.#recentOf(op);
+        recent ??= this.#recentOf(op, isLongRunning);
         const histogram =
           servesConsole && isFromConsole(facts)
             ? (recent.ofConsoles ??= new MinuteHistogram())
             : (recent.ofOthers ??= new MinuteHistogram());
         histogram.record(durationMs, nowMs, isServerError(code));
-        if (this.#log?.wants(op, code, durationMs) === true) {
+        if (this.#log?.wants(code, durationMs, isLongRunning) === true) {
           const traceId = (trace ?? this.tracer?.current)?.traceId;
-          this.#log.write({ protocol, op, code, durationMs, facts, traceId });
+          this.#log.write({ protocol, op, isLongRunning, code, durationMs, facts, traceId });
         }
         if (trace !== undefined) endTrace(trace, `${protocol} ${op}`, code, startedMs, facts);
       },
     };
   }
 
-  #recentOf(op: string): RecentRequests {
-    const recent = this.#recent.get(op) ?? {};
+  #recentOf(op: string, isLongRunning: boolean): RecentRequests {
+    const recent = this.#recent.get(op) ?? { isLongRunning };
     this.#recent.set(op, recent);
     return recent;
   }

@@ -6,6 +6,8 @@ import type { HandlerName } from './operation.ts';
 export interface OperationTraits {
   /** Whether the input has a ticket in place of credentials. The handler must then check that ticket. */
   hasTicket?(input: object): boolean;
+  /** It waits for other clients, or scans any number of keys. So it is not logged as slow, nor counted in the overall latency. */
+  readonly isLongRunning?: boolean;
   readonly audit?: AuditTraits;
 }
 
@@ -26,6 +28,7 @@ export type TraitsByOperation = { readonly [Name in HandlerName]?: OperationTrai
 
 export const coreTraits: TraitsByOperation = {
   ListAll: { audit: { name: 'List' } },
+  LockAcquire: { isLongRunning: true },
   WhoAmI: { audit: { isAdministrative: true } },
   BackupList: { hasTicket: (input) => Boolean((input as RequestOf<'BackupList'>).restore_ticket) },
 };

@@ -12,5 +12,6 @@ export const analyticsApi = {
       after: 'Leases',
     },
   },
+  traits: { Usage: { isLongRunning: true }, Aggregate: { isLongRunning: true } },
   open: () => ({ keyMonitor: new KeySampler() }),
 } satisfies ApiFeature;

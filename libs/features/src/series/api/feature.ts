@@ -13,7 +13,10 @@ export const seriesApi = {
     },
     pathParameters: { 'series/name': 'The name of a series: 1 to 256 bytes. It may have `/`.' },
   },
-  traits: { SeriesGet: { audit: { subjectOf } }, SeriesDelete: { audit: { subjectOf } } },
+  traits: {
+    SeriesGet: { isLongRunning: true, audit: { subjectOf } },
+    SeriesDelete: { isLongRunning: true, audit: { subjectOf } },
+  },
 } satisfies ApiFeature;
 
 function subjectOf(input: object): Subject {

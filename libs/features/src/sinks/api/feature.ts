@@ -23,4 +23,5 @@ export const sinksApi = {
     },
     pathParameters: { 'sinks/name': 'The name of a sink.' },
   },
+  traits: { Changes: { isLongRunning: true } },
 } satisfies ApiFeature;

@@ -3,7 +3,7 @@ import type { ReplyOf } from '@kvstore/api';
 import type { NodeStatus } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import { Durations, MINUTE_SECONDS, type MinuteHistogram, secondOf } from '@kvstore/metrics';
-import { ADMINISTRATIVE, WAITING } from '../../monitoring/operation-kinds.ts';
+import { ADMINISTRATIVE } from '../../monitoring/operation-kinds.ts';
 import { isFromConsole } from '../../monitoring/request-monitor.ts';
 import { minuteFigures } from './minute-figures.ts';
 import type { Handler, OperationContext } from '../operation.ts';
@@ -15,7 +15,7 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
   if (isFailure(nodes)) return nodes;
   return {
     gateway: context.identity.gateway,
-    ...requestFigures(histogramsFor(context), performance.now(), Date.now()),
+    ...requestFigures(context, performance.now(), Date.now()),
     nodes: nodes.map((node) => nodeFigures(node, nodes)),
     minutes: minuteFigures(
       nodes.map(({ consensus, storage }) => ({
@@ -41,13 +41,13 @@ function histogramsFor({ recent, call }: OperationContext): Map<string, MinuteHi
 }
 
 function requestFigures(
-  recent: ReadonlyMap<string, readonly MinuteHistogram[]>,
+  context: OperationContext,
   nowMs: number,
   wallMs: number,
 ): Pick<Reply, 'at' | 'requests' | 'operations' | 'seconds'> {
-  const all = [...recent].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const all = [...histogramsFor(context)].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const counted = all.flatMap(([op, each]) =>
-    ADMINISTRATIVE.has(op) || WAITING.has(op) ? [] : each,
+    ADMINISTRATIVE.has(op) || context.recent.get(op)?.isLongRunning ? [] : each,
   );
   const seconds = Array.from({ length: MINUTE_SECONDS }, (_, i) => {
     const ago = MINUTE_SECONDS - i;
