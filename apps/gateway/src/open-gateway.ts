@@ -15,6 +15,7 @@ import {
   monitorFrames,
   OtherStoreAlarm,
   plainAtGateway,
+  plainToAudit,
   plainToBackups,
   type ServiceStart,
   version,
@@ -97,21 +98,24 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
       await import('@kvstore/features/sinks/worker')
     ).openSinks(start, host.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
-  const plain = plainAtGateway(
-    config,
-    tls !== undefined,
-    audit?.log.plainPlaces,
-    sinks?.plainPlaces,
-  );
+  const regions =
+    (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
+  const plain = [
+    ...plainAtGateway(config, tls !== undefined),
+    ...(regions?.plainToRegions(config) ?? []),
+    ...plainToAudit(audit?.log.plainPlaces ?? []),
+    ...(sinks?.plainTraffic ?? []),
+  ];
   logPlainTraffic(log, plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
-  const region =
-    (config.follow ?? config.mirrorPeer) &&
-    (await (
-      await import('@kvstore/features/regions/worker')
-    ).openRegion(start, host.cluster, { client, metrics, health, isProtected }));
+  const region = await regions?.openRegion(start, host.cluster, {
+    client,
+    metrics,
+    health,
+    isProtected,
+  });
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     client,

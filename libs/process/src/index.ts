@@ -33,8 +33,11 @@ export { PlainLinks } from './network/plain-links.ts';
 export {
   logPlainTraffic,
   plainAtGateway,
+  plainOverHttp,
+  plainToAudit,
   plainToBackups,
   plainToNats,
+  type PlainTraffic,
 } from './network/plain-traffic.ts';
 export { openNatsTls } from './network/nats-tls.ts';
 export { openLinks } from './network/open-links.ts';

@@ -11,12 +11,10 @@ import {
   EtcdMetrics,
   EtcdTokens,
   FirstRevision,
-  regionProblem,
-  regionRefusal,
+  regionFence,
   serveEtcd,
   SpaceAlarm,
 } from '@kvstore/features/etcd/api';
-import { regionOf } from '@kvstore/features/regions/api';
 import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
@@ -57,10 +55,9 @@ export class EtcdServer {
     const keyspace = new EtcdKeyspace(etcd.namespace, service.identity, etcd.leadership);
     this.#options = options;
     this.#port = etcd.port;
-    const region = regionOf(service);
-    const refusal = () => regionRefusal(region);
-    this.#streams = new OpenStreams(authenticator, keyspace, refusal);
-    const first = new FirstRevision(region.failover?.client ?? options.client, keyspace);
+    const fence = regionFence(service);
+    this.#streams = new OpenStreams(authenticator, keyspace, fence.refusal);
+    const first = new FirstRevision(fence.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret);
     const alarm = new SpaceAlarm(options.client, keyspace);
     const routes = new EtcdRoutes(service, {
@@ -73,7 +70,7 @@ export class EtcdServer {
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const notReady = () => service.kv.notReady ?? regionProblem(region) ?? first.notReady;
+    const notReady = () => service.kv.notReady ?? fence.problem() ?? first.notReady;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

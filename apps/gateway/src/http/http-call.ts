@@ -44,8 +44,8 @@ export class HttpCall implements TraceableCall {
     return this.field('kv-retry-age');
   }
 
-  setMirrorAge(seconds: number): void {
-    this.reply.raw.setHeader('kv-mirror-age', seconds);
+  setHeader(name: string, value: number): void {
+    this.reply.raw.setHeader(name, value);
   }
 
   setTraceResponse(value: string): void {

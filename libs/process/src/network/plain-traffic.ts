@@ -10,12 +10,7 @@ export interface PlainTraffic {
   readonly remedy: string | undefined;
 }
 
-export function plainAtGateway(
-  config: Config,
-  hasTls: boolean,
-  plainAudit: readonly string[] = [],
-  plainSinks: readonly string[] = [],
-): readonly PlainTraffic[] {
+export function plainAtGateway(config: Config, hasTls: boolean): readonly PlainTraffic[] {
   const { host, tracingEndpoint } = config;
   const ports = isLoopback(host)
     ? []
@@ -23,20 +18,14 @@ export function plainAtGateway(
         ...(hasTls ? [] : [{ what: `REST, GraphQL and gRPC at ${host}`, remedy: 'set tls' }]),
         { what: `metrics at ${host}`, remedy: undefined },
       ];
-  const audit = plainAudit.map((place) => ({
+  return [...ports, ...plainOverHttp('traces', tracingEndpoint)];
+}
+
+export function plainToAudit(places: readonly string[]): readonly PlainTraffic[] {
+  return places.map((place) => ({
     what: `audit records to ${place}`,
     remedy: 'use a tls:// address',
   }));
-  const sinks = plainSinks.map((place) => ({
-    what: `changes to ${place}`,
-    remedy: 'use TLS in sinks.destinations',
-  }));
-  const peers = config.follow ?? config.mirrorPeer ?? [];
-  const mirror = peers.flatMap((url) => plainOverHttp('the mirror', url));
-  mirror.push(
-    ...(config.failoverWitness ?? []).flatMap((url) => plainOverHttp('the lock of failover', url)),
-  );
-  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...mirror, ...audit, ...sinks];
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {
@@ -64,7 +53,7 @@ export function logPlainTraffic(log: EventLog, traffic: readonly PlainTraffic[])
   }
 }
 
-function plainOverHttp(what: string, url: string | undefined): readonly PlainTraffic[] {
+export function plainOverHttp(what: string, url: string | undefined): readonly PlainTraffic[] {
   if (url === undefined || !/^http:/i.test(url)) return [];
   return remoteAddress(url).map((address) => ({
     what: `${what} to ${address}`,

@@ -38,8 +38,8 @@ export interface Call extends RequestFacts {
   readonly retryAge?: string | undefined;
   /** Whether the client has gone and cannot receive the answer. */
   hasLeft(): boolean;
-  /** Adds the age of a mirror's keys to the answer, if the protocol has a place for it. */
-  setMirrorAge?(seconds: number): void;
+  /** Adds a header field to the answer, if the protocol has a place for it. The value is a number, so it needs no escaping. */
+  setHeader?(name: `kv-${string}`, value: number): void;
 }
 
 /** The value of a put is whole, or comes in parts. */

@@ -177,8 +177,8 @@ export class HotExchange implements KeyExchange {
     return this.field('kv-retry-age');
   }
 
-  setMirrorAge(seconds: number): void {
-    this.#request.moreFields += `kv-mirror-age: ${seconds}\r\n`;
+  setHeader(name: string, value: number): void {
+    this.#request.moreFields += `${name}: ${value}\r\n`;
   }
 
   setTraceResponse(value: string): void {

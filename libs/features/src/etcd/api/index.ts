@@ -24,7 +24,7 @@ export {
 } from './methods.ts';
 export { EtcdMetrics } from './metrics.ts';
 export { isPaged } from './paged-rows.ts';
-export { regionProblem, regionRefusal } from './region-fence.ts';
+export { regionFence } from './region-fence.ts';
 export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
 export { serveEtcd } from './services.ts';
 export { SpaceAlarm } from './space-alarm.ts';

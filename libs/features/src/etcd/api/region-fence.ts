@@ -5,22 +5,31 @@
  * That includes a standby with a complete copy: it lags, and has no keys with a lease, so every lock would look free.
  * Its watches get the changes that it copies, and stay open.
  */
-import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, orThrow } from '@kvstore/contract';
-import type { OperationContext } from '@kvstore/service';
-import { regionOf, type RegionParts } from '../../regions/api/region-worker.ts';
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { failure, type Failure, orThrow } from '@kvstore/contract';
+import type { OperationContext, Service } from '@kvstore/service';
+import { regionOf } from '../../regions/api/region-worker.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
-/** Why streams are refused, by the role as it was read less than a second ago. */
-export function regionRefusal({ mirror, failover }: RegionParts): Failure | undefined {
-  return failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
+/** What the port needs to know of its region. The role was read less than a second ago. */
+interface RegionFence {
+  /** With a witness, the port's own writes use this client. */
+  readonly client: KvClient | undefined;
+  /** Why streams are refused. */
+  readonly refusal: () => Failure | undefined;
+  /** Why the port is unhealthy. */
+  readonly problem: () => string | undefined;
 }
 
-/** Why the port is unhealthy, by the same role. */
-export function regionProblem(region: RegionParts): string | undefined {
-  const isStandby = region.mirror?.follower.state?.role === 'standby';
-  return regionRefusal(region)?.detail ?? (isStandby ? STANDBY : undefined);
+export function regionFence(service: Service): RegionFence {
+  const { mirror, failover } = regionOf(service);
+  const refusal = () => failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
+  const problem = () => {
+    const isStandby = mirror?.follower.state?.role === 'standby';
+    return refusal()?.detail ?? (isStandby ? STANDBY : undefined);
+  };
+  return { client: failover?.client, refusal, problem };
 }
 
 /** For a linearizable read. The role is read beside it, so no read succeeds that begins after a demotion. */

@@ -35,7 +35,7 @@ export const regionsApi = {
       wrapHandler: checkingRetries,
       wrapEndpoint: (endpoint) => (call) => {
         const { ageMs } = mirror.follower;
-        if (ageMs !== undefined) call.setMirrorAge?.(Math.ceil(ageMs / 1_000));
+        if (ageMs !== undefined) call.setHeader?.('kv-mirror-age', Math.ceil(ageMs / 1_000));
         return endpoint(call);
       },
     };

@@ -4,3 +4,4 @@ export { Follower } from './mirror/follower.ts';
 export type { MirrorLink } from './mirror/link.ts';
 export { Peer } from './mirror/peer.ts';
 export { addMirrorCheck, loadFailover, openRegion } from './open-region.ts';
+export { plainToRegions } from './plain-traffic.ts';

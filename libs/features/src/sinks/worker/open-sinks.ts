@@ -1,7 +1,7 @@
 /** The delivery of sinks by a gateway. This module is loaded only if it has destinations. */
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { ServiceStart } from '@kvstore/process';
+import type { PlainTraffic, ServiceStart } from '@kvstore/process';
 import { eventOf } from '@kvstore/service';
 import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
 import { regionOf } from '../../regions/api/region-worker.ts';
@@ -15,7 +15,7 @@ export async function openSinks(
   { config, log }: ServiceStart,
   { gateway, cluster, clock, timers }: ClusterClientOptions,
   parts: { readonly client: ClusterClient; readonly metrics: MetricRegistry },
-): Promise<{ readonly worker: SinkWorker; readonly plainPlaces: readonly string[] }> {
+): Promise<{ readonly worker: SinkWorker; readonly plainTraffic: readonly PlainTraffic[] }> {
   const destinations = await configuredDestinations(
     config.sinkDestinations ?? [],
     process.env,
@@ -37,8 +37,8 @@ export async function openSinks(
         expiryLimit: expiryLimitOfSinks(regionOf(host)),
       }),
   );
-  const plainPlaces = [...destinations.values()]
+  const plainTraffic = [...destinations.values()]
     .filter(({ isPlain }) => isPlain)
-    .map(({ place }) => place);
-  return { worker, plainPlaces };
+    .map(({ place }) => ({ what: `changes to ${place}`, remedy: 'use TLS in sinks.destinations' }));
+  return { worker, plainTraffic };
 }

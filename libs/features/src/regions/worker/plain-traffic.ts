@@ -1,0 +1,12 @@
+/** Names what a gateway sends in plain text to the other region and to the witness. */
+import type { Config } from '@kvstore/config';
+import { plainOverHttp, type PlainTraffic } from '@kvstore/process';
+
+export function plainToRegions(config: Config): readonly PlainTraffic[] {
+  const peers = config.follow ?? config.mirrorPeer ?? [];
+  const witnesses = config.failoverWitness ?? [];
+  return [
+    ...peers.flatMap((url) => plainOverHttp('the mirror', url)),
+    ...witnesses.flatMap((url) => plainOverHttp('the lock of failover', url)),
+  ];
+}
