@@ -15,14 +15,14 @@ function configure(voters: readonly NodeId[], outgoing: readonly NodeId[] = []):
   configuration = { voters, outgoing } as Configuration;
 }
 
-function append(to: NodeId, index: number, bytes = 10): void {
+function append(to: NodeId, index: number, bytes = 10, committed = index - 1): void {
   const position = { term: TERM, chain: chain(index) };
   sender.send({
     kind: 'append-request',
     from: n1,
     to,
     term: TERM,
-    commitIndex: logIndex(index - 1),
+    commitIndex: logIndex(committed),
     previousIndex: logIndex(index - 1),
     previousTerm: TERM,
     previousChain: chain(index - 1),
@@ -157,4 +157,21 @@ test('an append does not wait for a follower at which a write or a commit notice
   expect(taken()).toEqual(['n2 2', 'n3 2', 'n2 3']);
   sender.flushTo(n3, logIndex(3));
   expect(taken()).toEqual(['n3 3']);
+});
+
+test.each([
+  ['up to 20 ms while the quorum commits them', Number.POSITIVE_INFINITY, 20],
+  ['the hold time once commits have stopped', 9, 6],
+])('entries for the other follower wait for %s', (_, committedMax, waitedMs) => {
+  write(1);
+  accept(n2, 1);
+  taken();
+  const beganAtMs = time.nowMs;
+  for (let index = 2; sent.length === 0; index++) {
+    append(n3, index, 10, Math.min(index - 1, committedMax));
+    time.goTo(time.nowMs + 0.5);
+  }
+  // An alarm may be a millisecond early.
+  expect(time.nowMs - beganAtMs).toBeGreaterThanOrEqual(waitedMs - 1);
+  expect(time.nowMs - beganAtMs).toBeLessThanOrEqual(waitedMs);
 });

@@ -7,8 +7,9 @@
  *
  * Invariants
  *   1. Appends reach the wire in order and completely. One that follows a pause is not delayed.
- *   2. A message waits for at most `HOLD_RESPONSES` usual response times and `HOLD_MS_MAX`. That is the most that a follower
- *      which stops answering costs: then another one answers first, and takes its place.
+ *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed, waits for at most
+ *      `HOLD_RESPONSES` usual response times. That is the most that a follower which stops answering costs: then another
+ *      one answers first, and takes its place.
  *   3. Nothing waits for a learner, or while the configuration is joint.
  */
 import type { Configuration, Message } from '@kvstore/raft';
@@ -38,6 +39,8 @@ export class QuorumFirst {
   readonly #heartbeatsDue: Alarm;
   /** When each follower was last sent an append. */
   readonly #sentAtMs = new Map<NodeId, number>();
+  /** When an append last showed that all entries before its own were committed. */
+  #committedAtMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
   /** Why two: a follower with a slow disk answers heartbeats quickly. */
   #byAppends = new Ranking([], 0);
@@ -122,15 +125,24 @@ export class QuorumFirst {
     const isJoined = held !== undefined && continues(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
     if (held !== undefined && !isJoined) this.#transmit(held);
     const append = isJoined ? joined(held, next) : next;
-    const dueMs = (this.#sentAtMs.get(to) ?? Number.NEGATIVE_INFINITY) + this.#byAppends.holdMs;
+    if (isJoined && next.commitIndex >= next.previousIndex) this.#committedAtMs = nowMs;
+    let dueMs = this.#dueMs(to);
     const isSpare = this.#byAppends.isSpare(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
-      if (held === undefined && this.#appends.size === 0) this.#appendsDue.set(dueMs);
+      for (const other of this.#appends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
+      this.#appendsDue.set(dueMs);
       this.#appends.set(to, append);
       return;
     }
     if (!isSpare && append.entries.length > 0) this.#byAppends.asked(lastIndexOf(append), nowMs);
     this.#transmit(append);
+  }
+
+  /** When the entries for a spare follower have to leave. */
+  #dueMs(follower: NodeId): number {
+    const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
+    const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#byAppends.holdMs;
+    return Math.min(lateAtMs, sentAtMs + HOLD_MS_MAX);
   }
 
   #release(held: Map<NodeId, Message>): void {
