@@ -30,8 +30,8 @@ export class MajorityQuorum {
   /** The highest value that a majority has reached. */
   reached(valueOf: (voter: NodeId) => number): number {
     const values = this.#scratch;
-    values.length = 0;
-    for (const voter of this.voters) insertDescending(values, valueOf(voter));
+    let count = 0;
+    for (const voter of this.voters) insertDescending(values, count++, valueOf(voter));
     return values[this.#size - 1] as number;
   }
 
@@ -42,10 +42,9 @@ export class MajorityQuorum {
   }
 }
 
-/** Runs for every acknowledgement. For a handful of voters it is cheaper than `sort` with a comparator. */
-function insertDescending(values: number[], value: number): void {
-  let at = values.length;
-  values.push(value);
+/** Inserts among the first `count` values. For a handful of voters it is cheaper than `sort` with a comparator. */
+function insertDescending(values: number[], count: number, value: number): void {
+  let at = count;
   while (at > 0 && (values[at - 1] as number) < value) {
     values[at] = values[at - 1] as number;
     at--;

@@ -15,7 +15,10 @@ const at = (index: number, configuration: Configuration) => ({
   index: logIndex(index),
   configuration,
 });
-const values = (...of: [NodeId, number][]) => new Map(of);
+const values =
+  (...of: [NodeId, number][]) =>
+  (node: NodeId) =>
+    new Map(of).get(node);
 
 test('a majority is one of both configurations while a change takes two', () => {
   const members = new Members(at(0, joint));

@@ -2,17 +2,27 @@
  * The members of the group, for the parts of a sequencer: the configuration in force, which is the newest in the log, and
  * the newest one that is known to be committed. Both come from the core.
  */
-import { isJoint, replicasOf, type Configuration, type ConfigurationAt } from '@kvstore/raft';
+import {
+  isJoint,
+  JointQuorum,
+  replicasOf,
+  type Configuration,
+  type ConfigurationAt,
+} from '@kvstore/raft';
 import type { LogIndex, NodeId } from '@kvstore/std';
+
+const UNKNOWN = Number.NEGATIVE_INFINITY;
 
 export class Members {
   #inForce: ConfigurationAt;
   #committed: ConfigurationAt | undefined;
   #all: readonly NodeId[];
+  #quorum: JointQuorum;
 
   constructor(inForce: ConfigurationAt) {
     this.#inForce = inForce;
     this.#all = replicasOf(inForce.configuration);
+    this.#quorum = quorumOf(inForce.configuration);
   }
 
   /** Another configuration came into force, or more of the log is committed. */
@@ -20,6 +30,7 @@ export class Members {
     if (inForce !== undefined) {
       this.#inForce = inForce;
       this.#all = replicasOf(inForce.configuration);
+      this.#quorum = quorumOf(inForce.configuration);
     }
     if (commitIndex > 0 && this.#inForce.index <= commitIndex) this.#committed = this.#inForce;
   }
@@ -54,19 +65,13 @@ export class Members {
    * The highest value that a majority of the voters has reached; while a configuration is joint, both majorities.
    * Undefined when too few voters have a value.
    */
-  reachedByMajority(values: ReadonlyMap<NodeId, number>): number | undefined {
-    const { voters, outgoing } = this.inForce;
-    const reached = reachedBy(voters, values);
-    if (outgoing.length === 0 || reached === undefined) return reached;
-    const before = reachedBy(outgoing, values);
-    return before === undefined ? undefined : Math.min(reached, before);
+  reachedByMajority(valueOf: (voter: NodeId) => number | undefined): number | undefined {
+    if (this.#quorum.voters.length === 0) return undefined;
+    const reached = this.#quorum.reached((voter) => valueOf(voter) ?? UNKNOWN);
+    return reached === UNKNOWN ? undefined : reached;
   }
 }
 
-function reachedBy(
-  voters: readonly NodeId[],
-  values: ReadonlyMap<NodeId, number>,
-): number | undefined {
-  const known = voters.flatMap((voter) => values.get(voter) ?? []);
-  return known.sort((a, b) => b - a)[Math.floor(voters.length / 2)];
+function quorumOf({ voters, outgoing }: Configuration): JointQuorum {
+  return new JointQuorum(voters, outgoing);
 }

@@ -96,8 +96,7 @@ export class ClusterMonitor {
     const { node, members, onNotice } = this.#of;
     const isHeard = (other: NodeId): boolean =>
       other === node || nowMs - (this.#heardAtMs.get(other) ?? -SILENT_MS) < SILENT_MS;
-    const heard = new Map(members.all.map((other) => [other, Number(isHeard(other))]));
-    if (members.reachedByMajority(heard) !== 0) return;
+    if (members.reachedByMajority((voter) => Number(isHeard(voter))) !== 0) return;
     const { voters, outgoing } = members.inForce;
     const silent = [...new Set([...voters, ...outgoing])].filter((other) => !isHeard(other)).sort();
     this.#lost = { silent, sinceMs: this.#leaderlessSinceMs, reportedAtMs: nowMs };

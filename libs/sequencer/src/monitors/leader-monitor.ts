@@ -63,7 +63,7 @@ export class LeaderMonitor {
     const { progress } = this.#raft.status();
     if (!progress.some((each) => each.isReluctant)) return false;
     const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));
-    return this.#members.reachedByMajority(withRoom) === 0;
+    return this.#members.reachedByMajority((voter) => withRoom.get(voter)) === 0;
   }
 
   get #hasOtherVoters(): boolean {

@@ -39,6 +39,7 @@ export class EntryHeaders {
   }
 
   committed(entry: Entry): void {
+    if (!this.isEpochComing) return;
     const { epoch } = decodeEntryHeader(entry.body);
     if (epoch > this.#committedEpoch) this.#committedEpoch = epoch;
   }

@@ -96,11 +96,10 @@ export class Storages {
    * would get no outcomes. Undefined until enough storages were heard.
    */
   medianApplied(): LogIndex | undefined {
-    const applied = new Map<NodeId, number>();
-    for (const [node, { beacon }] of this.#heard) {
-      applied.set(node, beacon.healthy ? beacon.applied : 0);
-    }
-    const reached = this.#members.reachedByMajority(applied);
+    const reached = this.#members.reachedByMajority((voter) => {
+      const beacon = this.#heard.get(voter)?.beacon;
+      return beacon?.healthy === false ? 0 : beacon?.applied;
+    });
     return reached === undefined ? undefined : logIndex(reached);
   }
 
@@ -109,15 +108,21 @@ export class Storages {
    * sent, plus the time since. Undefined without a majority.
    */
   majorityWallMs(own: NodeId, ownWallMs: number, nowMs: number): number | undefined {
-    return this.#members.reachedByMajority(this.#wallsNow(own, ownWallMs, nowMs));
+    return this.#members.reachedByMajority((voter) =>
+      voter === own ? ownWallMs : this.#wallMsOf(voter, nowMs),
+    );
   }
 
   /** How far the wall clock of each heard member is ahead of that time. */
   wallsAheadMs(own: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
-    const walls = this.#wallsNow(own, ownWallMs, nowMs);
-    const reached = this.#members.reachedByMajority(walls);
+    const reached = this.majorityWallMs(own, ownWallMs, nowMs);
     if (reached === undefined) return new Map();
-    return new Map([...walls].map(([node, wallMs]) => [node, wallMs - reached]));
+    const aheadMs = new Map([[own, ownWallMs - reached]]);
+    for (const node of this.#walls.keys()) {
+      const wallMs = this.#wallMsOf(node, nowMs);
+      if (node !== own && wallMs !== undefined) aheadMs.set(node, wallMs - reached);
+    }
+    return aheadMs;
   }
 
   /** Whether every other voter has sent its wall clock since `sinceMs`. */
@@ -128,12 +133,10 @@ export class Storages {
     return voters.every(isTold) && outgoing.every(isTold);
   }
 
-  #wallsNow(own: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
-    const walls = new Map([[own, ownWallMs]]);
-    for (const [node, { wallMs, atMs }] of this.#walls) {
-      if (node !== own && isFresh(atMs, nowMs)) walls.set(node, wallMs + (nowMs - atMs));
-    }
-    return walls;
+  #wallMsOf(node: NodeId, nowMs: number): number | undefined {
+    const wall = this.#walls.get(node);
+    if (wall === undefined || !isFresh(wall.atMs, nowMs)) return undefined;
+    return wall.wallMs + (nowMs - wall.atMs);
   }
 
   /**
