@@ -1,5 +1,5 @@
 /**
- * Our three nodes as `npm run cluster` starts them: consensus, storage, gateway and nats-server in
+ * Our three nodes as `kvstore cluster` starts them: consensus, storage, gateway and nats-server in
  * processes of their own, found in `cluster.json`. A process that ends stays dead, so that a benchmark
  * fails instead of measuring the restart.
  */
@@ -22,7 +22,8 @@ import { kvstoreDialect } from './kvstore-dialect.ts';
 import { type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
-const COMMAND = 'apps/supervisor/src/main.ts';
+/** The supervisor of the package. From its sources, it would also keep a TypeScript compiler in memory. */
+const COMMAND = 'dist/package/dist/supervisor/main.js';
 const LOG_CHARACTERS_MAX = 2_000;
 
 export interface ClusterOptions {
@@ -66,17 +67,9 @@ export async function startKvstoreCluster(
   const probes = new Probes(join(directory, 'probes'));
   const supervisor = new Child(
     {
-      name: 'npm run cluster',
+      name: 'kvstore cluster',
       command: process.execPath,
-      args: [
-        '--conditions=kvstore-source',
-        join(checkout, COMMAND),
-        '--data-dir',
-        dataDir,
-        ...FLAGS,
-        '--layout',
-        layout,
-      ],
+      args: [join(checkout, COMMAND), '--data-dir', dataDir, ...FLAGS, '--layout', layout],
       env: { ...tlsOf(certificate), ...environment(probes, cpuProfiles, variables) },
     },
     teardown,
