@@ -19,7 +19,7 @@ import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
 import { LargeValueBurst } from './large-value-burst.ts';
 import type { LsmConfig } from './lsm-config.ts';
 import { levelSizes, type LsmStatistics, valueFileStatistics } from './lsm-statistics.ts';
-import { withoutLargeBlocks } from './one-pass.ts';
+import { inOnePass } from './one-pass.ts';
 import { ownerState, type OwnerState } from './owner-state.ts';
 import { cacheLimit } from './memory-pool.ts';
 import { Memtable } from './memtable/memtable.ts';
@@ -229,7 +229,7 @@ export class LsmEngine {
   /** In byte order, descending with `reverse`. Continuing after a write throws `InvariantError`. */
   scan(bounds: ScanBounds): Iterable<KeyValue> {
     const pairs = pairsOf(() => this.cursor(bounds), bounds);
-    return bounds.isOnePass === true ? withoutLargeBlocks(pairs, this.#caches.blocks) : pairs;
+    return bounds.isOnePass === true ? inOnePass(pairs, this.#caches.blocks) : pairs;
   }
 
   /**

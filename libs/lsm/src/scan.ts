@@ -22,7 +22,7 @@ export interface KeyBounds {
 }
 
 export interface ScanBounds extends KeyBounds {
-  /** The pairs are read once, so large values are not worth a place in the block cache. */
+  /** The pairs are read once, so their blocks are not worth a place in the block cache. */
   readonly isOnePass?: boolean;
   /** Returns a length: later pairs that share so many bytes with this key are passed. */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
@@ -75,7 +75,7 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
     for (let entry = cursor.next(0); entry !== undefined;) {
       const key = entry.copyKey();
       const value = entry.placed() as Uint8Array | SeparatedValue;
-      if (value instanceof SeparatedValue) yield separatedPair(key, value, entry.referrer);
+      if (value instanceof SeparatedValue) yield new SeparatedPair(key, value, entry.referrer);
       else yield { key, value };
       entry = cursor.next(bounds.unwantedAfter?.(key) ?? 0);
     }
@@ -84,13 +84,21 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
   }
 }
 
-function separatedPair(key: Uint8Array, reference: SeparatedValue, segment?: Referrer): KeyValue {
-  assert(segment !== undefined, 'a reference without its segment');
-  let value: Uint8Array | undefined;
-  return {
-    key,
-    get value() {
-      return (value ??= segment.valueOf(key, reference));
-    },
-  };
+/** Why a class: V8 allocates the getter of an object literal in the old generation, for each object. */
+class SeparatedPair implements KeyValue {
+  readonly key: Uint8Array;
+  readonly #reference: SeparatedValue;
+  readonly #segment: Referrer;
+  #value: Uint8Array | undefined;
+
+  constructor(key: Uint8Array, reference: SeparatedValue, segment: Referrer | undefined) {
+    assert(segment !== undefined, 'a reference without its segment');
+    this.key = key;
+    this.#reference = reference;
+    this.#segment = segment;
+  }
+
+  get value(): Uint8Array {
+    return (this.#value ??= this.#segment.valueOf(this.key, this.#reference));
+  }
 }

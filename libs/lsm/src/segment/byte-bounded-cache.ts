@@ -3,15 +3,23 @@
  * "least recently used": if the entry at the front of the queue was used since its last turn, it
  * moves to the end instead. Why not exact: every hit would have to move its entry, and hits are far
  * more frequent than evictions.
+ *
+ * Entries that are added within `transiently` have a small limit of their own, and leave in the order in
+ * which they came. A lookup from outside makes such an entry an ordinary one.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
 const ENTRY_OVERHEAD_BYTES = 128;
+/** Room for the present block of every layer and value file that a scan reads. */
+const TRANSIENT_BYTES_MAX = 2 * 1024 * 1024;
+/** A larger block has a single large value, which a scan does not need again. */
+const TRANSIENT_ENTRY_BYTES_MAX = 128 * 1024;
 
 interface Entry<Value> {
   readonly value: Value;
   readonly bytes: number;
   used: boolean;
+  isTransient: boolean;
 }
 
 export interface CacheStatistics {
@@ -22,11 +30,13 @@ export interface CacheStatistics {
 }
 
 export class ByteBoundedCache<Value> {
-  /** Larger values are not added. */
-  valueBytesMax = Infinity;
   #bytesMax: number;
   /** In the order in which entries are considered for eviction. */
   readonly #entries = new Map<number, Entry<Value>>();
+  /** The keys of the transient entries, the oldest first. */
+  readonly #transient = new Set<number>();
+  #transientBytes = 0;
+  #isTransient = false;
   #bytes = 0;
   #hits = 0;
   #misses = 0;
@@ -53,6 +63,16 @@ export class ByteBoundedCache<Value> {
     return { bytes: this.#bytes, hits: this.#hits, misses: this.#misses };
   }
 
+  /** Runs `read`, which will need what it looks up only for a short time. */
+  transiently<Result>(read: () => Result): Result {
+    this.#isTransient = true;
+    try {
+      return read();
+    } finally {
+      this.#isTransient = false;
+    }
+  }
+
   get(key: number): Value | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) {
@@ -60,16 +80,21 @@ export class ByteBoundedCache<Value> {
       return undefined;
     }
     this.#hits += 1;
-    entry.used = true;
+    if (!this.#isTransient) {
+      entry.used = true;
+      this.#endTransient(key, entry);
+    }
     return entry.value;
   }
 
   /** Stores `value`, unless it is larger than the whole cache. The key must not be in the cache. */
   add(key: number, value: Value, byteLength: number): void {
     const bytes = byteLength + ENTRY_OVERHEAD_BYTES;
-    if (bytes > this.#bytesMax || byteLength > this.valueBytesMax) return;
+    const isTransient = this.#isTransient;
+    if (bytes > this.#bytesMax || (isTransient && byteLength > TRANSIENT_ENTRY_BYTES_MAX)) return;
+    if (isTransient) this.#addTransient(key, bytes);
     this.#makeRoom(bytes);
-    this.#entries.set(key, { value, bytes, used: false });
+    this.#entries.set(key, { value, bytes, used: false, isTransient });
     this.#bytes += bytes;
   }
 
@@ -80,7 +105,24 @@ export class ByteBoundedCache<Value> {
       if (entry === undefined) continue;
       this.#entries.delete(key);
       this.#bytes -= entry.bytes;
+      this.#endTransient(key, entry);
     }
+  }
+
+  #addTransient(key: number, bytes: number): void {
+    for (const oldest of this.#transient) {
+      if (this.#transientBytes + bytes <= TRANSIENT_BYTES_MAX) break;
+      this.remove(oldest);
+    }
+    this.#transient.add(key);
+    this.#transientBytes += bytes;
+  }
+
+  #endTransient(key: number, entry: Entry<Value>): void {
+    if (!entry.isTransient) return;
+    entry.isTransient = false;
+    this.#transient.delete(key);
+    this.#transientBytes -= entry.bytes;
   }
 
   #makeRoom(bytes: number): void {
@@ -92,6 +134,7 @@ export class ByteBoundedCache<Value> {
         this.#entries.set(key, entry);
       } else {
         this.#bytes -= entry.bytes;
+        this.#endTransient(key, entry);
       }
     }
   }

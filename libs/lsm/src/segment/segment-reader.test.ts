@@ -116,6 +116,22 @@ describe('SegmentReader', () => {
     expect(cachedValues()).toBe(2);
   });
 
+  test('a scan of one pass leaves at most 2 MiB in the cache, and evicts nothing else', async () => {
+    const { engine, segments } = await openThree(3_000_000);
+    for (let n = 100; n < 500; n++) engine.put(bytes(`b/${n}`), new Uint8Array(20_000));
+    engine.endEntry(positionAt(engine.applied.index + 1), 1);
+    await engine.flush();
+    const scan = (to?: Uint8Array) =>
+      Array.from(engine.scan({ from: new Uint8Array(0), to, isOnePass: true }));
+    expect(scan()).toHaveLength(550);
+    expect(engine.statistics.blockCache.bytes).toBeLessThanOrEqual(2 * 1024 * 1024);
+    // The scan has left the block of the second key in the cache.
+    const get = () => void ['a/10/v', 'z/10/v'].map((key) => engine.get(bytes(key)));
+    expect(blocksRead(segments, get)).toBe(1);
+    expect(scan(bytes('c'))).toHaveLength(450);
+    expect(blocksRead(segments, get)).toBe(0);
+  });
+
   test('nothing of a closed segment stays in the caches', async () => {
     const { engine } = await openThree(1_000_000);
     const cached = (): readonly number[] => {
