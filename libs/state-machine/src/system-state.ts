@@ -49,6 +49,8 @@ export class SystemState {
   idBase = 0;
   /** The last id that followed log time. It is stored only if there is one. */
   #lastTimedId = 0;
+  /** Used again for every entry, because the store copies what it is given. */
+  readonly #writer = new ByteWriter(META_BYTES_MAX);
 
   /** Throws `DecodeError`, or `FeatureLevelError` if only newer builds can read the state. */
   static load(store: OrderedStore): SystemState {
@@ -81,7 +83,7 @@ export class SystemState {
   }
 
   save(store: OrderedStore): void {
-    const writer = new ByteWriter(META_BYTES_MAX).u16(this.featureLevel);
+    const writer = this.#writer.clear().u16(this.featureLevel);
     writer
       .u64(this.appliedIndex)
       .u64(this.appliedTerm)
@@ -91,7 +93,7 @@ export class SystemState {
     writer.u64(this.watermark).u64(this.keys).u64(this.bytes);
     if (this.#lastTimedId > 0) writer.u64(this.idBase).u64(this.#lastTimedId);
     else if (this.idBase > 0) writer.u64(this.idBase);
-    store.put(META_KEY, writer.finish());
+    store.put(META_KEY, writer.view());
   }
 
   /** `nextId` has returned no higher id, and the id base is not higher either. */

@@ -54,21 +54,17 @@ export class ItemWriter {
   }
 
   #copy(bytes: Uint8Array, from: number, at: number, length: number): void {
-    if (length < 8 || length > LOOP_BYTES_MAX) {
+    if (length > LOOP_BYTES_MAX) {
       this.#target.set(bytes.subarray(from, from + length), at);
       return;
     }
     if (bytes !== this.#source) this.#sourceView = viewOf((this.#source = bytes));
-    const [source, target] = [this.#sourceView, this.#targetView];
-    const last = length - 8;
-    for (let i = 0; i < last; i += 8) copyEight(source, from + i, target, at + i);
-    copyEight(source, from + last, target, at + last);
+    const source = this.#sourceView;
+    const target = this.#targetView;
+    let i = 0;
+    for (; i + 4 <= length; i += 4) target.setInt32(at + i, source.getInt32(from + i, true), true);
+    for (; i < length; i++) this.#target[at + i] = bytes[from + i] as number;
   }
-}
-
-function copyEight(source: DataView, from: number, target: DataView, at: number): void {
-  target.setInt32(at, source.getInt32(from, true), true);
-  target.setInt32(at + 4, source.getInt32(from + 4, true), true);
 }
 
 function viewOf(bytes: Uint8Array): DataView {
