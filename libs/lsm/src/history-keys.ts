@@ -1,5 +1,6 @@
 /** Reads the revision that a key contains (`HistoryRules`), in place. */
 import type { HistoryRules } from './key-rules.ts';
+import { u32At } from './segment/u32.ts';
 
 export const REVISION_BYTES = 8;
 /** The first byte of the key, and the revision. */
@@ -17,19 +18,10 @@ export function revisionIn(history: HistoryRules, key: Uint8Array, length: numbe
   const first = key[0];
   if (first === history.versions.begins) {
     const at = length - REVISION_BYTES;
-    return (~wordAt(key, at) >>> 0) * TWO_32 + (~wordAt(key, at + 4) >>> 0);
+    return (~u32At(key, at) >>> 0) * TWO_32 + (~u32At(key, at + 4) >>> 0);
   }
   if (first === history.changes.begins) {
-    return (wordAt(key, 1) >>> 0) * TWO_32 + (wordAt(key, 5) >>> 0);
+    return u32At(key, 1) * TWO_32 + u32At(key, 5);
   }
   return NOT_HISTORY;
-}
-
-function wordAt(bytes: Uint8Array, at: number): number {
-  return (
-    ((bytes[at] as number) << 24) |
-    ((bytes[at + 1] as number) << 16) |
-    ((bytes[at + 2] as number) << 8) |
-    (bytes[at + 3] as number)
-  );
 }

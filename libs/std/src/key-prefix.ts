@@ -5,8 +5,9 @@ export function prefixEnd(key: Uint8Array, prefixLength: number): Uint8Array | u
   let length = prefixLength;
   while (length > 0 && key[length - 1] === 0xff) length--;
   if (length === 0) return undefined;
-  // Why not `slice`: for a Buffer it returns a view, and the key itself would be changed.
-  const end = new Uint8Array(key.subarray(0, length));
+  // Why a loop: `slice` of a Buffer is a view, and `subarray` moves a short key off the heap.
+  const end = new Uint8Array(length);
+  for (let i = 0; i < length; i++) end[i] = key[i] as number;
   end[length - 1] = (end[length - 1] as number) + 1;
   return end;
 }

@@ -179,13 +179,6 @@ export class Memtable implements Layer {
     return previous === HEAD ? END : previous;
   }
 
-  keyOf(node: number): Uint8Array {
-    const shape = this.#word(node, SHAPE);
-    const start = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
-    const bytes = this.#nodes.bytes[node >>> CHUNK_WORDS_LOG2] as Uint8Array;
-    return bytes.subarray(start, start + (shape >>> 4));
-  }
-
   describe(node: number, entry: CursorEntry): void {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
@@ -301,6 +294,7 @@ export class Memtable implements Layer {
     this.#height = Math.max(this.#height, 2);
   }
 
+  /** `key` is the searched key. The rest of its last word is not defined. */
   #create(key: Uint8Array, filterPrefix: number, height: number): number {
     const node = COLD_WORDS + this.#nodes.allocate((COLD_WORDS + LINKS + height) * 4 + key.length);
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
@@ -308,8 +302,10 @@ export class Memtable implements Layer {
     words[at + SHAPE] = (key.length << 4) | height;
     words[at + FILTER_PREFIX] = filterPrefix;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
-    const bytes = this.#nodes.bytes[node >>> CHUNK_WORDS_LOG2] as Uint8Array;
-    bytes.set(key, (at + LINKS + height) << 2);
+    // Why not `set`: into shared memory, V8 copies byte by byte unless both sides are aligned to 8.
+    const search = this.#search;
+    const keyAt = at + LINKS + height;
+    for (let word = 0; 4 * word < key.length; word++) words[keyAt + word] = search[word] as number;
     this.#entries += 1;
     return node;
   }

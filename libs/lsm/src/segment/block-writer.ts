@@ -11,6 +11,7 @@
 import { assert, InvariantError } from '@kvstore/std';
 import { KEY_BYTES_MAX, type Stored } from '../stored.ts';
 import { placedEntry, type PlacedEntry } from './placed-entry.ts';
+import { putU32 } from './u32.ts';
 
 export const RESTART_INTERVAL = 16;
 /** Is added to the unshared length. No key is so long. */
@@ -134,12 +135,4 @@ function putVarint(into: Uint8Array, offset: number, value: number): number {
   }
   into[at++] = rest;
   return at;
-}
-
-function putU32(into: Uint8Array, at: number, value: number): number {
-  into[at] = value >>> 24;
-  into[at + 1] = value >>> 16;
-  into[at + 2] = value >>> 8;
-  into[at + 3] = value;
-  return at + 4;
 }

@@ -107,6 +107,22 @@ describe('Block', () => {
     },
   );
 
+  test('long passes give the same entries again, from any start and for any length', () => {
+    const entries = Array.from({ length: 120 }, (_, n) => ({
+      key: Uint8Array.of(Math.floor(n / 60), Math.floor(n / 20), n),
+      value: new Uint8Array(100).fill(n),
+    }));
+    const block = new Block(build(entries));
+    const numbers = (some: readonly Entry[]) => some.map((entry) => entry.key.join());
+    for (const [start, { key: from }] of entries.entries()) {
+      for (const length of [2, 2, 1, 1, 2, 3]) {
+        const expected = firstsOf(entries.slice(start), length);
+        expect(numbers(read(block.ascend(from), length))).toEqual(numbers(expected));
+      }
+    }
+    expect(read(block.ascend(NO_KEY))).toHaveLength(entries.length);
+  });
+
   test('keys that share a prefix are stored once per 16', () => {
     const prefix = new Uint8Array(100).fill(7);
     const entries = Array.from({ length: 64 }, (_, i) => ({

@@ -14,17 +14,28 @@ import type { Cursor } from '../cursor.ts';
 import { TOMBSTONE, type Placed } from '../stored.ts';
 import { RESTART_INTERVAL, SEPARATED } from './block-writer.ts';
 import { compareSlice } from './byte-slice.ts';
+import { u32At } from './u32.ts';
 import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 
 /** In place of an offset: there is no such entry. */
 const NONE = -1;
 /** Unwanted entries that are passed one by one, before the restarts are asked. */
 const PASSED_MAX = 2;
+/** A pass over so many bytes is remembered. A block has at most one shortcut for so many bytes. */
+const SHORTCUT_BYTES_MIN = 1024;
+
+/** The entries that share `sharing` bytes with the one before them end at `to`. */
+interface Shortcut {
+  readonly sharing: number;
+  readonly to: number;
+}
 
 export class Block {
   readonly bytes: Uint8Array;
   readonly #restartsAt: number;
   readonly #restartCount: number;
+  /** Long passes that were made before, by the offset at which they began. */
+  #shortcuts: Map<number, Shortcut> | undefined;
   /** The entry that `#decode` has decoded last. */
   #shared = 0;
   #keyAt = 0;
@@ -36,7 +47,7 @@ export class Block {
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
     if (bytes.length < 8) throw new DecodeError('block too short');
-    this.#restartCount = this.#u32(bytes.length - 4);
+    this.#restartCount = u32At(bytes, bytes.length - 4);
     this.#restartsAt = bytes.length - 4 - 4 * this.#restartCount;
     if (this.#restartCount === 0 || this.#restartsAt <= 0) throw new DecodeError('block restarts');
   }
@@ -69,15 +80,13 @@ export class Block {
    * `sharing` has the same meaning as in `Cursor.next`.
    */
   step(end: number, entry: CursorEntry, sharing: number): number {
-    for (let offset = end, passed = 0; offset !== this.#restartsAt; passed++) {
-      if (passed === PASSED_MAX) offset = this.#passRestarts(offset, entry.key, sharing);
-      this.#decode(offset);
-      offset = this.#next;
-      if (sharing > 0 && this.#begins(entry.key, sharing)) continue;
-      this.#describe(entry);
-      return offset;
-    }
-    return NONE;
+    const shortcut = this.#shortcuts?.get(end);
+    const start = shortcut?.sharing === sharing ? shortcut.to : end;
+    const offset = this.#pass(start, entry.key, sharing);
+    if (offset - start >= SHORTCUT_BYTES_MIN) this.#remember(end, { sharing, to: offset });
+    if (offset === this.#restartsAt) return NONE;
+    this.#describe(entry);
+    return this.#next;
   }
 
   /**
@@ -99,6 +108,28 @@ export class Block {
       offset = this.#next;
     }
     throw new DecodeError('block run');
+  }
+
+  /**
+   * Decodes the first entry from `start` on that does not begin with `key[0, length)`, and returns its
+   * offset, or the end of the entries. A `length` of 0 passes nothing.
+   */
+  #pass(start: number, key: Uint8Array, length: number): number {
+    let offset = start;
+    for (let passed = 0; offset !== this.#restartsAt; passed++) {
+      if (passed === PASSED_MAX) offset = this.#passRestarts(offset, key, length);
+      this.#decode(offset);
+      if (length === 0 || !this.#begins(key, length)) break;
+      offset = this.#next;
+    }
+    return offset;
+  }
+
+  /** Passes overlap if they are made at different revisions. Without a limit, every entry could get a shortcut. */
+  #remember(from: number, shortcut: Shortcut): void {
+    const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
+    if (shortcuts.size * SHORTCUT_BYTES_MIN >= this.bytes.length) shortcuts.clear();
+    shortcuts.set(from, shortcut);
   }
 
   /** The last restart from `start` on whose key begins with `key[0, length)`. If none does, `start`. */
@@ -246,20 +277,9 @@ export class Block {
   }
 
   #restart(index: number): number {
-    const offset = this.#u32(this.#restartsAt + 4 * index);
+    const offset = u32At(this.bytes, this.#restartsAt + 4 * index);
     if (offset >= this.#restartsAt) throw new DecodeError('block restart');
     return offset;
-  }
-
-  #u32(at: number): number {
-    const bytes = this.bytes;
-    return (
-      (((bytes[at] as number) << 24) |
-        ((bytes[at + 1] as number) << 16) |
-        ((bytes[at + 2] as number) << 8) |
-        (bytes[at + 3] as number)) >>>
-      0
-    );
   }
 }
 

@@ -266,7 +266,7 @@ class SegmentCursor implements Cursor {
 
   /** Opens no block that has only keys that begin with the first `length` bytes of the last key. */
   #pass(length: number): void {
-    const end = prefixEnd(this.entry.copyKey(), length);
+    const end = prefixEnd(this.entry.key, length);
     if (end === undefined) this.#cursor = undefined;
     else this.#open(this.#segment.blockFrom(end), end);
   }

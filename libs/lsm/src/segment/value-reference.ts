@@ -6,19 +6,18 @@
  */
 import { DecodeError } from '@kvstore/std';
 import { SeparatedValue } from '../stored.ts';
+import { putU32, u32At } from './u32.ts';
 
 export const REFERENCE_BYTES = 9;
 
 export function writeReference(into: Uint8Array, tag: number, file: number, length: number): void {
-  const view = new DataView(into.buffer, into.byteOffset, REFERENCE_BYTES);
-  view.setUint8(0, tag);
-  view.setUint32(1, file);
-  view.setUint32(5, length);
+  into[0] = tag;
+  putU32(into, 1, file);
+  putU32(into, 5, length);
 }
 
 /** Throws `DecodeError`. */
 export function readReference(bytes: Uint8Array, at: number, length: number): SeparatedValue {
   if (length !== REFERENCE_BYTES) throw new DecodeError('reference to a value');
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, length);
-  return new SeparatedValue(view.getUint32(1), view.getUint32(5));
+  return new SeparatedValue(u32At(bytes, at + 1), u32At(bytes, at + 5));
 }

@@ -3,8 +3,8 @@
  * It runs in a worker thread and reads the shared memory of the memtable.
  */
 import { assert } from '@kvstore/std';
+import { CursorEntry } from '../cursor-entry.ts';
 import type { Memtable } from '../memtable/memtable.ts';
-import { placedEntry } from './placed-entry.ts';
 import type { SegmentProperties } from './segment-metadata.ts';
 import { SegmentWriter, type SegmentOptions } from './segment-writer.ts';
 import { ValueSeparator, type SegmentSinks } from './value-separator.ts';
@@ -21,8 +21,9 @@ export function writeSegment(
   assert(memtable.entries > 0, 'a segment has at least one entry');
   const writer = new SegmentWriter(options, options.history, sinks.segment);
   const separator = new ValueSeparator(options, sinks);
+  const entry = new CursorEntry();
   for (let node = memtable.firstNode(); node !== 0; node = memtable.nextOf(node)) {
-    const entry = placedEntry(memtable.keyOf(node), memtable.valueOf(node));
+    memtable.describe(node, entry);
     const shared = writer.sharedWith(entry);
     const placed = separator.separate(entry, writer.isOlderVersion(entry, shared));
     writer.append(placed, shared, memtable.filterPrefixLengthOf(node));

@@ -127,7 +127,7 @@ export class RunCursor implements Cursor {
       this.#open(from);
       return;
     }
-    const end = prefixEnd(this.entry.copyKey(), sharing);
+    const end = prefixEnd(this.entry.key, sharing);
     this.#place = end === undefined ? this.#run.length : placeAtOrAfter(this.#run, end);
     this.#open(end ?? from);
   }
