@@ -185,6 +185,11 @@ export class Routing {
     return { good, others };
   }
 
+  /** Whether it is the storage of the gateway's own node, with which the gateway shares a thread. */
+  isOwn(storage: NodeId): boolean {
+    return storage === this.#options.home;
+  }
+
   answered(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.succeeded();
   }

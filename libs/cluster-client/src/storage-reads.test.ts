@@ -2,6 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import {
   type Bus,
+  BusError,
   ConsensusOperation,
   encodeQueryReply,
   encodeReadIndexReply,
@@ -11,7 +12,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
-import { logIndex, nodeId, revision, term } from '@kvstore/std';
+import { logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
 import { eventually, range, VirtualTime } from '@kvstore/testing';
 import type { AccessView } from './access-view.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
@@ -55,6 +56,7 @@ function startBus() {
     storages: () => [home, other],
     answered() {},
     failed() {},
+    isOwn: (storage: NodeId) => storage === home,
   };
   const options: StorageReadsOptions = {
     bus: { request } as unknown as Bus,
@@ -71,8 +73,7 @@ function startBus() {
   return { sent, rounds, options };
 }
 
-function start() {
-  const { sent, options } = startBus();
+function start({ sent, options } = startBus()) {
   const reads = new StorageReads(options, { retryLater() {}, onBacklogSent() {} });
   const ask = (query: Query, count = 1) => {
     const how = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
@@ -112,6 +113,22 @@ test('ranges that wait are not sent to a storage that was behind for another one
   await eventually('the rest is sent', () => sent.length === 34);
   const elsewhere = subjects.storage(other, 'read');
   expect(sent.slice(32).map(({ subject }) => subject)).toEqual([elsewhere, elsewhere]);
+});
+
+test.each([
+  ['a range at the own storage does not count', range(), home, []],
+  ['a range at another storage counts', range(), other, [other]],
+  ['another query at the own storage counts', { kind: 'access' } as const, home, [home]],
+])('the timeout of %s for the breaker', async (_, query, storage, expected) => {
+  const started = startBus();
+  const { bus, routing } = started.options;
+  const failed: NodeId[] = [];
+  bus.request = () => Promise.reject(new BusError('TIMEOUT', 'no answer'));
+  routing.storages = () => [storage];
+  routing.failed = (node) => void failed.push(node);
+  start(started).ask(query);
+  await setImmediate();
+  expect(failed).toEqual(expected);
 });
 
 test('ranges share the round that starts when those of the round before are sent', async () => {

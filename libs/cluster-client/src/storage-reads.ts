@@ -213,8 +213,10 @@ export class StorageReads {
     }
     if (exchange.isLimited) this.#rangesSent += 1;
     this.#request(storage, this.#awaitedBy(reads, minIndex), exchange).then((answer) => {
-      if (answer === undefined) routing.failed(storage);
-      else routing.answered(storage);
+      // Ranges are late at the own storage when this thread is busy. Another home would add to its work.
+      const isExcused = exchange.isLimited === true && routing.isOwn(storage);
+      if (answer !== undefined) routing.answered(storage);
+      else if (!isExcused) routing.failed(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // Ranges that wait for their turn would fare no better there.
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
