@@ -10,9 +10,11 @@ import { killLeftovers, NodeProcess } from '../test/support/node-process.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 import { grpcCaller, restCaller } from './load/calls.ts';
 import { prefill } from './load/prefill.ts';
+import { runSingleClient } from './load/single-client.ts';
+import { countCalls } from './measure/call-counts.ts';
 import { Probes } from './measure/probes.ts';
 import { sum } from './measure/statistics.ts';
-import { threadsOf } from './measure/threads.ts';
+import { threadsOf, totalOf } from './measure/threads.ts';
 import { type Operation, Operations, randomKey } from './systems/dialect.ts';
 import { kvstoreDialect } from './systems/kvstore-dialect.ts';
 import type { System } from './systems/system.ts';
@@ -67,4 +69,20 @@ describe.each(['REST', 'gRPC'] as const)('over %s', (protocol) => {
     expect(least).toBeGreaterThan(0);
     expect(least).toBeLessThanOrEqual(bound);
   });
+});
+
+// Why last: it leaves the node without its optimized code.
+test('the functions of a put are counted, also those that were optimized before', async () => {
+  const caller = await restCaller(system, 1);
+  try {
+    const counts = await countCalls(
+      system,
+      (seconds) => runSingleClient(caller, 'put', seconds),
+      1,
+    );
+    expect(totalOf(counts!.functions)).toBeGreaterThan(300);
+    expect(totalOf(counts!.calls)).toBeGreaterThan(totalOf(counts!.functions));
+  } finally {
+    caller.close();
+  }
 });
