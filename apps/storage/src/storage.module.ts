@@ -121,7 +121,7 @@ async function openReplica(
       clock,
       // Why not for a single node: no other one has the data to rebuild it from.
       setsAside: nodes.length > 1,
-      onBurstFlushed: () => void collectConcurrently(),
+      onGarbage: () => void collectConcurrently(),
       keys: KEY_RULES,
       keyring,
       config: {

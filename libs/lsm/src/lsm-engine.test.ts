@@ -28,7 +28,7 @@ class Bench {
   readonly manifest = new MemoryManifest();
   readonly timers = new ManualTimers();
   readonly fatal: Error[] = [];
-  flushedBursts = 0;
+  garbageReports = 0;
   #release: (() => void) | undefined;
 
   open(config: Partial<LsmConfig> = {}): Promise<LsmEngine> {
@@ -40,7 +40,7 @@ class Bench {
       timers: this.timers,
       label: 'test',
       keys: UNLEVELED_KEYS,
-      onBurstFlushed: () => void this.flushedBursts++,
+      onGarbage: () => void this.garbageReports++,
       onFatal: (error) => void this.fatal.push(error),
     });
   }
@@ -88,14 +88,34 @@ describe('sealing', () => {
     bench.holdFlushes();
     bench.timers.fire(3_000);
     await turns();
-    expect([engine.statistics.sealedMemtables, bench.flushedBursts]).toEqual([1, 0]);
+    expect([engine.statistics.sealedMemtables, bench.garbageReports]).toEqual([1, 0]);
     bench.releaseFlushes();
     await turns();
-    expect([engine.durable, bench.flushedBursts]).toEqual([last, 1]);
+    expect([engine.durable, bench.garbageReports]).toEqual([last, 1]);
     writeLarge(66, 67);
     expect(bench.timers.pending).toEqual([5 * MINUTE_MS]);
     writeLarge(67, 130);
     await engine.discard();
+    expect(bench.timers.pending).toEqual([]);
+  });
+
+  test('leaves garbage, which is reported once when 16 MiB are flushed and no flush follows', async () => {
+    const bench = new Bench();
+    const engine = await bench.open();
+    const flushNineMib = async (): Promise<void> => {
+      for (let n = 0; n < 144; n++) writeEntry(engine, 'key', 64 * 1024);
+      await engine.flush();
+    };
+    await flushNineMib();
+    expect(bench.timers.pending).toEqual([]);
+    await flushNineMib();
+    await flushNineMib();
+    expect([bench.timers.pending, bench.garbageReports]).toEqual([[10_000], 0]);
+    bench.timers.fire(10_000);
+    await flushNineMib();
+    expect([bench.timers.pending, bench.garbageReports]).toEqual([[], 1]);
+    await flushNineMib();
+    await engine.close();
     expect(bench.timers.pending).toEqual([]);
   });
 

@@ -14,6 +14,7 @@
  */
 import { assert, type LogPosition, prefixEnd, type Timer, type Timers } from '@kvstore/std';
 import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
+import { FlushGarbage } from './flush-garbage.ts';
 import { Flusher, type SealedMemtable } from './flusher.ts';
 import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
 import { LargeValueBurst } from './large-value-burst.ts';
@@ -46,8 +47,8 @@ export interface LsmOptions {
   /** Names the cluster, group and node. Stored in every segment. */
   readonly label: string;
   readonly keys: KeyRules;
-  /** Called when a burst of large values is flushed. Their memtables are garbage then. */
-  readonly onBurstFlushed?: (() => void) | undefined;
+  /** Called when flushed memtables are worth a garbage collection. */
+  readonly onGarbage?: (() => void) | undefined;
   /** Called once. The process must stop after this failure. */
   readonly onFatal: (error: Error) => void;
 }
@@ -65,6 +66,7 @@ export class LsmEngine {
   readonly #caches: SegmentCaches;
   readonly #flusher: Flusher;
   readonly #burst: LargeValueBurst;
+  readonly #garbage: FlushGarbage;
   readonly #live: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
   #version: SuperVersion;
@@ -89,6 +91,7 @@ export class LsmEngine {
     this.#version = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
     this.#burst = new LargeValueBurst(options.timers, () => this.#flushBurst());
+    this.#garbage = new FlushGarbage(options.timers, () => options.onGarbage?.());
     this.#flusher = new Flusher({
       segments: options.segments,
       manifest: options.manifest,
@@ -361,7 +364,7 @@ export class LsmEngine {
     this.#sealWhenPossible();
     // Why no rejection is reported: the engine was closed, or `onFatal` has the error.
     this.#wait(() => this.durable.index >= target).then(
-      this.#options.onBurstFlushed,
+      () => this.#garbage.reportNow(),
       () => undefined,
     );
   }
@@ -406,6 +409,7 @@ export class LsmEngine {
     this.#heed(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
+    if (this.#ended === undefined) this.#garbage.flushed(sealed.memtable.bytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settle();
@@ -434,6 +438,7 @@ export class LsmEngine {
   #end(error: Error): void {
     this.#ended ??= error;
     this.#burst.stop();
+    this.#garbage.stop();
     this.#settle();
   }
 

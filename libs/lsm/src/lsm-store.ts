@@ -39,8 +39,8 @@ export interface LsmStoreOptions {
   readonly keys: KeyRules;
   /** Whether data that is found damaged at open is set aside. If not, open rejects. */
   readonly setsAside: boolean;
-  /** Called when a burst of large values is flushed. Their memtables are garbage then. */
-  readonly onBurstFlushed?: (() => void) | undefined;
+  /** Called when flushed memtables are worth a garbage collection. */
+  readonly onGarbage?: (() => void) | undefined;
   /**
    * Called after a failure. The process must stop, unless `isDamage` is true and the data can be
    * rebuilt.
@@ -399,7 +399,7 @@ async function openSound(
  * `onFatal`.
  */
 async function openEngine(
-  { files, config, timers, label, keys, onBurstFlushed }: LsmStoreOptions,
+  { files, config, timers, label, keys, onGarbage }: LsmStoreOptions,
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
   let early: Error | undefined;
@@ -413,7 +413,7 @@ async function openEngine(
       timers,
       label,
       keys,
-      onBurstFlushed,
+      onGarbage,
       onFatal: heard,
     });
     if (early !== undefined) {

@@ -26,8 +26,8 @@ export interface LsmStoreOptions {
    * Whether a damaged directory is set aside, because others have the data. If not, open rejects.
    */
   readonly setsAside: boolean;
-  /** Called when a burst of large values is flushed. Their memtables are garbage then. */
-  readonly onBurstFlushed?: (() => void) | undefined;
+  /** Called when flushed memtables are worth a garbage collection. */
+  readonly onGarbage?: (() => void) | undefined;
   /**
    * Called after a failed fsync or commit, after which the process must stop, or when damage is
    * found (`LsmStore.isDamage`).
@@ -60,7 +60,7 @@ export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> 
     label,
     keys,
     setsAside: options.setsAside,
-    onBurstFlushed: options.onBurstFlushed,
+    onGarbage: options.onGarbage,
     onFatal,
   });
 }

@@ -1,0 +1,39 @@
+/**
+ * Says when flushed memtables are worth a garbage collection. V8 does not count shared memory, so the
+ * last memtables of a load would stay in memory until the next load. While flushes follow each other
+ * closely, the load causes collections by itself.
+ */
+import type { Timer, Timers } from '@kvstore/std';
+
+const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
+const QUIET_MS = 10_000;
+
+export class FlushGarbage {
+  readonly #timers: Timers;
+  readonly #onGarbage: () => void;
+  /** Of the memtables that were flushed since the last report. */
+  #bytes = 0;
+  #timer: Timer | undefined;
+
+  constructor(timers: Timers, onGarbage: () => void) {
+    this.#timers = timers;
+    this.#onGarbage = onGarbage;
+  }
+
+  flushed(memtableBytes: number): void {
+    this.#bytes += memtableBytes;
+    if (this.#bytes < GARBAGE_BYTES_MIN) return;
+    this.#timer?.cancel();
+    this.#timer = this.#timers.after(QUIET_MS, () => this.reportNow());
+  }
+
+  reportNow(): void {
+    this.#timer?.cancel();
+    this.#bytes = 0;
+    this.#onGarbage();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+}
