@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '@kvstore/std';
 import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
+import { lsmConfig, type LsmConfig } from '../lsm-config.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import { VALUE_LEVEL, type SegmentMetadata } from '../segment/segment-metadata.ts';
 
@@ -15,7 +15,7 @@ class Bench {
   readonly manifest = new MemoryManifest();
   readonly fatal: Error[] = [];
 
-  open(): Promise<LsmEngine> {
+  open(config: Partial<LsmConfig> = {}): Promise<LsmEngine> {
     return LsmEngine.open({
       config: lsmConfig({
         levelZeroSegments: 3,
@@ -24,6 +24,7 @@ class Bench {
         blockCacheBytes: 0,
         valueThreshold: 100,
         valueFileBytes: 2_000,
+        ...config,
       }),
       segments: this.segments,
       manifest: this.manifest,
@@ -59,6 +60,16 @@ async function settle(): Promise<void> {
 }
 
 const all = Array.from({ length: KEYS }, (_, n) => n);
+
+test('a value file takes a few bytes of the index cache for each block, also with long keys', async () => {
+  const engine = await new Bench().open({ blockBytes: 16_000, segmentBytes: 1e6 });
+  const keys = Array.from({ length: 200 }, (_, n) => encodeUtf8(`documents/${n}/`.padEnd(60, 'x')));
+  for (const key of keys) engine.put(key, new Uint8Array(16_000));
+  await write(engine, 1, []);
+  for (const key of keys) expect(engine.get(key)).toHaveLength(16_000);
+  expect(engine.statistics.indexCache.bytes / keys.length).toBeLessThan(15);
+  await engine.close();
+});
 
 test('values are read back from value files, and merges do not write them again', async () => {
   const bench = new Bench();

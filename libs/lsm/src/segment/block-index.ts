@@ -79,9 +79,25 @@ export class BlockIndex {
     return this.#compare(2 * block, key) <= 0 && this.#compare(2 * block + 1, key) >= 0;
   }
 
+  firstKey(block: number): Uint8Array {
+    return this.#key(2 * block);
+  }
+
+  lastKey(block: number): Uint8Array {
+    return this.#key(2 * block + 1);
+  }
+
+  #key(slot: number): Uint8Array {
+    const at = this.#keysAt[slot] as number;
+    return this.#bytes.subarray(at, at + this.#lengthOfKeyAt(at));
+  }
+
   #compare(slot: number, key: Uint8Array): number {
     const at = this.#keysAt[slot] as number;
-    const length = ((this.#bytes[at - 2] as number) << 8) | (this.#bytes[at - 1] as number);
-    return compareSlice(this.#bytes, at, length, key);
+    return compareSlice(this.#bytes, at, this.#lengthOfKeyAt(at), key);
+  }
+
+  #lengthOfKeyAt(at: number): number {
+    return ((this.#bytes[at - 2] as number) << 8) | (this.#bytes[at - 1] as number);
   }
 }

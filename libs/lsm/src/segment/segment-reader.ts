@@ -9,6 +9,7 @@ import type { Cursor, Layer } from '../cursor.ts';
 import { SeparatedValue, type Stored } from '../stored.ts';
 import type { ByteBoundedCache } from './byte-bounded-cache.ts';
 import { BlockIndex } from './block-index.ts';
+import { BlockSeparators } from './block-separators.ts';
 import { Block } from './block.ts';
 import { BloomFilter, type PrefixHash } from './bloom-filter.ts';
 import { SegmentError } from './segment-error.ts';
@@ -32,7 +33,8 @@ const firstEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
-  readonly indexes: ByteBoundedCache<SegmentIndex>;
+  /** Value files have separators, and all other segments an index. */
+  readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
   readonly values: ValueFiles;
 }
 
@@ -87,9 +89,8 @@ export class SegmentReader implements Layer {
   }
 
   find(key: Uint8Array): Stored | undefined {
-    const { index } = this.#index();
-    const block = index.blockAtOrAfter(key);
-    if (block === index.blocks || !index.covers(block, key)) return undefined;
+    const block = this.#blockOf(key);
+    if (block === undefined) return undefined;
     try {
       const placed = this.block(block).find(key);
       return placed instanceof SeparatedValue ? this.valueOf(key, placed) : placed;
@@ -169,16 +170,37 @@ export class SegmentReader implements Layer {
     }
   }
 
+  /** The only block that may have `key`. */
+  #blockOf(key: Uint8Array): number | undefined {
+    const cached = this.#cachedIndex();
+    if (cached instanceof BlockSeparators) return cached.blockOf(key);
+    const { index } = cached;
+    const block = index.blockAtOrAfter(key);
+    return block < index.blocks && index.covers(block, key) ? block : undefined;
+  }
+
   #index(): SegmentIndex {
-    const cached = this.#caches.indexes.get(this.metadata.id);
+    const cached = this.#cachedIndex();
+    assert(!(cached instanceof BlockSeparators), 'a value file is only read by key');
+    return cached;
+  }
+
+  #cachedIndex(): SegmentIndex | BlockSeparators {
+    const { id, level, blocks } = this.#metadata;
+    const { indexes } = this.#caches;
+    const cached = indexes.get(id);
     if (cached !== undefined) return cached;
-    const indexBytes = this.#part(SegmentPart.index, PART_NAMES.index);
-    const filterBytes = this.#part(SegmentPart.filter, PART_NAMES.filter);
     try {
-      const loaded = { index: new BlockIndex(indexBytes), filter: new BloomFilter(filterBytes) };
-      if (loaded.index.blocks !== this.metadata.blocks) throw new DecodeError('block count');
-      const bytes = loaded.index.byteLength + filterBytes.length;
-      this.#caches.indexes.add(this.metadata.id, loaded, bytes);
+      const index = new BlockIndex(this.#part(SegmentPart.index, PART_NAMES.index));
+      if (index.blocks !== blocks) throw new DecodeError('block count');
+      if (level === VALUE_LEVEL) {
+        const separators = new BlockSeparators(index);
+        indexes.add(id, separators, separators.byteLength);
+        return separators;
+      }
+      const filterBytes = this.#part(SegmentPart.filter, PART_NAMES.filter);
+      const loaded = { index, filter: new BloomFilter(filterBytes) };
+      indexes.add(id, loaded, index.byteLength + filterBytes.length);
       return loaded;
     } catch (error) {
       throw this.corruption(error, PART_NAMES.index);

@@ -1,0 +1,56 @@
+/**
+ * What stays in memory of a value file's block index: the shortest key between each two blocks, without the prefix that all
+ * keys of the file share (Bayer and Unterauer 1977).
+ *
+ * That is enough, because a value file is only asked for keys that it has. The whole index has two keys for each block, and a
+ * block often has one value. So the indexes of some gigabytes would exceed their cache, and reads would load them again and again.
+ */
+import { ByteWriter } from '@kvstore/std';
+import type { BlockIndex } from './block-index.ts';
+import { compareSlice } from './byte-slice.ts';
+
+export class BlockSeparators {
+  readonly #prefixLength: number;
+  readonly #bytes: Uint8Array;
+  /** For each block, where the separator before it ends. That of the first block is empty. */
+  readonly #ends: Uint32Array;
+
+  constructor(index: BlockIndex) {
+    const writer = new ByteWriter(8 * index.blocks);
+    this.#prefixLength = sharedLength(index.firstKey(0), index.lastKey(index.blocks - 1));
+    this.#ends = new Uint32Array(index.blocks);
+    for (let block = 1; block < index.blocks; block++) {
+      const first = index.firstKey(block);
+      const length = sharedLength(index.lastKey(block - 1), first) + 1;
+      writer.raw(first.subarray(this.#prefixLength, length));
+      this.#ends[block] = writer.length;
+    }
+    // Why a copy: the writer's buffer may be larger.
+    this.#bytes = new Uint8Array(writer.finish());
+  }
+
+  get byteLength(): number {
+    return this.#bytes.length + this.#ends.byteLength;
+  }
+
+  /** The block that has `key`. If none has it, the result is any block. */
+  blockOf(key: Uint8Array): number {
+    const suffix = key.subarray(this.#prefixLength);
+    let low = 1;
+    let high = this.#ends.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const start = this.#ends[middle - 1] as number;
+      const length = (this.#ends[middle] as number) - start;
+      if (compareSlice(this.#bytes, start, length, suffix) <= 0) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
+  }
+}
+
+function sharedLength(a: Uint8Array, b: Uint8Array): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length += 1;
+  return length;
+}
