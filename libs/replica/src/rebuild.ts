@@ -1,6 +1,9 @@
 /**
  * Gets a snapshot from another storage. Possible sources are asked one after another: the highest durable index first, those
  * that failed lately last. Only one attempt runs at a time.
+ *
+ * An interrupted transfer resumes at the same source, as long as it makes progress. Each storage has files of its own, so
+ * another source would have to send everything.
  */
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { ReceiveOutcome, type SnapshotReceiver } from './snapshot-receiver.ts';
@@ -8,7 +11,7 @@ import type { StoragePeers } from './storage-peers.ts';
 
 export interface RebuildOptions {
   readonly peers: StoragePeers;
-  readonly receiver: SnapshotReceiver;
+  readonly receiver: Pick<SnapshotReceiver, 'receive' | 'giveUp' | 'bytes'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
@@ -19,6 +22,14 @@ export interface RebuildOptions {
 /** Between two attempts, also while no storage has a sufficient snapshot. */
 const PAUSE_MS = 1_000;
 const FAILED_LATELY_MS = 10_000;
+/** How often an attempt asks one source. */
+const TRANSFERS_MAX = 32;
+const INTERRUPTIONS: ReadonlySet<ReceiveOutcome> = new Set([
+  ReceiveOutcome.lost,
+  ReceiveOutcome.busy,
+  ReceiveOutcome.behind,
+  ReceiveOutcome.unconfirmed,
+]);
 
 export class Rebuild {
   /** Attempts by how they ended. */
@@ -74,7 +85,7 @@ export class Rebuild {
   }
 
   async #attempt(from: LogIndex): Promise<boolean> {
-    const { peers, receiver, clock, clusterTag, applied } = this.#options;
+    const { peers, clock, clusterTag, applied } = this.#options;
     // A snapshot must end above what is applied here.
     const minIndex = logIndex(Math.max(from, applied() + 1));
     const sources = this.#inTurn(peers.sources(minIndex, clock.monotonicMs()));
@@ -82,8 +93,7 @@ export class Rebuild {
     for (const source of sources) {
       const tag = clusterTag();
       if (this.#stopped || tag === undefined) break;
-      const outcome = await receiver.receive(source, tag, minIndex);
-      this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);
+      const outcome = await this.#receiveFrom(source, tag, minIndex);
       if (outcome === ReceiveOutcome.installed) {
         this.#options.onInstalled(source);
         return true;
@@ -95,6 +105,20 @@ export class Rebuild {
     }
     if (!this.#stopped) await this.#pause();
     return false;
+  }
+
+  async #receiveFrom(source: NodeId, tag: number, minIndex: LogIndex): Promise<ReceiveOutcome> {
+    const { peers, receiver, clock } = this.#options;
+    for (let transfers = 1; ; transfers++) {
+      const bytesBefore = receiver.bytes;
+      const outcome = await receiver.receive(source, tag, minIndex);
+      this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);
+      const canResume =
+        INTERRUPTIONS.has(outcome) &&
+        receiver.bytes > bytesBefore &&
+        peers.sources(minIndex, clock.monotonicMs()).includes(source);
+      if (!canResume || transfers === TRANSFERS_MAX) return outcome;
+    }
   }
 
   #inTurn(sources: readonly NodeId[]): readonly NodeId[] {

@@ -6,6 +6,8 @@
  *      has applied.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
+ *   4. A snapshot that the log has overtaken during its transfer is followed by a newer one of the same source, of which only
+ *      the new files are fetched. Installing it would use up its files, and the next transfer would take as long again.
  */
 import {
   type Bus,
@@ -81,6 +83,8 @@ export interface SnapshotReceiverOptions {
 const OPEN_TIMEOUT_MS = 8_000;
 const PIECE_TIMEOUT_MS = 2_000;
 const PIECE_TRIES = 3;
+/** The last snapshot of an attempt is installed even if it is overtaken, because the archive may continue it. */
+const ROUNDS_MAX = 8;
 /** A manifest is held in memory as a whole. */
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -94,6 +98,8 @@ class Ended extends Error {
     this.outcome = outcome;
   }
 }
+
+type Opened = Extract<SnapshotReply, { kind: 'opened' }>;
 
 /** Reads a piece of a file of the transfer: at least one byte. */
 type Fetch = (file: number, offset: number, length: number) => Promise<Uint8Array>;
@@ -119,46 +125,75 @@ export class SnapshotReceiver {
     const generation = this.#generation;
     let transfer: number | undefined;
     try {
-      const request = { kind: 'open', clusterTag, minIndex } as const;
-      const opened = await this.#ask(source, request, OPEN_TIMEOUT_MS);
-      if (opened.kind !== 'opened') throw new Ended(ReceiveOutcome.lost);
-      transfer = opened.transfer;
-      if (opened.position.index < minIndex) throw new Ended(ReceiveOutcome.behind);
-      await this.#receive(source, opened, generation);
-      return ReceiveOutcome.installed;
+      for (let round = 1, from = minIndex; ; round++) {
+        // This also ends the transfer of the round before.
+        const opened = await this.#open(source, clusterTag, from);
+        const { position } = opened;
+        transfer = opened.transfer;
+        if (position.index < from) throw new Ended(ReceiveOutcome.behind);
+        const incoming = await this.#fetchFiles(source, opened, generation);
+        const base = round < ROUNDS_MAX ? await this.#logBaseAbove(position.index) : undefined;
+        this.#checkWanted(position, generation);
+        if (base === undefined) {
+          await this.#options.replace(() => incoming.install());
+          return ReceiveOutcome.installed;
+        }
+        from = base;
+      }
     } catch (error) {
       this.#options.needs(undefined);
       if (error instanceof KeyUnavailableError) this.#options.onMissingKey?.(source, error);
-      return outcomeOf(error);
+      const outcome = outcomeOf(error);
+      return generation === this.#generation ? outcome : ReceiveOutcome.givenUp;
     } finally {
       if (transfer !== undefined) this.#close(source, transfer);
     }
   }
 
-  async #receive(
+  async #open(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<Opened> {
+    const reply = await this.#ask(source, { kind: 'open', clusterTag, minIndex }, OPEN_TIMEOUT_MS);
+    if (reply.kind !== 'opened') throw new Ended(ReceiveOutcome.lost);
+    return reply;
+  }
+
+  #checkWanted({ index }: LogPosition, generation: number): void {
+    const isUseless = index <= this.#options.applied();
+    if (isUseless || generation !== this.#generation) throw new Ended(ReceiveOutcome.givenUp);
+  }
+
+  /** The lowest base of the logs that are compacted beyond `index`. Undefined if none is, or if one has the next entry. */
+  async #logBaseAbove(index: LogIndex): Promise<LogIndex | undefined> {
+    const { pulls, marked } = this.#options;
+    if (marked()?.commitIndex === index) return undefined;
+    const next = logIndex(index + 1);
+    const bases: number[] = [];
+    for (const node of pulls.nodes) {
+      const reply = await pulls.pull(node, next, 1);
+      if (reply?.entries[0]?.index === next) return undefined;
+      if (reply !== undefined && reply.firstIndex > next) bases.push(reply.firstIndex - 1);
+    }
+    return bases.length === 0 ? undefined : logIndex(Math.min(...bases));
+  }
+
+  async #fetchFiles(
     source: NodeId,
-    { position, transfer, manifestBytes }: Extract<SnapshotReply, { kind: 'opened' }>,
+    { position, transfer, manifestBytes }: Opened,
     generation: number,
-  ): Promise<void> {
-    const { store, applied, needs, replace } = this.#options;
-    const check = (): void => {
-      const isUseless = position.index <= applied();
-      if (isUseless || generation !== this.#generation) throw new Ended(ReceiveOutcome.givenUp);
-    };
+  ): Promise<IncomingSnapshot> {
+    const { store, needs } = this.#options;
     const fetch: Fetch = async (file, offset, length) => {
       const piece = await this.#piece(source, transfer, file, offset, length);
-      check();
+      this.#checkWanted(position, generation);
       return piece;
     };
-    check();
+    this.#checkWanted(position, generation);
     needs(logIndex(position.index + 1));
     await this.#confirm(position);
     if (manifestBytes > MANIFEST_BYTES_MAX) throw new Ended(ReceiveOutcome.damaged);
     const incoming = await store.receive(await manifestOf(manifestBytes, fetch));
     if (!isSame(incoming.position, position)) throw new Ended(ReceiveOutcome.damaged);
     for (const file of incoming.files.keys()) await this.#receiveFile(incoming, file, fetch);
-    check();
-    await replace(() => incoming.install());
+    return incoming;
   }
 
   async #receiveFile(incoming: IncomingSnapshot, file: number, fetch: Fetch): Promise<void> {

@@ -117,7 +117,7 @@ beforeEach(async () => {
     const body = encodePullReply({
       clusterTag: TAG,
       commitIndex: logIndex(9),
-      firstIndex: logIndex(2),
+      firstIndex: log[0]!.index,
       entries,
     });
     message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
@@ -243,6 +243,28 @@ describe('a storage that asks for a snapshot', () => {
     expect(await receive()).toBe('installed');
     expect(receiver.bytes).toBeLessThan(2 * before);
   });
+
+  test.each([
+    { overtakings: 2, rounds: 3 },
+    { overtakings: Infinity, rounds: 8 },
+  ])(
+    'installs snapshot number $rounds if the log overtakes $overtakings of them',
+    async ({ overtakings, rounds }) => {
+      onReply = (request, reply) => {
+        const isManifest = request.kind === 'read' && request.file === 0;
+        if (isManifest && sender.counters.opened <= overtakings) {
+          for (const key of ['a', 'b']) write(source, key);
+          log = [entryAt(source.applied.index)];
+        }
+        return reply;
+      };
+      expect(await receive()).toBe('installed');
+      expect(sender.counters.opened).toBe(rounds);
+      expect(target.applied).toEqual(source.durable);
+      expect(needs.at(-1)).toBe(target.applied.index + 1);
+      expect(source.statistics.snapshots).toBe(0);
+    },
+  );
 
   test('gives up at the next piece when it is told to', async () => {
     onReply = (request, reply) => {
