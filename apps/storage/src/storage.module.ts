@@ -139,7 +139,7 @@ async function openReplica(
         // Why: the file is built in memory, as that of a flush is.
         valueFileBytes: Math.min(config.valueLogFileSize, memory.memtableBytes),
       },
-      openSegmentsMax: memory.openSegments,
+      openSegmentBytes: memory.openSegmentBytes,
       onFatal: onStoreFailure,
     });
     const open = (): Replica =>

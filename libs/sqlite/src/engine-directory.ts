@@ -35,7 +35,7 @@ export interface EngineDirectoryOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   /** A thread that the caller owns and closes. Without it, the directory has its own. */
   readonly thread?: SegmentThread;
-  readonly openSegmentsMax?: number | undefined;
+  readonly openSegmentBytes?: number | undefined;
   readonly keyring?: Keyring | undefined;
 }
 
@@ -63,13 +63,13 @@ export class EngineDirectory implements EngineFiles {
   }
 
   async open(onDamage: (error: Error) => void): Promise<OpenFiles> {
-    const { disk, root, directory, label, openSegmentsMax } = this.#options;
+    const { disk, root, directory, label, openSegmentBytes } = this.#options;
     const segments = new SegmentDirectory(
       disk,
       root,
       `${directory}/segments`,
       this.#thread,
-      openSegmentsMax,
+      openSegmentBytes,
       this.#keys,
     );
     this.#fence = await classified('opening the storage', () => readFence(this.#marker));
@@ -87,7 +87,8 @@ export class EngineDirectory implements EngineFiles {
       for (const name of [directory, `${directory}/segments`]) {
         await classified('opening the storage', () => access(join(root, name), constants.W_OK));
       }
-      segments.verify(recovered.segments).catch(onDamage);
+      const verified = this.incoming.takeAdopted();
+      segments.verify(recovered.segments.filter(({ file }) => !verified.has(file))).catch(onDamage);
       return { segments, manifest, recovered };
     } catch (error) {
       await manifest.close();

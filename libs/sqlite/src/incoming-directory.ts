@@ -29,6 +29,7 @@ export interface IncomingDirectoryOptions {
 
 export class IncomingDirectory implements IncomingFiles {
   readonly #options: IncomingDirectoryOptions;
+  #adopted: ReadonlySet<string> = new Set();
 
   constructor(options: IncomingDirectoryOptions) {
     this.#options = options;
@@ -97,6 +98,14 @@ export class IncomingDirectory implements IncomingFiles {
     }
     await syncing(target, () => disk.syncDirectory(target));
     await syncing(directory, () => disk.syncDirectory(directory));
+    this.#adopted = new Set(adopted.map(({ file }) => file));
+    return adopted;
+  }
+
+  /** The names of the files that were just adopted, once. They were verified when they arrived. */
+  takeAdopted(): ReadonlySet<string> {
+    const adopted = this.#adopted;
+    this.#adopted = new Set();
     return adopted;
   }
 

@@ -20,8 +20,8 @@ export interface LsmStoreOptions {
   readonly keyring?: Keyring | undefined;
   /** Shared by all stores of a process. The caller closes it after them. */
   readonly thread?: SegmentThread;
-  /** How many segment files are open at a time. Each needs a file descriptor and some 300 KiB. */
-  readonly openSegmentsMax?: number;
+  /** The memory that open segment files may take. */
+  readonly openSegmentBytes?: number;
   /**
    * Whether a damaged directory is set aside, because others have the data. If not, open rejects.
    */
@@ -43,7 +43,7 @@ export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> 
   // Why imported here: code that only locks a directory should not load TypeORM.
   const { EngineDirectory } = await import('./engine-directory.ts');
   const { disk, root, directory, label, timers, clock, keys, thread, onFatal } = options;
-  const { openSegmentsMax, keyring } = options;
+  const { openSegmentBytes, keyring } = options;
   return LsmStore.open({
     files: new EngineDirectory({
       disk,
@@ -51,7 +51,7 @@ export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> 
       directory,
       label,
       clock,
-      openSegmentsMax,
+      openSegmentBytes,
       keyring,
       ...(thread && { thread }),
     }),

@@ -11,6 +11,7 @@ import { SegmentThread } from './segment-thread.ts';
 
 const segment = (file: string, released: string[]): OpenSegment => ({
   file,
+  memoryBytes: file.length,
   release: () => void released.push(file),
   removed: () => undefined,
 });
@@ -30,6 +31,19 @@ test('the segment that was read longest ago is closed', () => {
   expect(released).toEqual(['b']);
   open.releaseAll();
   expect(released).toEqual(['b', 'c', 'b']);
+});
+
+test('segments stay open as long as their memory fits, and the last one in any case', () => {
+  const released: string[] = [];
+  const open = new OpenSegments(100, 4);
+  const small = ['a', 'b', 'c', 'd'].map((name) => segment(name, released));
+  for (const each of [...small, ...small]) open.used(each);
+  expect(released).toEqual([]);
+  open.closed(small[0]!);
+  open.used(segment('ee', released));
+  expect(released).toEqual(['b']);
+  open.used(segment('too large', released));
+  expect(released).toEqual(['b', 'c', 'd', 'ee']);
 });
 
 test('more segments than may be open, of both formats, are read as if all were', async () => {

@@ -4,7 +4,13 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { TAG_BYTES } from '@kvstore/encryption';
-import type { ChecksummedBytes, Compression, SegmentPart, SegmentSource } from '@kvstore/lsm';
+import type {
+  ChecksummedBytes,
+  Compression,
+  SegmentMetadata,
+  SegmentPart,
+  SegmentSource,
+} from '@kvstore/lsm';
 import { crc32c, DecodeError } from '@kvstore/std';
 import { decompress } from './block-codec.ts';
 import type { OpenSegments } from './open-segments.ts';
@@ -38,13 +44,14 @@ export class SegmentBlobFile implements SegmentSource {
   /** `secret` is given if the manifest lists the file as encrypted. */
   constructor(
     path: SegmentPath,
-    bytes: number,
+    { bytes, blocks }: Pick<SegmentMetadata, 'bytes' | 'blocks'>,
     secret: Uint8Array | undefined,
     openSegments: OpenSegments,
   ) {
     this.#bytes = bytes;
     this.#handle = new SegmentHandle(
       path,
+      directoryBytes(blocks),
       openSegments,
       () => this.#open(path.path, secret),
       ({ descriptor }) => closeSync(descriptor),

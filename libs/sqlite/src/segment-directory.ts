@@ -54,7 +54,7 @@ export class SegmentDirectory implements SegmentStore {
     root: string,
     directory: string,
     thread: SegmentThread,
-    openSegmentsMax = OPEN_SEGMENTS_MAX,
+    openSegmentBytes = Infinity,
     keys = new DataKeys(),
   ) {
     this.#keys = keys;
@@ -62,7 +62,7 @@ export class SegmentDirectory implements SegmentStore {
     this.#root = root;
     this.#directory = directory;
     this.#thread = thread;
-    this.#openSegments = new OpenSegments(openSegmentsMax);
+    this.#openSegments = new OpenSegments(OPEN_SEGMENTS_MAX, openSegmentBytes);
   }
 
   get encrypts(): boolean {

@@ -17,12 +17,16 @@ interface Opened {
   readonly part: Statement;
 }
 
+/** The memory of an SQLite connection. */
+const CONNECTION_BYTES = 300 * 1024;
+
 export class SegmentFile implements SegmentSource {
   readonly #handle: SegmentHandle<Opened>;
 
   constructor(path: SegmentPath, openSegments: OpenSegments) {
     this.#handle = new SegmentHandle(
       path,
+      CONNECTION_BYTES,
       openSegments,
       () => open(path.path),
       ({ connection }) => connection.close(),

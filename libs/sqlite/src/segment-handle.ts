@@ -15,6 +15,7 @@ export interface SegmentPath {
 
 export class SegmentHandle<Opened> implements OpenSegment {
   readonly file: string;
+  readonly memoryBytes: number;
   readonly #path: string;
   readonly #openSegments: OpenSegments;
   readonly #open: () => Opened;
@@ -25,11 +26,13 @@ export class SegmentHandle<Opened> implements OpenSegment {
   /** Opens the file. `open` may fail, and is then repeated. */
   constructor(
     { path, file }: SegmentPath,
+    memoryBytes: number,
     openSegments: OpenSegments,
     open: () => Opened,
     close: (opened: Opened) => void,
   ) {
     this.file = file;
+    this.memoryBytes = memoryBytes;
     this.#path = path;
     this.#openSegments = openSegments;
     this.#open = open;

@@ -16,10 +16,11 @@ import { SegmentFile } from './segment-file.ts';
  */
 export function openSegment(
   directory: string,
-  { file, bytes, formatVersion }: SegmentMetadata,
+  segment: SegmentMetadata,
   secret: Uint8Array | undefined,
   openSegments: OpenSegments,
 ): SegmentSource {
+  const { file, formatVersion } = segment;
   if (formatVersion > SEGMENT_FORMAT_VERSION) {
     const detail = `format version ${formatVersion} is newer than ${SEGMENT_FORMAT_VERSION}`;
     throw new SegmentError('UNKNOWN_FORMAT', file, detail);
@@ -27,5 +28,5 @@ export function openSegment(
   const path = { path: join(directory, file), file };
   return formatVersion === 1
     ? new SegmentFile(path, openSegments)
-    : new SegmentBlobFile(path, bytes, secret, openSegments);
+    : new SegmentBlobFile(path, segment, secret, openSegments);
 }

@@ -60,11 +60,13 @@ async function installInto(target: LsmStore, from = source): Promise<void> {
 
 /** Hashes no file while its gate is closed, and reports when it has hashed the first one. */
 class WatchedThread extends SegmentThread {
+  hashes = 0;
   readonly gate = new Gate();
   #tell: () => void = () => undefined;
   readonly hashed = new Promise<void>((resolve) => (this.#tell = resolve));
 
   override async hash(path: string): Promise<string> {
+    this.hashes += 1;
     await this.gate.pass();
     const sha256 = await super.hash(path);
     this.#tell();
@@ -85,6 +87,16 @@ function flipBit(root: string): void {
   bytes[80]! ^= 1;
   writeFileSync(path, bytes);
 }
+
+test('each file of a snapshot is hashed once, and not again after the installation', async () => {
+  const thread = new WatchedThread();
+  const target = await openEngine(temporaryRoot(), { thread });
+  const { length: files } = source.files;
+  await installInto(target);
+  expect(thread.hashes).toBe(files);
+  await target.close();
+  await thread.close();
+});
 
 test('a snapshot is installed although the machine lacks file descriptors for a moment', async () => {
   const root = temporaryRoot();

@@ -13,7 +13,7 @@ function heldBytes(of: MemoryBudget): number {
     of.memtableBytes * (of.numMemtables + 2) +
     of.blockCacheBytes +
     of.indexCacheBytes +
-    of.openSegments * 300 * 1024 +
+    of.openSegmentBytes +
     of.aheadBytes +
     of.bodyBytes +
     of.sentBytes * 6 +

@@ -33,8 +33,8 @@ export interface MemoryBudget extends MemorySettings {
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   /** Maximum bytes of log that one memtable covers. */
   readonly memtableLogBytes: number;
-  /** Segment files that are open at a time; any number of them may exist. */
-  readonly openSegments: number;
+  /** Memory of the segment files that are open at a time; any number of them may exist. */
+  readonly openSegmentBytes: number;
   /** Committed entries that wait for the storage. */
   readonly aheadBytes: number;
   /**
@@ -74,7 +74,7 @@ const DEFAULTS = {
   blockCacheBytes: 256 * MIB,
   indexCacheBytes: 128 * MIB,
   compactors: 4,
-  openSegments: 512,
+  openSegmentBytes: 150 * MIB,
   aheadBytes: 16 * MIB,
   bodyBytes: 1024 * MIB,
   requestBytes: 64 * MIB,
@@ -107,9 +107,6 @@ const PASSING_BYTES_MIN = MIB;
 
 /** For each of these a storage has one compactor. The other cores are left to the requests. */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
-
-/** Memory of an open segment's SQLite connection. */
-const SEGMENT_BYTES = 300 * 1024;
 
 /** How the remaining memory is divided. */
 const WEIGHTS = {
@@ -173,7 +170,7 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     indexCacheBytes:
       set.indexCacheBytes ?? within(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
     compactors: set.compactors ?? compactorsOf(options),
-    openSegments: within(16, shares.segments / SEGMENT_BYTES, DEFAULTS.openSegments),
+    openSegmentBytes: within(4 * MIB, shares.segments, DEFAULTS.openSegmentBytes),
     aheadBytes: within(MIB, shares.ahead, DEFAULTS.aheadBytes),
     bodyBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
     requestBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
