@@ -10,6 +10,7 @@ import { benchEtcdPort } from './etcd-port.ts';
 import { benchGraphs } from './graphs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
+import { benchLarge } from './large.ts';
 import { benchLog } from './log.ts';
 import { benchMirror } from './mirror.ts';
 import { UsageError } from './options.ts';
@@ -48,6 +49,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   raft: benchRaft,
   log: benchLog,
   cold: benchCold,
+  large: benchLarge,
   engine: benchEngine,
   soak: benchSoak,
   uploads: benchUploads,

@@ -21,12 +21,17 @@ export async function dropPageCache(directory: string): Promise<string> {
     await writeFile(DROP_CACHES, '1');
     return `${DROP_CACHES}: all files of the machine`;
   } catch {
-    for (const { path } of filesBelow(directory)) {
-      await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0']).catch((error: unknown) => {
-        // A compaction may have removed it.
-        if (existsSync(path)) throw error;
-      });
-    }
+    await evictFiles(directory);
     return 'posix_fadvise for the files of the store, by dd';
+  }
+}
+
+/** Removes only the files below this directory from the page cache. They must be synced. */
+export async function evictFiles(directory: string): Promise<void> {
+  for (const { path } of filesBelow(directory)) {
+    await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0']).catch((error: unknown) => {
+      // A compaction may have removed it.
+      if (existsSync(path)) throw error;
+    });
   }
 }

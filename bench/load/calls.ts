@@ -26,9 +26,11 @@ export interface GrpcRequest {
   readonly message: Buffer;
 }
 
+type Server = Pick<System, 'name' | 'shown' | 'endpoints'>;
+
 /** HTTP/1.1 on kept connections. */
 export async function restSender(
-  system: System,
+  system: Server,
   connections: number,
 ): Promise<Sender<RestRequest>> {
   const { http } = await system.endpoints();
@@ -51,7 +53,7 @@ export async function restCaller(system: System, connections: number): Promise<C
 }
 
 /** One connection. */
-export async function grpcSender(system: System): Promise<Sender<GrpcRequest>> {
+export async function grpcSender(system: Server): Promise<Sender<GrpcRequest>> {
   const { grpc } = await system.endpoints();
   const { shown } = system;
   const trusted = Buffer.from(getCACertificates('default').join('\n'));

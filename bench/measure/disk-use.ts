@@ -23,9 +23,9 @@ export interface DiskTraffic {
   readonly writtenBytes: number;
 }
 
-/** Of this process with all its threads since it began: what came from the disk, and what goes there. */
-export function diskTraffic(): DiskTraffic {
-  const io = readFileSync('/proc/self/io', 'utf8');
+/** Of a process with all its threads since it began: what came from the disk, and what goes there. */
+export function diskTraffic(pid = process.pid): DiskTraffic {
+  const io = readFileSync(`/proc/${pid}/io`, 'utf8');
   const field = (name: string): number =>
     Number(new RegExp(`^${name}: (\\d+)$`, 'm').exec(io)?.[1]);
   return { readBytes: field('read_bytes'), writtenBytes: field('write_bytes') };

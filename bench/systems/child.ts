@@ -66,10 +66,10 @@ export class Child {
     throw new Error(`${this.#name}: ${reason}\n${this.#output}`);
   }
 
-  /** SIGTERM, and when that does not end it SIGKILL for its whole process group. */
-  async stop(): Promise<void> {
+  /** The signal, and when that does not end it SIGKILL for its whole process group. */
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     if (!this.#runs()) return;
-    this.#child.kill('SIGTERM');
+    this.#child.kill(signal);
     const late = setTimeout(
       () => process.kill(-(this.#child.pid as number), 'SIGKILL'),
       STOP_GRACE_MS,
