@@ -83,7 +83,8 @@ test('the source is killed: the other one gives it, and writes go on', async () 
   await write('meanwhile');
   const { outcomes } = cluster.storage(third).replica.received;
   await eventually('installed', () => outcomes.get('installed') === 1);
-  expect(outcomes.get('lost')).toBe(1);
+  // The source is asked once more if its last beacon is still recent.
+  expect([1, 2]).toContain(outcomes.get('lost'));
   await cluster.startStorage(killed as NodeId);
   await write('last');
   await cluster.untilEqual();

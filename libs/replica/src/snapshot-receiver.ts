@@ -6,7 +6,7 @@
  *      has applied.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
- *   4. A snapshot that the log has overtaken during its transfer is followed by a newer one of the same source, of which only
+ *   4. A large snapshot that the log overtakes during its transfer is followed by a newer one of the same source, of which only
  *      the new files are fetched. Installing it would use up its files, and the next transfer would take as long again.
  */
 import {
@@ -76,6 +76,8 @@ export interface SnapshotReceiverOptions {
   readonly needs: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
   readonly replace: (step: () => Promise<void>) => Promise<void>;
+  /** From this size on, a snapshot is large. Smaller ones are quickly fetched again. */
+  readonly largeBytes?: number;
   /** Called when an attempt ends with `no-key`. */
   readonly onMissingKey?: (source: NodeId, error: KeyUnavailableError) => void;
 }
@@ -85,6 +87,7 @@ const PIECE_TIMEOUT_MS = 2_000;
 const PIECE_TRIES = 3;
 /** The last snapshot of an attempt is installed even if it is overtaken, because the archive may continue it. */
 const ROUNDS_MAX = 8;
+const LARGE_BYTES = 64 * 1024 * 1024;
 /** A manifest is held in memory as a whole. */
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -132,7 +135,8 @@ export class SnapshotReceiver {
         transfer = opened.transfer;
         if (position.index < from) throw new Ended(ReceiveOutcome.behind);
         const incoming = await this.#fetchFiles(source, opened, generation);
-        const base = round < ROUNDS_MAX ? await this.#logBaseAbove(position.index) : undefined;
+        const mayRenew = round < ROUNDS_MAX && this.#isLarge(incoming);
+        const base = mayRenew ? await this.#logBaseAbove(position.index) : undefined;
         this.#checkWanted(position, generation);
         if (base === undefined) {
           await this.#options.replace(() => incoming.install());
@@ -154,6 +158,11 @@ export class SnapshotReceiver {
     const reply = await this.#ask(source, { kind: 'open', clusterTag, minIndex }, OPEN_TIMEOUT_MS);
     if (reply.kind !== 'opened') throw new Ended(ReceiveOutcome.lost);
     return reply;
+  }
+
+  #isLarge({ files }: IncomingSnapshot): boolean {
+    const { largeBytes = LARGE_BYTES } = this.#options;
+    return files.reduce((sum, { bytes }) => sum + bytes, 0) >= largeBytes;
   }
 
   #checkWanted({ index }: LogPosition, generation: number): void {

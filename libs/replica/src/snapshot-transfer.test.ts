@@ -136,6 +136,7 @@ beforeEach(async () => {
       subjects,
       clusterTag: () => TAG,
     }),
+    largeBytes: 500_000,
     marked: () => undefined,
     needs: (from) => needs.push(from),
     replace: (step) => step(),
