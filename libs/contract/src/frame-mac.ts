@@ -95,8 +95,16 @@ function shiftOf(byte: number): number {
 
 /** Fills the block with `count` bytes, then zeros. */
 function load(bytes: Uint8Array, at: number, count: number): void {
-  for (let i = 0; i < 16; i++) words[i] = 0;
-  for (let i = 0; i < count; i++) {
+  const wholeWords = count >> 2;
+  for (let i = 0, from = at; i < wholeWords; i++, from += 4) {
+    words[i] =
+      ((bytes[from] as number) << 24) |
+      ((bytes[from + 1] as number) << 16) |
+      ((bytes[from + 2] as number) << 8) |
+      (bytes[from + 3] as number);
+  }
+  for (let i = wholeWords; i < 16; i++) words[i] = 0;
+  for (let i = 4 * wholeWords; i < count; i++) {
     words[i >> 2] = (words[i >> 2] as number) | ((bytes[at + i] as number) << shiftOf(i));
   }
 }
