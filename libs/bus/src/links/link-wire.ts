@@ -79,9 +79,9 @@ export function encodeMessage(
   const isJoined = payload.length <= JOINED_BYTES_MAX;
   const head = Buffer.allocUnsafe(headBytes + (isJoined ? payload.length : 0));
   head.writeUInt32BE(headBytes - LENGTH_BYTES + payload.length, 0);
-  head.writeUInt8(subject.length, LENGTH_BYTES);
+  head[LENGTH_BYTES] = subject.length;
   // Tokens of subjects are ASCII.
-  head.write(subject, LENGTH_BYTES + 1, 'latin1');
+  for (let i = 0; i < subject.length; i++) head[LENGTH_BYTES + 1 + i] = subject.charCodeAt(i);
   if (!isJoined) return tag ? [head, payload.subarray(0, -tag.length), tag] : [head, payload];
   head.set(payload, headBytes);
   if (tag) head.set(tag, head.length - tag.length);

@@ -168,10 +168,10 @@ export class LinkedBus implements Bus {
     const link = peer.open;
     // Why false when the link is full: on the fallback bus the message would overtake the waiting
     // ones.
-    if (link?.isTrusted === true && !isAtRest) return this.#count(link.send(message, nowMs));
+    if (link?.isTrusted === true && !isAtRest) return this.#count(link.send(message));
     if (link === undefined && !isAtRest) peer.dial(nowMs);
     if (this.#sendBehind(message)) return true;
-    return link !== undefined && this.#count(link.send(message, nowMs));
+    return link !== undefined && this.#count(link.send(message));
   }
 
   #count(isSent: boolean): boolean {

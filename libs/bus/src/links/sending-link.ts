@@ -24,8 +24,8 @@ import {
 
 export interface SendingOptions {
   readonly ackTimeoutMs: number;
-  /** These messages may not have arrived. */
-  readonly onDoubt: (messages: readonly LinkMessage[]) => void;
+  /** These messages may not have arrived. Without it, no message is kept after it is written. */
+  readonly onDoubt?: ((messages: readonly LinkMessage[]) => void) | undefined;
   readonly onClosed: (why: LinkFault) => void;
 }
 
@@ -56,7 +56,8 @@ export class SendingLink {
   #waitsSinceMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #isInDoubt = false;
-  #isCorked = false;
+  /** The buffers of this turn of the event loop, which leave in one write. */
+  #unwritten: Uint8Array[] = [];
   #isFinished = false;
   #why: LinkFault = 'hung-up';
 
@@ -74,18 +75,18 @@ export class SendingLink {
   }
 
   /** Returns false if the link is full. */
-  send(message: LinkMessage, nowMs: number): boolean {
+  send(message: LinkMessage): boolean {
     const bytes = messageBytes(message);
     const waitingBytes = this.#sentBytes - this.#confirmedBytes;
     if (waitingBytes + bytes > ROOM_BYTES || !this.#socket.writable) return false;
-    if (waitingBytes === 0) this.#waitsSinceMs = nowMs;
+    if (waitingBytes === 0) this.#waitsSinceMs = performance.now();
     this.#sentBytes += bytes;
-    if (this.#keptBytes + bytes <= KEPT_BYTES) {
+    if (this.#options.onDoubt !== undefined && this.#keptBytes + bytes <= KEPT_BYTES) {
       this.#kept.push({ message, end: this.#sentBytes });
       this.#keptBytes += bytes;
     }
-    this.#cork();
-    for (const part of this.#frames.encode(message)) this.#socket.write(part);
+    if (this.#unwritten.length === 0) process.nextTick(() => this.#flush());
+    this.#unwritten.push(...this.#frames.encode(message));
     if (this.#timer === undefined) this.#checkIn(this.#options.ackTimeoutMs);
     return true;
   }
@@ -99,20 +100,20 @@ export class SendingLink {
   /** Flushes and closes the connection, without handing messages back. */
   finish(): void {
     this.#isFinished = true;
+    this.#flush();
     this.#socket.end();
     const late = setTimeout(() => this.#socket.destroy(), DRAIN_MS);
     this.#socket.once('close', () => clearTimeout(late));
   }
 
-  /** What is sent in one turn of the event loop leaves in one write. */
-  #cork(): void {
-    if (this.#isCorked) return;
-    this.#isCorked = true;
-    this.#socket.cork();
-    process.nextTick(() => {
-      this.#isCorked = false;
-      this.#socket.uncork();
-    });
+  #flush(): void {
+    const parts = this.#unwritten;
+    this.#unwritten = [];
+    if (!this.#socket.writable) return;
+    // A single buffer bypasses the queue of the stream.
+    if (parts.length > 1) this.#socket.cork();
+    for (const part of parts) this.#socket.write(part);
+    if (parts.length > 1) this.#socket.uncork();
   }
 
   #hear(chunk: Uint8Array): void {
@@ -168,6 +169,6 @@ export class SendingLink {
     const messages = this.#kept.map(({ message }) => message);
     this.#kept = [];
     this.#keptBytes = 0;
-    if (messages.length > 0) this.#options.onDoubt(messages);
+    if (messages.length > 0) this.#options.onDoubt?.(messages);
   }
 }

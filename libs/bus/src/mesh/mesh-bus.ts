@@ -175,7 +175,7 @@ export class MeshBus implements Bus {
 
   #send(peer: string, subject: string, payload: Uint8Array): boolean {
     const link = this.#links.get(peer)?.open;
-    return link !== undefined && link.send({ subject, payload }, performance.now());
+    return link !== undefined && link.send({ subject, payload });
   }
 
   // --- links ------------------------------------------------------------------------------------
@@ -207,8 +207,6 @@ export class MeshBus implements Bus {
       ackTimeoutMs: ACK_TIMEOUT_MS,
       locate: async () => peers.nextEndpoint(peer),
       pauseMsMax: ({ host }) => (isLoopback(host) ? CALL_MS.sameMachine : CALL_MS.otherMachine),
-      // Messages may be lost on a bus.
-      onDoubt: () => undefined,
       onEvent: (event) => {
         if (event.kind === 'opened') {
           peers.learn(peer, event.endpoint);
