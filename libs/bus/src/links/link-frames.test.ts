@@ -4,6 +4,7 @@ import {
   FrameCodec,
   type FrameIdentity,
   FrameKind,
+  frameSigner,
   newLocalTag,
   payloadBytes,
 } from '@kvstore/contract';
@@ -11,6 +12,8 @@ import { term } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { MemoryBus } from '../memory/memory-bus.ts';
+import { SigningBus } from '../signing-bus.ts';
 import { dialLink } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
 import {
@@ -85,6 +88,21 @@ test.each([
   ['dialer', {}, { localTag: TAG_B }],
 ])('frames are signed if the %s offers no link tag, as in version 0.2', async (_, a, b) => {
   expect(await carry(a, b)).toEqual(frameOf({}));
+});
+
+test('a frame that a link may have lost is signed for the fallback bus', async () => {
+  const nats = new MemoryBus();
+  const behind = new SigningBus(nats, frameSigner(OLD, TAG_A));
+  const { bus } = await processes.start('a', { localTag: TAG_A }, { behind });
+  await processes.start('b', { localTag: TAG_B });
+  await untilLinked(bus, 'b');
+  const resent = new Promise((resolve) => {
+    nats.subscribe(subjectOf('b'), ({ payload }) => resolve(payload));
+  });
+  bus.publish(subjectOf('b'), frameOf({ localTag: TAG_A }));
+  bus.reconnect();
+  expect(await resent).toEqual(frameOf({}));
+  expect(bus.counters.direct).toBe(1);
 });
 
 test('a link does not vouch for a frame of another process', async () => {

@@ -1,5 +1,5 @@
 /**
- * Authenticates the frames on one link (ADR 26).
+ * Authenticates the frames on one link (ADR 35).
  *
  * If the handshake has agreed on a link tag, a frame of this process travels with that tag in place
  * of a MAC, and the receiver replaces it with its own local tag. On any other link the frame is signed.
