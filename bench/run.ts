@@ -16,6 +16,7 @@ import { benchMirror } from './mirror.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchRaft } from './raft.ts';
+import { benchReadCapacity } from './read-capacity.ts';
 import { benchRest } from './rest.ts';
 import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
@@ -34,6 +35,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   peers: benchPeers,
   'etcd-port': benchEtcdPort,
   compare: benchCompare,
+  'read-capacity': benchReadCapacity,
   count: benchCount,
   indexes: benchIndexes,
   analytics: benchAnalytics,

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Work, works } from '../load/works.ts';
-import { type Run, writePages } from './pages.ts';
+import { type Run, writePages, writeReadCapacity } from './pages.ts';
 import type { Row, Side } from './pair-summary.ts';
 
 const PAGES = ['README.md', 'docs/internals/benchmarks.md'];
@@ -87,6 +87,14 @@ test('the projection is replaced by a run that has one, and by no other', () => 
   writePages(run, { ...origin, commit: 'def5678' }, root);
   expect(read('docs/internals/benchmarks.md')).toMatch(
     /<!-- projection -->\s+THE TABLE\s+.*`abc1234`/,
+  );
+});
+
+test('the read capacity has a block of its own, which names its command', () => {
+  writeReadCapacity('THE TABLE', run.machine, origin, root);
+  writePages(run, origin, root);
+  expect(read('docs/internals/benchmarks.md')).toMatch(
+    /<!-- read-capacity -->\s+THE TABLE\s+.*read-capacity --rounds 2/,
   );
 });
 

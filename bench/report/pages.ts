@@ -1,5 +1,5 @@
 /**
- * `bench -- peers --write`: puts the figures of one run into docs/internals/benchmarks.md and the README,
+ * `--write` of `peers` and `read-capacity`: puts the figures of one run into docs/internals/benchmarks.md and the README,
  * between the markers that each of them has. The rest of both pages is written by hand.
  */
 import { execFileSync } from 'node:child_process';
@@ -37,11 +37,27 @@ export function originOf(args: readonly string[]): Origin {
 }
 
 export function writePages(run: Run, origin: Origin, root = ROOT): void {
-  const blocks = [
+  writeBlocks(root, [
     ['docs/internals/benchmarks.md', 'figures', fullTable(run, origin)],
     ['docs/internals/benchmarks.md', 'projection', projection(run, origin)],
     ['README.md', 'figures', headline(run)],
-  ] as const;
+  ]);
+}
+
+export function writeReadCapacity(
+  table: string,
+  machine: Machine,
+  origin: Origin,
+  root = ROOT,
+): void {
+  const text = [table, '', ...originLines('read-capacity', machine, origin)].join('\n');
+  writeBlocks(root, [['docs/internals/benchmarks.md', 'read-capacity', text]]);
+}
+
+/** A block without text stays as it is. */
+type Block = readonly [page: string, marker: string, text: string | undefined];
+
+function writeBlocks(root: string, blocks: readonly Block[]): void {
   const changed = new Map<string, string>();
   for (const [name, marker, text] of blocks) {
     if (text === undefined) continue;
@@ -64,7 +80,7 @@ function projection({ projection: table, systems, machine }: Run, { commit }: Or
   return table && `${table}\n\nProjected from: ${from}.`;
 }
 
-function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: Origin): string {
+function fullTable({ rows, machine, systems, warnings }: Run, origin: Origin): string {
   const lines = rows.map(({ work, sides, ratio }) => {
     const both = (of: (side: Side) => number | undefined, decimals: number): string =>
       [...sides.values()].map((side) => cell(of(side), decimals)).join(' / ');
@@ -82,9 +98,7 @@ function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: 
   return [
     markdownTable([...header, 'CPU µs', 'errors'], lines),
     '',
-    `- Command: \`npm run bench -- peers ${args.join(' ')}\``,
-    `- Commit: \`${commit}\`, on Node.js ${machine.node}`,
-    `- Machine: ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB, ${machine.fileSystem}`,
+    ...originLines('peers', machine, origin),
     ...systems.map(
       ({ title, idleMB, memoryMB }) =>
         `- ${title}: ${idleMB} MB of memory when idle, ${memoryMB} MB after the run`,
@@ -92,6 +106,14 @@ function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: 
     ...memoryRatio(systems),
     ...warnings.map((warning) => `- Warning: ${warning}`),
   ].join('\n');
+}
+
+function originLines(benchmark: string, machine: Machine, { commit, args }: Origin): string[] {
+  return [
+    `- Command: \`npm run bench -- ${benchmark} ${args.join(' ')}\``,
+    `- Commit: \`${commit}\`, on Node.js ${machine.node}`,
+    `- Machine: ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB, ${machine.fileSystem}`,
+  ];
 }
 
 function memoryRatio([ours, etcd]: Run['systems']): readonly string[] {

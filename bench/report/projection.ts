@@ -1,5 +1,5 @@
 /**
- * What clusters of eight-core nodes would serve, projected from the CPU that a request costs
+ * The writes that clusters of eight-core nodes would serve, projected from the CPU that a request costs
  * each thread of three nodes. Pure. docs/internals/benchmarks.md states the assumptions.
  */
 import type { Breakdown, Share } from '../measure/threads.ts';
@@ -20,12 +20,12 @@ export interface Projected {
   readonly limit: string;
 }
 
-/** `cpuMicros`: of a put or a get under load, with the clients at the leader. */
-export function project(cpuMicros: Breakdown, operation: 'put' | 'get', nodes: number): Projected {
+/** `cpuMicros`: of a put under load, with the clients at the leader. */
+export function project(cpuMicros: Breakdown, nodes: number): Projected {
   const shares = cpuMicros.filter(({ role }) => role !== 'supervisor');
   const demands = [...Map.groupBy(shares, jobOf)].map(([job, same]) => ({
     job,
-    micros: busiestMicros(job, same, operation, nodes),
+    micros: busiestMicros(job, same, nodes),
   }));
   const limits = [
     ...demands
@@ -48,40 +48,31 @@ function jobOf({ role, thread }: Share): string {
 }
 
 /** What one request to the cluster costs this job on the leader's node, with clients at all nodes. */
-function busiestMicros(
-  job: string,
-  shares: readonly Share[],
-  operation: 'put' | 'get',
-  nodes: number,
-): number {
+function busiestMicros(job: string, shares: readonly Share[], nodes: number): number {
   if (job.startsWith('consensus')) {
     const leader = shares.find(({ role }) => role.startsWith('leader'))?.perRequest ?? 0;
     return (leader * (nodes - 1)) / (MEASURED_NODES - 1);
   }
-  const isReplicated = operation === 'put' && shares.some(({ role }) => role.startsWith('leader'));
+  const isReplicated = shares.some(({ role }) => role.startsWith('leader'));
   const onEveryNode = isReplicated ? Math.min(...shares.map(({ perRequest }) => perRequest)) : 0;
   const total = sum(shares.map(({ processes, perRequest }) => processes * perRequest));
   return onEveryNode + (total - MEASURED_NODES * onEveryNode) / nodes;
 }
 
-/** undefined: the run lacks a put or a get under load, over one of the protocols. */
+/** undefined: the run lacks a put under load, over one of the protocols. */
 export function projectionTable(rows: readonly Row[]): string | undefined {
-  const lines: string[][] = [];
-  for (const operation of ['put', 'get'] as const) {
-    const costs = ['grpc', 'rest'].flatMap((protocol) => {
-      const row = rows.find(({ work }) => work.name === `${protocol}-${operation}`);
-      return [...(row?.sides.values() ?? [])].slice(0, 1);
-    });
-    if (costs.length < 2) return undefined;
-    for (const nodes of PROJECTED_NODES) {
-      const cells = costs.flatMap(({ byThread }) => {
-        const { perSecond, limit } = project(byThread.cpuMicros, operation, nodes);
-        return [roughly(perSecond), limit];
-      });
-      const name = `${operation === 'put' ? 'writes' : 'reads'}, ${nodes} nodes`;
-      lines.push([name, ...cells]);
-    }
-  }
+  const costs = ['grpc', 'rest'].flatMap((protocol) => {
+    const row = rows.find(({ work }) => work.name === `${protocol}-put`);
+    return [...(row?.sides.values() ?? [])].slice(0, 1);
+  });
+  if (costs.length < 2) return undefined;
+  const lines = PROJECTED_NODES.map((nodes) => [
+    `writes, ${nodes} nodes`,
+    ...costs.flatMap(({ byThread }) => {
+      const { perSecond, limit } = project(byThread.cpuMicros, nodes);
+      return [roughly(perSecond), limit];
+    }),
+  ]);
   const protocols = ['gRPC', 'REST'].flatMap((name) => [`${name}, projected`, 'limited by']);
   return markdownTable(['requests a second', ...protocols], lines);
 }

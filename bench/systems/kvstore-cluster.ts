@@ -1,5 +1,5 @@
 /**
- * Our three nodes as `kvstore cluster` starts them: consensus, storage, gateway and nats-server in
+ * Our nodes as `kvstore cluster` starts them: consensus, storage, gateway and nats-server in
  * processes of their own, found in `cluster.json`. A process that ends stays dead, so that a benchmark
  * fails instead of measuring the restart.
  */
@@ -38,6 +38,8 @@ export interface ClusterOptions {
   readonly variables?: Readonly<Record<string, string>>;
   /** As `npm run cluster -- --layout` has it. */
   readonly layout?: Layout | undefined;
+  /** By default three. */
+  readonly nodes?: number;
   /** In the layout `nodes`, clients ask the leader, or with this another node. */
   readonly atFollower?: boolean;
   /** The gateway has TLS, and a user. */
@@ -45,6 +47,7 @@ export interface ClusterOptions {
 }
 
 export interface KvstoreCluster extends System {
+  gateways(): readonly GatewayEntry[];
   stop(): Promise<void>;
 }
 
@@ -60,6 +63,7 @@ export async function startKvstoreCluster(
     certificate,
     variables,
     layout = 'services',
+    nodes = 3,
     atFollower = false,
   }: ClusterOptions = {},
 ): Promise<KvstoreCluster> {
@@ -69,7 +73,16 @@ export async function startKvstoreCluster(
     {
       name: 'kvstore cluster',
       command: process.execPath,
-      args: [join(checkout, COMMAND), '--data-dir', dataDir, ...FLAGS, '--layout', layout],
+      args: [
+        join(checkout, COMMAND),
+        '--data-dir',
+        dataDir,
+        ...FLAGS,
+        '--layout',
+        layout,
+        '--nodes',
+        String(nodes),
+      ],
       env: { ...tlsOf(certificate), ...environment(probes, cpuProfiles, variables) },
     },
     teardown,
@@ -90,7 +103,7 @@ export async function startKvstoreCluster(
   return {
     name: 'kvstore',
     shown,
-    title: `KVStore, 3 nodes in the layout ${layout}`,
+    title: `KVStore, ${nodes} nodes in the layout ${layout}`,
     dialect: kvstoreDialect,
     processes: () => runningProcesses(dataDir),
     roles: async () => rolesOf(dataDir, await leaderOf(dataDir, shown), atFollower),
@@ -100,6 +113,7 @@ export async function startKvstoreCluster(
         ? gateway
         : ((await besideLeader(dataDir, atFollower, shown)) ?? own).gateway,
     metricsUrls: () => [metrics],
+    gateways: () => readClusterFile(dataDir)?.gateways ?? [],
     stop: () => supervisor.stop(),
   };
 }

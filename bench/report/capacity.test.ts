@@ -1,0 +1,35 @@
+import { capacityOf, capacityTable, medianCapacity } from './capacity.ts';
+
+const threads = ['main', 'main', 'consensus'].map((name, tid) => ({ name, tid }));
+
+/** Each node has one error. */
+function measured(requests: readonly number[], cpuMicros: readonly number[]) {
+  const loads = requests.map((succeeded) => ({
+    succeeded,
+    errors: 1,
+    perSecond: succeeded,
+    latencyMs: undefined,
+  }));
+  return capacityOf(loads, threads, new Map(cpuMicros.entries()));
+}
+
+test('the busiest single thread limits the requests of all nodes', () => {
+  expect(measured([60, 40], [1000, 200, 500])).toMatchObject({
+    capacity: 100_000,
+    mainMicros: 10,
+    otherMicros: 5,
+  });
+  expect(measured([60, 40], [1000, 200, 2000]).capacity).toBe(50_000);
+});
+
+test('a round in which a node answered nothing is refused', () => {
+  expect(() => measured([60, 0], [1, 1, 1])).toThrow('answered no request');
+});
+
+test('the table has medians, ratios to the first cluster, and the errors of all rounds', () => {
+  const one = medianCapacity([10, 20, 90].map((requests) => measured([requests], [1000])));
+  const table = capacityTable([one, measured([25, 25], [1000])]).replaceAll(/ +/g, ' ');
+  for (const cells of ['| 20,000 | 50,000 |', '| 1.00 | 2.50 |', '| errors | 3 | 2 |']) {
+    expect(table).toContain(cells);
+  }
+});

@@ -1,0 +1,75 @@
+/** Capacity: the requests that a cluster answers for each CPU second of its busiest thread. Pure. */
+import type { LoadResult } from '../load/load.ts';
+import { median, sum } from '../measure/statistics.ts';
+import type { ByThread, Thread } from '../measure/threads.ts';
+import { cell, markdownTable } from './table.ts';
+
+export interface Capacity {
+  readonly nodes: number;
+  readonly capacity: number;
+  /** CPU of the busiest main thread, for each request to the cluster. */
+  readonly mainMicros: number;
+  /** The same for the busiest of all other threads. */
+  readonly otherMicros: number;
+  readonly perSecond: number;
+  /** The median latency at the slowest node. */
+  readonly p50Ms: number;
+  readonly errors: number;
+}
+
+/** `loads` has one result for each node. Throws when a node has answered nothing. */
+export function capacityOf(
+  loads: readonly LoadResult[],
+  threads: readonly Pick<Thread, 'tid' | 'name'>[],
+  cpuMicros: ByThread,
+): Capacity {
+  if (loads.some(({ succeeded }) => succeeded === 0)) throw new Error('a node answered no request');
+  const requests = sum(loads.map(({ succeeded }) => succeeded));
+  const busiest = (among: typeof threads): number =>
+    Math.max(...among.map(({ tid }) => cpuMicros.get(tid) ?? 0)) / requests;
+  return {
+    nodes: loads.length,
+    capacity: 1e6 / busiest(threads),
+    mainMicros: busiest(threads.filter(({ name }) => name === 'main')),
+    otherMicros: busiest(threads.filter(({ name }) => name !== 'main')),
+    perSecond: sum(loads.map(({ perSecond }) => perSecond)),
+    p50Ms: Math.max(...loads.map(({ latencyMs }) => latencyMs?.p50 ?? Number.NaN)),
+    errors: sum(loads.map(({ errors }) => errors)),
+  };
+}
+
+/** The median of each figure, and the errors of all rounds. */
+export function medianCapacity(rounds: readonly Capacity[]): Capacity {
+  const of = (figure: keyof Capacity): number[] => rounds.map((round) => round[figure]);
+  return {
+    nodes: median(of('nodes')),
+    capacity: median(of('capacity')),
+    mainMicros: median(of('mainMicros')),
+    otherMicros: median(of('otherMicros')),
+    perSecond: median(of('perSecond')),
+    p50Ms: median(of('p50Ms')),
+    errors: sum(of('errors')),
+  };
+}
+
+/** A column for each cluster. Ratios are to the first one. */
+export function capacityTable(clusters: readonly Capacity[]): string {
+  const first = clusters[0] as Capacity;
+  const row = (title: string, of: (cluster: Capacity) => string) => [title, ...clusters.map(of)];
+  return markdownTable(
+    row('nodes', ({ nodes }) => cell(nodes)),
+    [
+      row('capacity, reads a second', ({ capacity }) => rate(capacity)),
+      row(`ratio to ${first.nodes} nodes`, ({ capacity }) => cell(capacity / first.capacity, 2)),
+      row('CPU µs a read: busiest main thread', ({ mainMicros }) => cell(mainMicros, 1)),
+      row('CPU µs a read: busiest other thread', ({ otherMicros }) => cell(otherMicros, 1)),
+      row('reads a second on the shared cores', ({ perSecond }) => rate(perSecond)),
+      row('p50 ms at the slowest node', ({ p50Ms }) => cell(p50Ms, 1)),
+      row('errors', ({ errors }) => cell(errors)),
+    ],
+  );
+}
+
+function rate(perSecond: number): string {
+  return perSecond.toLocaleString('en-US', { maximumSignificantDigits: 3 });
+}
