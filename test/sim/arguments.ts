@@ -16,6 +16,7 @@ export const USAGE = `usage: npm run sim -- [options]
   --comparisons    let storages compare their data in every seed
   --short-history  let storages drop history in every seed
   --own-storages   let followers feed the storages of their nodes in every seed
+  --busy-gateways  let four busy gateways share read rounds in every seed
   --lease-reads    read by the leases of leaders in every seed
   --slow-clock     so too, with clocks that leases do not allow for: reads may be stale
   --mutant ID      run with one seeded bug, until an invariant catches it
@@ -65,6 +66,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
       ...(values.comparisons === true && { comparisons: true }),
       ...(values['short-history'] === true && { shortHistory: true }),
       ...(values['own-storages'] === true && { ownStorages: true }),
+      ...(values['busy-gateways'] === true && { busyGateways: true }),
       ...(values['lease-reads'] === true && { leaseReads: true }),
       ...(values['slow-clock'] === true && { slowClock: true }),
     },
@@ -74,7 +76,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
 /** The command that runs a seed so again. */
 export function commandOf(seed: number, reduction: Reduction, mutant: string | undefined): string {
   const { without, clientsMax, safetyMsMax, rewinds, comparisons, shortHistory } = reduction;
-  const { only, lastGroup, ownStorages, leaseReads, slowClock } = reduction;
+  const { only, lastGroup, ownStorages, busyGateways, leaseReads, slowClock } = reduction;
   return [
     `npm run sim -- --seed ${seed}`,
     without.length > 0 ? `--without ${without.join(',')}` : '',
@@ -86,6 +88,7 @@ export function commandOf(seed: number, reduction: Reduction, mutant: string | u
     comparisons === true ? '--comparisons' : '',
     shortHistory === true ? '--short-history' : '',
     ownStorages === true ? '--own-storages' : '',
+    busyGateways === true ? '--busy-gateways' : '',
     leaseReads === true ? '--lease-reads' : '',
     slowClock === true ? '--slow-clock' : '',
     mutant === undefined ? '' : `--mutant ${mutant}`,
@@ -118,6 +121,7 @@ function parse(args: readonly string[]) {
         comparisons: flag,
         'short-history': flag,
         'own-storages': flag,
+        'busy-gateways': flag,
         'lease-reads': flag,
         'slow-clock': flag,
       },

@@ -88,6 +88,8 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
    * instead of asking the leader. Undefined, or the result is: they are linearizable ones.
    */
   readonly lease?: () => LogIndex | undefined;
+  /** With this many reads in two consecutive rounds, it tells the leader that it is busy (ADR 33). The simulator lowers it. */
+  readonly busyReadsMin?: number | undefined;
   readonly lanes: Lanes;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -200,6 +202,7 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#reader = new Reader({
       ...shared,
       lease: options.lease,
+      busyReadsMin: options.busyReadsMin,
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });

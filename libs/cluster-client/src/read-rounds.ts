@@ -19,6 +19,7 @@ import {
   BusError,
   ConsensusOperation,
   decodeReadIndexReply,
+  encodeReadIndexRequest,
   type FrameCodec,
   FrameKind,
   type Subjects,
@@ -36,6 +37,8 @@ export interface ReadRoundsOptions {
   readonly timers: Timers;
   /** See `ClusterClientOptions.lease`. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
+  /** See `ClusterClientOptions.busyReadsMin`. */
+  readonly busyReadsMin?: number | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -49,7 +52,7 @@ export interface ReadSink {
 
 const ROUND_TIMEOUT_MS = 100;
 const NO_INDEX = logIndex(0);
-const EMPTY = new Uint8Array(0);
+const BUSY_READS_MIN = 32;
 
 export class ReadRounds {
   readonly #options: ReadRoundsOptions;
@@ -62,6 +65,8 @@ export class ReadRounds {
   #leased: WaitingRead[] = [];
   /** The open round. Answers to any other round are ignored: it was abandoned. */
   #round: { readonly reads: readonly WaitingRead[] } | undefined;
+  /** How many reads the last round had. */
+  #lastReads = 0;
   readonly #gathering: Gathering;
   #stopped = false;
 
@@ -141,7 +146,11 @@ export class ReadRounds {
     const round = { reads: this.#linearizable };
     this.#linearizable = [];
     this.#round = round;
-    this.#askIndex(leader).then(
+    // Why two rounds: clients that wait for their answers take turns, and may be split unevenly.
+    const isBusy =
+      this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
+    this.#lastReads = round.reads.length;
+    this.#askIndex(leader, isBusy).then(
       (index) => {
         if (this.#round !== round) return;
         if (index === undefined) {
@@ -163,9 +172,13 @@ export class ReadRounds {
   }
 
   /** The index that the leader has granted; undefined when there is no answer or a refusal. */
-  async #askIndex(leader: NodeId): Promise<LogIndex | undefined> {
+  async #askIndex(leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
     const { bus, frames, subjects, routing } = this.#options;
-    const frame = frames.seal(FrameKind.readIndex, routing.term, EMPTY);
+    const frame = frames.seal(
+      FrameKind.readIndex,
+      routing.term,
+      encodeReadIndexRequest({ isBusy }),
+    );
     try {
       const subject = subjects.consensus(leader, ConsensusOperation.readIndex);
       const answer = frames.open(

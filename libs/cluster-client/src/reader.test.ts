@@ -3,6 +3,7 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   AnswerKind,
   decodeRead,
+  decodeReadIndexRequest,
   encodeBeacon,
   encodeMark,
   encodeReadIndexReply,
@@ -49,6 +50,8 @@ class ScriptedCluster {
   readonly silent = new Set<NodeId>();
   /** How often the leader was asked for an index. */
   rounds = 0;
+  /** What the last of these requests said. */
+  isGatewayBusy = false;
   areStoragesHealthy = true;
   /** The most gets that one request has had. */
   largestBatch = 0;
@@ -62,10 +65,13 @@ class ScriptedCluster {
   readonly #heartbeat: NodeJS.Timeout;
 
   constructor() {
-    this.bus.subscribe(this.#subjects.consensus(leader, 'read-index'), ({ respond }) => {
+    this.bus.subscribe(this.#subjects.consensus(leader, 'read-index'), ({ payload, respond }) => {
+      const codec = frames('consensus', leader);
+      const { body } = codec.receive(payload, FrameKind.readIndex, decodeReadIndexRequest)!;
+      this.isGatewayBusy = body.isBusy;
       this.rounds += 1;
       const granted = encodeReadIndexReply({ kind: 'granted', index: logIndex(1) });
-      respond(frames('consensus', leader).seal(FrameKind.readIndexReply, term(1), granted));
+      respond(codec.seal(FrameKind.readIndexReply, term(1), granted));
     });
     for (const node of nodes) this.#listen(node);
     this.#heartbeat = setInterval(() => this.#announce(), 5);
@@ -172,6 +178,15 @@ describe('a reader', () => {
     const answers = Array.from({ length: 10 }, (_, n) => client.get(get(`k${n}`), 60_000));
     for (const { kind } of await Promise.all(answers)) expect(kind).toBe('not-found');
     expect(cluster.largestBatch).toBe(3);
+  });
+
+  test('says that it is busy while two consecutive rounds have 32 reads', async () => {
+    const said: boolean[] = [];
+    for (const length of [15, 16, 16, 63, 1, 1]) {
+      await Promise.all(Array.from({ length }, () => client.get(get('a'), 60_000)));
+      said.push(cluster.isGatewayBusy);
+    }
+    expect(said).toEqual([false, false, true, true, true, false]);
   });
 
   test('does not ask the leader in a loop while no storage is healthy', async () => {

@@ -64,7 +64,12 @@ import {
   encodeQueryReply,
   encodeQueryRequest,
 } from './query.ts';
-import { decodeReadIndexReply, encodeReadIndexReply } from './read-index.ts';
+import {
+  decodeReadIndexReply,
+  decodeReadIndexRequest,
+  encodeReadIndexReply,
+  encodeReadIndexRequest,
+} from './read-index.ts';
 import { decodeRead, decodeReadReply, encodeRead, encodeReadReply } from './read.ts';
 import {
   decodeSnapshotReply,
@@ -105,6 +110,13 @@ messages(
   ],
   encodeProposeReply,
   decodeProposeReply,
+);
+messages(
+  'read-index request',
+  [{ isBusy: true }, { isBusy: false }],
+  encodeReadIndexRequest,
+  decodeReadIndexRequest,
+  { isOpenEnded: true },
 );
 messages(
   'read-index reply',

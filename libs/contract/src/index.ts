@@ -160,8 +160,13 @@ export {
   encodeQueryRequest,
 } from './query.ts';
 export type { QueryReply, QueryRequest } from './query.ts';
-export { decodeReadIndexReply, encodeReadIndexReply } from './read-index.ts';
-export type { ReadIndexReply } from './read-index.ts';
+export {
+  decodeReadIndexReply,
+  decodeReadIndexRequest,
+  encodeReadIndexReply,
+  encodeReadIndexRequest,
+} from './read-index.ts';
+export type { ReadIndexReply, ReadIndexRequest } from './read-index.ts';
 export {
   AnswerKind,
   decodeRead,

@@ -1,4 +1,4 @@
-/** ReadIndex: gateway → leader. The request has no body; the term rides in the frame. */
+/** ReadIndex: gateway → leader. The term rides in the frame. */
 import {
   ByteReader,
   ByteWriter,
@@ -10,11 +10,30 @@ import {
 } from '@kvstore/std';
 import { optionalNode } from './propose.ts';
 
+export interface ReadIndexRequest {
+  /** The gateway serves many concurrent reads, so it will ask again soon. This only decides when a round starts. */
+  readonly isBusy: boolean;
+}
+
 export type ReadIndexReply =
   /** Everything acknowledged before the request was sent is at or below `index`. */
   | { readonly kind: 'granted'; readonly index: LogIndex }
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
   | { readonly kind: 'overloaded' };
+
+const EMPTY = new Uint8Array(0);
+const BUSY = Uint8Array.of(1);
+
+/** Releases up to 0.2.0 send an empty body, and ignore the one that they receive. */
+export function encodeReadIndexRequest({ isBusy }: ReadIndexRequest): Uint8Array {
+  return isBusy ? BUSY : EMPTY;
+}
+
+export function decodeReadIndexRequest(body: Uint8Array): ReadIndexRequest {
+  if (body.length === 0) return { isBusy: false };
+  if (body.length === 1 && body[0] === BUSY[0]) return { isBusy: true };
+  throw new DecodeError('unknown read-index request');
+}
 
 export function encodeReadIndexReply(reply: ReadIndexReply): Uint8Array {
   const writer = ByteWriter.pooled(48);

@@ -17,7 +17,6 @@ import {
   type MemberReply,
   type Pull,
   type PullReply,
-  type ReadIndexReply,
   SenderRole,
 } from '@kvstore/contract';
 import { DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
@@ -53,7 +52,8 @@ import { MarkPace } from './storages/mark-pace.ts';
 import { MemberRequests } from './members/member-requests.ts';
 import { Members } from './members/members.ts';
 import { Proposer } from './proposals/proposer.ts';
-import { ReadRequests } from './reads/read-requests.ts';
+import { ReadBarrier } from './reads/read-barrier.ts';
+import { type ReadAnswer, ReadRequests } from './reads/read-requests.ts';
 import {
   defaultSequencerConfig,
   type SequencerConfig,
@@ -120,6 +120,7 @@ export class Sequencer {
   #clusterId: string | undefined;
   readonly #foreign = new Set<string>();
   readonly #reads: ReadRequests;
+  readonly #readBarrier: ReadBarrier;
   readonly #ticker: Ticker;
   #ticks = 0;
   #soft: SoftState;
@@ -144,6 +145,11 @@ export class Sequencer {
     this.archive = this.#archiveSource();
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
+    this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
+      // Why not on arrival: the index also covers entries that were committed while a request was held.
+      for (const { gateway } of requests) this.#liveLane?.asked(gateway);
+      this.#requestReads(requests.map(({ answer }) => answer));
+    });
     const { leaseBoard } = options;
     this.#leases =
       leaseBoard && new LeaseKeeper(leaseBoard, this.#raft, this.#config.electionTicks);
@@ -253,6 +259,7 @@ export class Sequencer {
     this.#stopped = true;
     this.#leases?.withdraw();
     this.#ticker.stop();
+    this.#readBarrier.flush();
     this.#outgoing.flush();
     this.#liveLane?.flush();
     this.#wire.stop();
@@ -427,10 +434,11 @@ export class Sequencer {
   async #confirm(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const late = this.#options.timers.after(timeoutMs, () => resolve(false));
-      this.#requestRead((reply) => {
+      const answer: ReadAnswer = (reply) => {
         late.cancel();
         resolve(reply.kind === 'granted');
-      });
+      };
+      this.#requestReads([answer]);
     });
   }
 
@@ -699,10 +707,7 @@ export class Sequencer {
         if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.take(propose, reply);
       },
-      readIndex: ({ name }, reply) => {
-        this.#liveLane?.asked(name);
-        this.#requestRead(reply);
-      },
+      readIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       pull: (pull, { role, name }, reply) => {
         if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.hasReaders(name);
         if (role === SenderRole.backup && pull.maxBytes === 0) {
@@ -768,10 +773,11 @@ export class Sequencer {
   }
 
   /** Ends the rest on followers too: a gateway that asks one may have asked the leader in vain. */
-  #requestRead(reply: (reply: ReadIndexReply) => void): void {
+  #requestReads(answers: readonly ReadAnswer[]): void {
     this.#ticker.wake();
-    if (!this.#reads.add(this.#soft.leader, reply)) return;
-    this.counters.readIndexRequests += 1;
+    for (const answer of answers) {
+      if (this.#reads.add(this.#soft.leader, answer)) this.counters.readIndexRequests += 1;
+    }
     this.#advance();
   }
 

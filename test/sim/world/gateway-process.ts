@@ -11,6 +11,8 @@ export interface GatewayOptions {
   readonly home: NodeId;
   readonly lanes: Lanes;
   readonly seed: number;
+  /** Every read makes it busy. */
+  readonly isBusy: boolean;
   /** Of the node beside it. */
   readonly lease: (() => LogIndex | undefined) | undefined;
   readonly onFatal: (error: unknown) => void;
@@ -29,6 +31,7 @@ export function startGateway(options: GatewayOptions): ClusterClient {
     clock: process.clock,
     timers: process.timers,
     random: new SeededRandom(options.seed),
+    busyReadsMin: options.isBusy ? 1 : undefined,
     ...(lease !== undefined && { lease }),
   });
   client.start();

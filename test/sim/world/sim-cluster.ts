@@ -283,6 +283,7 @@ export class SimCluster {
       nodes: this.nodeIds,
       home: beside?.id ?? this.#dice.pick(this.nodeIds),
       seed: this.#dice.below(2 ** 32),
+      isBusy: this.#options.busyGateways,
       lease: beside && (() => this.#readLease(beside)),
       onFatal: (error) => this.#stopped(process, error),
     });

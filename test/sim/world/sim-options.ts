@@ -57,6 +57,8 @@ export interface Reduction {
   readonly shortHistory?: boolean;
   /** Followers feed the storages of their nodes whatever the seed says. */
   readonly ownStorages?: boolean;
+  /** Gateways are busy, whatever the seed says. */
+  readonly busyGateways?: boolean;
   /** Nodes have gateways that read by their leases, whatever the seed says. */
   readonly leaseReads?: boolean;
   /** So too, and the clocks of one node are slower than leases allow: reads may be stale, and have to be found out. */
@@ -96,6 +98,8 @@ export interface SimOptions {
   /** Nodes that run and may be admitted. */
   readonly spares: number;
   readonly gateways: number;
+  /** Gateways say that they are busy, so that a leader holds the reads of three or more. */
+  readonly busyGateways: boolean;
   readonly safetyMs: number;
   /** Clients end that long before the faults do: what was lost last, no later write brings back. */
   readonly quietMs: number;
@@ -148,6 +152,11 @@ const OWN_STORAGES_EVERY = 16;
 /** Gateways beside the nodes would change what happens when in all seeds. */
 const LEASE_READS_EVERY = 32;
 const LEASE_READS_AT = 3;
+/** A leader holds reads only if several gateways ask within milliseconds, which takes many more reads than other seeds have. */
+const BUSY_EVERY = 16;
+const BUSY_AT = 10;
+const BUSY_GATEWAYS = 4;
+const BUSY_WORKLOAD = { readers: 6, thinkUsMean: 15_000 };
 /** A clock that is set back by as long as its machine was suspended hides that. */
 const NOT_WITH_LEASE_READS: readonly FaultFamily[] = ['clock-jump'];
 const ONLY_WITH_LEASE_READS: readonly FaultFamily[] = ['suspend'];
@@ -190,12 +199,20 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
   const watchers = shortHistory ? 3 : 0;
   const { clientsMax = Number.POSITIVE_INFINITY, safetyMsMax = safetyMs } = reduction;
   const lockingClients = isLocking ? Math.min(4, clientsMax) : 0;
-  const workload = { ...workloadOf(dice), severalKeysClients, watchers, lockingClients };
+  const busyGateways = reduction.busyGateways === true || seed % BUSY_EVERY === BUSY_AT;
+  const workload = {
+    ...workloadOf(dice),
+    ...(busyGateways && BUSY_WORKLOAD),
+    severalKeysClients,
+    watchers,
+    lockingClients,
+  };
   return {
     seed,
     founders,
     spares: has('members') ? spares : 0,
-    gateways: dice.pick([1, 2, 2, 3]),
+    gateways: Math.max(dice.pick([1, 2, 2, 3]), busyGateways ? BUSY_GATEWAYS : 0),
+    busyGateways,
     safetyMs: Math.min(safetyMs, safetyMsMax),
     quietMs: dice.pick([0, 200, 800]),
     segmentBytes: dice.pick([96, 128, 160, 256]) * 1024,

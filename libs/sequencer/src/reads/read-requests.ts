@@ -6,11 +6,11 @@ import type { ReadIndexReply } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
 
-type Answer = (reply: ReadIndexReply) => void;
+export type ReadAnswer = (reply: ReadIndexReply) => void;
 
 export class ReadRequests {
   readonly #raft: Pick<RaftNode, 'requestRead'>;
-  readonly #waiting = new Map<number, Answer>();
+  readonly #waiting = new Map<number, ReadAnswer>();
   #next = 1;
 
   constructor(raft: Pick<RaftNode, 'requestRead'>) {
@@ -18,7 +18,7 @@ export class ReadRequests {
   }
 
   /** False when the request was answered at once: this replica does not lead, or too many requests wait. */
-  add(leader: NodeId | undefined, answer: Answer): boolean {
+  add(leader: NodeId | undefined, answer: ReadAnswer): boolean {
     const context = this.#next++;
     this.#waiting.set(context, answer);
     const requested = this.#raft.requestRead(context);

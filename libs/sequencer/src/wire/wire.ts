@@ -18,6 +18,7 @@ import {
   decodeMark,
   decodePropose,
   decodePull,
+  decodeReadIndexRequest,
   encodeCommitNotice,
   encodeLive,
   encodeMark,
@@ -50,7 +51,7 @@ import type { SequencerOptions } from '../sequencer-options.ts';
 /** Receives decoded messages. Each reply is given once, at once or later. */
 export interface WireListener {
   propose(propose: Propose, reply: (reply: ProposeReply) => void): void;
-  readIndex(sender: Sender, reply: (reply: ReadIndexReply) => void): void;
+  readIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
   pull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
   beacon(node: NodeId, beacon: Beacon): void;
@@ -203,9 +204,13 @@ export class Wire {
   }
 
   #onReadIndex(message: BusMessage, listener: WireListener): void {
-    const frame = this.frames.open(message.payload, FrameKind.readIndex);
-    if (frame === undefined) return;
-    listener.readIndex(frame.sender, (reply) => {
+    const received = this.frames.receive(
+      message.payload,
+      FrameKind.readIndex,
+      decodeReadIndexRequest,
+    );
+    if (received === undefined) return;
+    listener.readIndex(received.frame.sender.name, received.body.isBusy, (reply) => {
       message.respond(this.#seal(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });
   }

@@ -1,0 +1,93 @@
+/**
+ * Makes busy gateways share read rounds, as group commit makes writers share an fsync (ADR 33).
+ *
+ * A gateway has one request for an index in flight, and a busy one sends the next as soon as it has the answer. If each
+ * started a round, the leader would send as many heartbeats as its thread can, each for a few reads. So requests wait here
+ * until most of the busy gateways have asked.
+ *
+ * For Raft this is a network that delays requests, so safety depends neither on it nor on its clock.
+ *
+ * Invariants
+ *   1. While fewer than `BUSY_GATEWAYS_MIN` gateways are busy, no request waits.
+ *   2. Otherwise a group leaves when `AWAITED_SHARE` of them have asked, `PERIOD_MS` after the previous group, or when it is full.
+ *   3. Every request is released once, and in order.
+ */
+import type { ReadIndexRequest } from '@kvstore/contract';
+import { Alarm, type Clock, type Timers } from '@kvstore/std';
+import type { ReadAnswer } from './read-requests.ts';
+
+/** Why not all: a slow or distant gateway would set the pace of the others. */
+const AWAITED_SHARE = 0.75;
+/** Of two gateways, one could only wait for the slower one. */
+const BUSY_GATEWAYS_MIN = 3;
+export const PERIOD_MS = 8;
+/** A gateway counts as busy for this long after it has last said so. */
+export const BUSY_MS = 50;
+export const HELD_MAX = 1024;
+
+interface GatewayRequest extends ReadIndexRequest {
+  readonly gateway: string;
+  readonly answer: ReadAnswer;
+}
+
+export class ReadBarrier {
+  readonly #clock: Clock;
+  readonly #release: (requests: readonly GatewayRequest[]) => void;
+  readonly #due: Alarm;
+  readonly #busyUntilMs = new Map<string, number>();
+  /** The busy gateways that have a request in `#held`. */
+  readonly #arrived = new Set<string>();
+  #held: GatewayRequest[] = [];
+  #releasedAtMs = Number.NEGATIVE_INFINITY;
+
+  /** `release` takes the requests that share a round. */
+  constructor(
+    clock: Clock,
+    timers: Timers,
+    release: (requests: readonly GatewayRequest[]) => void,
+  ) {
+    this.#clock = clock;
+    this.#release = release;
+    this.#due = new Alarm(clock, timers, () => this.flush());
+  }
+
+  add(request: GatewayRequest): void {
+    const { gateway, isBusy } = request;
+    const busy = this.#busyUntilMs;
+    if (!isBusy && busy.size === 0) {
+      this.#release([request]);
+      return;
+    }
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#held.length === 0) this.#forgetIdle(nowMs);
+    if (isBusy) busy.set(gateway, nowMs + BUSY_MS);
+    if (busy.has(gateway)) this.#arrived.add(gateway);
+    this.#held.push(request);
+    const dueMs = this.#releasedAtMs + PERIOD_MS;
+    if (this.#isComplete || dueMs <= nowMs) this.flush();
+    else this.#due.set(dueMs);
+  }
+
+  /** Releases all requests that wait. */
+  flush(): void {
+    const held = this.#held;
+    if (held.length === 0) return;
+    this.#held = [];
+    this.#arrived.clear();
+    this.#due.cancel();
+    this.#releasedAtMs = this.#clock.monotonicMs();
+    this.#release(held);
+  }
+
+  get #isComplete(): boolean {
+    const busy = this.#busyUntilMs.size;
+    if (busy < BUSY_GATEWAYS_MIN || this.#held.length >= HELD_MAX) return true;
+    return this.#arrived.size >= Math.floor(AWAITED_SHARE * busy);
+  }
+
+  #forgetIdle(nowMs: number): void {
+    for (const [gateway, untilMs] of this.#busyUntilMs) {
+      if (untilMs <= nowMs) this.#busyUntilMs.delete(gateway);
+    }
+  }
+}

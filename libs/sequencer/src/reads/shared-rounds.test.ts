@@ -1,0 +1,42 @@
+import {
+  ConsensusOperation,
+  decodeReadIndexReply,
+  encodeReadIndexRequest,
+  FrameCodec,
+  FrameKind,
+  SenderRole,
+} from '@kvstore/contract';
+import { nodeId, term } from '@kvstore/std';
+import { Group } from '../sequencer-group.test-support.ts';
+import { identity, steadyTime, subjects } from '../sequencer.test-support.ts';
+import { PERIOD_MS } from './read-barrier.ts';
+
+test.each([true, false])(
+  'a leader holds the third gateway only if all are busy: %s',
+  async (isBusy) => {
+    const group = new Group();
+    await group.startAll();
+    try {
+      await group.commitTo(2);
+      const { node, commitIndex } = group.leader!.status();
+      const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);
+      const startMs = steadyTime.monotonicMs();
+      const isHeld = async (name: string): Promise<boolean> => {
+        const sender = { role: SenderRole.gateway, name, incarnation: 1 };
+        const frames = new FrameCodec({ ...identity, sender });
+        const request = frames.seal(
+          FrameKind.readIndex,
+          term(0),
+          encodeReadIndexRequest({ isBusy }),
+        );
+        const answer = await group.bus.request(subject, request, 60_000);
+        const reply = frames.receive(answer, FrameKind.readIndexReply, decodeReadIndexReply);
+        expect(reply?.body).toEqual({ kind: 'granted', index: commitIndex });
+        return steadyTime.monotonicMs() - startMs >= PERIOD_MS;
+      };
+      expect(await Promise.all(['a', 'b', 'c'].map(isHeld))).toEqual([false, false, isBusy]);
+    } finally {
+      await group.stopAll();
+    }
+  },
+);
