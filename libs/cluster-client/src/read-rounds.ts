@@ -6,6 +6,8 @@
  * at or above that index. While a round is open, new reads wait for the next one. Session and eventual reads skip the round.
  * So do `lease` reads while the leader's lease can be read in this process.
  *
+ * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
+ *
  * No round starts while all its reads would only queue behind the ranges of an earlier one. It starts when those are sent, and
  * so serves more reads.
  *
@@ -53,6 +55,8 @@ export interface ReadSink {
 const ROUND_TIMEOUT_MS = 100;
 const NO_INDEX = logIndex(0);
 const BUSY_READS_MIN = 32;
+/** Why several: if other reads follow in the same turn after all, they have to wait for a second round. */
+const LONE_READS_MIN = 8;
 
 export class ReadRounds {
   readonly #options: ReadRoundsOptions;
@@ -67,6 +71,8 @@ export class ReadRounds {
   #round: { readonly reads: readonly WaitingRead[] } | undefined;
   /** How many reads the last round had. */
   #lastReads = 0;
+  /** How many reads in a row needed a round, and found no other read waiting for one. */
+  #loneReads = 0;
   readonly #gathering: Gathering;
   #stopped = false;
 
@@ -85,8 +91,11 @@ export class ReadRounds {
   }
 
   add(read: WaitingRead): void {
+    const wasIdle = this.#round === undefined && this.#linearizable.length === 0;
     this.#put(read);
-    this.#gathering.begin();
+    this.#loneReads = wasIdle && this.#linearizable.length === 1 ? this.#loneReads + 1 : 0;
+    if (this.#loneReads > LONE_READS_MIN) this.#startRound();
+    else this.#gathering.begin();
   }
 
   /** Reads that no storage answered. Linearizable ones get a fresh round. The next sweep sends them. */

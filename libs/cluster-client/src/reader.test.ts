@@ -189,6 +189,18 @@ describe('a reader', () => {
     expect(said).toEqual([false, false, true, true, true, false]);
   });
 
+  test('starts the round of a single client at once, and gathers again when reads come together', async () => {
+    const roundsFor = async (length: number): Promise<number> => {
+      const before = cluster.rounds;
+      await Promise.all(Array.from({ length }, () => client.get(get('a'), 60_000)));
+      return cluster.rounds - before;
+    };
+    for (let read = 0; read < 8; read++) await roundsFor(1);
+    // The round of the first read has begun when the others arrive, so they may not use it.
+    expect(await roundsFor(3)).toBe(2);
+    expect(await roundsFor(3)).toBe(1);
+  });
+
   test('does not ask the leader in a loop while no storage is healthy', async () => {
     cluster.areStoragesHealthy = false;
     await eventually('it has no storage', () => client.notReady?.includes('storage') === true);
