@@ -6,7 +6,7 @@ import {
   encodeQueryRequest,
   type FrameCodec,
   FrameKind,
-  openAnswer,
+  openQueryReply,
   type QueryReply,
   ReadStatus,
   StorageOperation,
@@ -69,7 +69,7 @@ export class ChangeRequests {
     const subject = subjects.storage(home, StorageOperation.read);
     try {
       const answer = await bus.request(subject, frame, waitMs + REPLY_MS);
-      const opened = openAnswer(frames, FrameKind.queryReply, answer);
+      const opened = openQueryReply(frames, answer);
       // Also without changes: watches end that are not allowed any more.
       if (opened !== undefined && opened.access > access.revision) {
         await access.reach(opened.access);

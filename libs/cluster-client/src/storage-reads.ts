@@ -9,16 +9,18 @@ import {
   type Bus,
   BusError,
   decodeQueryReply,
-  decodeReadReply,
   encodeQueryRequest,
-  encodeRead,
   type FrameCodec,
   FrameKind,
-  openAnswer,
+  type OpenedAnswer,
+  openQueryReply,
+  type Payload,
+  READ,
   type ReadReply,
   ReadStatus,
   StorageOperation,
   type Subjects,
+  unwrapReadReply,
 } from '@kvstore/contract';
 import {
   type Clock,
@@ -75,15 +77,13 @@ interface Reply {
 
 /** How one kind of read travels. */
 interface Exchange<Answer extends Reply> {
-  readonly asks: FrameKind;
-  readonly answers: typeof FrameKind.readReply | typeof FrameKind.queryReply;
   /** It asks for the access rules, so its answer cannot wait for them. */
   readonly isAboutRules?: boolean;
   /** It counts for `RANGES_SENT_MAX`. */
   readonly isLimited?: boolean;
-  encode(awaited: Awaited): Uint8Array;
-  /** Throws `DecodeError`. */
-  decode(body: Uint8Array): Answer;
+  frame(awaited: Awaited): Payload;
+  /** Undefined if the frame is refused. Throws `DecodeError`. */
+  open(payload: Payload): OpenedAnswer<Answer> | undefined;
   /** Of a storage that served it. */
   resolve(answer: Answer): void;
 }
@@ -160,12 +160,12 @@ export class StorageReads {
   }
 
   #sendGets(gets: readonly WaitingGet[], minIndex: LogIndex): void {
+    const { frames, routing } = this.#options;
+    const reads = gets.map(({ request }) => request);
     this.#exchange(gets, minIndex, {
-      asks: FrameKind.read,
-      answers: FrameKind.readReply,
-      encode: ({ minRevision, waitMs }) =>
-        encodeRead({ minIndex, minRevision, waitMs, reads: gets.map(({ request }) => request) }),
-      decode: decodeAnswers,
+      frame: ({ minRevision, waitMs }) =>
+        frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads }),
+      open: (payload) => openAnswers(frames, payload),
       resolve: (reply) => this.#resolveGets(gets, reply, minIndex),
     });
   }
@@ -180,18 +180,20 @@ export class StorageReads {
   }
 
   #sendQuery(read: WaitingQuery, minIndex: LogIndex, isLimited: boolean): void {
+    const { frames, routing } = this.#options;
     const { query } = read;
     this.#exchange([read], minIndex, {
-      asks: FrameKind.query,
-      answers: FrameKind.queryReply,
       isAboutRules: query.kind === 'access',
       isLimited,
-      encode: (awaited) => encodeQueryRequest({ ...awaited, query }),
-      decode: (body) => {
-        const reply = decodeQueryReply(body);
+      frame: (awaited) =>
+        frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...awaited, query })),
+      open: (payload) => {
+        const opened = openQueryReply(frames, payload);
+        if (opened === undefined) return undefined;
+        const reply = decodeQueryReply(opened.body);
         const { status, revision: at } = reply;
         const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : overloaded();
-        return { status, revision: at, answer };
+        return { access: opened.access, body: { status, revision: at, answer } };
       },
       resolve: ({ answer }) => settleQuery(read, answer),
     });
@@ -254,16 +256,15 @@ export class StorageReads {
     awaited: Awaited,
     exchange: Exchange<Answer>,
   ): Promise<Answer | undefined> {
-    const { bus, frames, subjects, routing, access } = this.#options;
-    const frame = frames.seal(exchange.asks, routing.term, exchange.encode(awaited));
+    const { bus, subjects, access } = this.#options;
+    const frame = exchange.frame(awaited);
     try {
       const subject = subjects.storage(storage, StorageOperation.read);
-      const bytes = await bus.request(subject, frame, awaited.waitMs + REPLY_MS);
-      const answer = openAnswer(frames, exchange.answers, bytes);
+      const answer = exchange.open(await bus.request(subject, frame, awaited.waitMs + REPLY_MS));
       if (answer === undefined) return undefined;
       const isNew = answer.access > access.revision && exchange.isAboutRules !== true;
       if (isNew) await access.reach(answer.access);
-      return exchange.decode(answer.body);
+      return answer.body;
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;
       throw error;
@@ -272,10 +273,8 @@ export class StorageReads {
 }
 
 /** A storage that serves answers at least one read. Otherwise it would be asked for the rest forever. */
-function decodeAnswers(body: Uint8Array): ReadReply {
-  const reply = decodeReadReply(body);
-  if (reply.status === ReadStatus.served && reply.answers.length === 0) {
-    throw new DecodeError('a reply without answers');
-  }
-  return reply;
+function openAnswers(frames: FrameCodec, payload: Payload): OpenedAnswer<ReadReply> | undefined {
+  const reply = unwrapReadReply(frames, payload);
+  const isEmpty = reply?.body.status === ReadStatus.served && reply.body.answers.length === 0;
+  return isEmpty ? undefined : reply;
 }

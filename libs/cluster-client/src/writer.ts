@@ -17,17 +17,18 @@ import {
   type Bus,
   BusError,
   ConsensusOperation,
-  decodeOutcomesFrame,
-  decodeProposeReply,
   encodeOutcomesQuery,
-  encodePropose,
   type Failure,
   failure,
   type FrameCodec,
   FrameKind,
   type LiveSession,
+  type Outcomes,
+  OUTCOMES,
   OutcomeStatus,
   type Payload,
+  PROPOSE,
+  PROPOSE_REPLY,
   type ProposeReply,
   RefusalReason,
   StorageOperation,
@@ -294,16 +295,14 @@ export class Writer {
     batch: OutstandingBatch,
   ): Promise<ProposeReply | 'not-sent' | 'no-answer'> {
     const { bus, frames, subjects, gateway, routing, clock } = this.#options;
-    const body = encodePropose({ route: { home, gateway }, batch: batch.bytes });
-    const frame = frames.seal(FrameKind.propose, routing.term, body);
+    const propose = { route: { home, gateway }, batch: batch.bytes };
+    const frame = frames.wrap(PROPOSE, routing.term, propose);
     const timeoutMs = Math.max(REPROPOSE.pauseMsMax, batch.latestDeadlineMs - clock.monotonicMs());
     try {
       const subject = subjects.consensus(leader, ConsensusOperation.propose);
       const answer = await bus.request(subject, frame, timeoutMs);
-      const opened = frames.open(answer, FrameKind.proposeReply);
-      return opened === undefined ? 'no-answer' : decodeProposeReply(opened.body);
+      return frames.unwrap(answer, PROPOSE_REPLY)?.body ?? 'no-answer';
     } catch (error) {
-      if (error instanceof DecodeError) return 'no-answer';
       if (error instanceof BusError) return error.code === 'TIMEOUT' ? 'no-answer' : 'not-sent';
       throw error;
     }
@@ -361,15 +360,14 @@ export class Writer {
   // --- outcomes ---------------------------------------------------------------------------------
 
   #onOutcomes(payload: Payload): void {
-    const frame = this.#options.frames.open(payload, FrameKind.outcomes);
+    const frame = this.#options.frames.unwrap(payload, OUTCOMES);
     if (frame === undefined) return;
     if (isNodeId(frame.sender.name)) this.#options.routing.answered(frame.sender.name);
     this.#takeOutcomes(frame.body);
   }
 
-  #takeOutcomes(body: Uint8Array): void {
+  #takeOutcomes({ session, batches }: Outcomes): void {
     try {
-      const { session, batches } = decodeOutcomesFrame(body);
       if (session === 0) this.#onRegistered(batches);
       else if (session === this.#session?.id) for (const each of batches) this.#onOutcome(each);
     } catch (error) {
@@ -463,7 +461,7 @@ export class Writer {
     const subject = subjects.storage(storage, StorageOperation.outcomes);
     try {
       const answer = await bus.request(subject, frame, OUTCOME_ANSWER_MS);
-      const opened = frames.open(answer, FrameKind.outcomes);
+      const opened = frames.unwrap(answer, OUTCOMES);
       if (opened !== undefined) this.#takeOutcomes(opened.body);
       return opened !== undefined;
     } catch (error) {

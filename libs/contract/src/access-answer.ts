@@ -6,47 +6,68 @@
  *   u64 revision of the access rules · body of the plain answer
  */
 import { ByteReader, ByteWriter, DecodeError, term } from '@kvstore/std';
-import { type FrameCodec, FrameKind } from './frame.ts';
+import { type BodyFormat, claimedKind, type FrameCodec, FrameKind } from './frame.ts';
 import type { Payload } from './payload.ts';
+import { decodeReadReply, encodeReadReply, type ReadReply } from './read.ts';
 
-const UNDER_RULES = {
-  [FrameKind.readReply]: FrameKind.readReplyUnderRules,
-  [FrameKind.queryReply]: FrameKind.queryReplyUnderRules,
-} as const;
-
-type PlainAnswer = keyof typeof UNDER_RULES;
-
-export interface OpenedAnswer {
+export interface OpenedAnswer<Body = Uint8Array> {
   /** Revision of the access rules when it was read. 0: there were none. */
   readonly access: number;
-  /** A view. */
-  readonly body: Uint8Array;
+  readonly body: Body;
 }
 
-export function sealAnswer(
-  frames: FrameCodec,
-  kind: PlainAnswer,
-  access: number,
-  body: Uint8Array,
-): Uint8Array {
-  if (access === 0) return frames.seal(kind, term(0), body);
-  const whole = ByteWriter.pooled(8 + body.length)
-    .u64(access)
-    .raw(body)
-    .finish();
-  return frames.seal(UNDER_RULES[kind], term(0), whole);
+const READ_REPLY: BodyFormat<OpenedAnswer<ReadReply>> = {
+  kind: FrameKind.readReply,
+  encode: ({ body }) => encodeReadReply(body),
+  decode: (bytes) => ({ access: 0, body: decodeReadReply(bytes) }),
+};
+
+const READ_REPLY_UNDER_RULES: BodyFormat<OpenedAnswer<ReadReply>> = {
+  kind: FrameKind.readReplyUnderRules,
+  encode: ({ access, body }) => encodeUnderRules(access, encodeReadReply(body)),
+  decode: (bytes) => {
+    const { access, body } = decodeUnderRules(bytes);
+    return { access, body: decodeReadReply(body) };
+  },
+};
+
+/** The records of the reply must be copies: see `payload.ts`. */
+export function wrapReadReply(frames: FrameCodec, access: number, body: ReadReply): Payload {
+  return frames.wrap(access === 0 ? READ_REPLY : READ_REPLY_UNDER_RULES, term(0), { access, body });
 }
 
 /** Undefined if the frame is refused. */
-export function openAnswer(
+export function unwrapReadReply(
   frames: FrameCodec,
-  kind: PlainAnswer,
   payload: Payload,
-): OpenedAnswer | undefined {
-  const frame = frames.open(payload, kind, UNDER_RULES[kind]);
+): OpenedAnswer<ReadReply> | undefined {
+  const isPlain = claimedKind(payload) === FrameKind.readReply;
+  return frames.unwrap(payload, isPlain ? READ_REPLY : READ_REPLY_UNDER_RULES)?.body;
+}
+
+/** A page is written as bytes, into a buffer that is reused. So it is sealed at once, which copies it. */
+export function sealQueryReply(frames: FrameCodec, access: number, body: Uint8Array): Uint8Array {
+  if (access === 0) return frames.seal(FrameKind.queryReply, term(0), body);
+  return frames.seal(FrameKind.queryReplyUnderRules, term(0), encodeUnderRules(access, body));
+}
+
+/** Undefined if the frame is refused. Throws `DecodeError`. */
+export function openQueryReply(frames: FrameCodec, payload: Payload): OpenedAnswer | undefined {
+  const frame = frames.open(payload, FrameKind.queryReply, FrameKind.queryReplyUnderRules);
   if (frame === undefined) return undefined;
-  if (frame.kind === kind) return { access: 0, body: frame.body };
-  const reader = new ByteReader(frame.body);
+  const { kind, body } = frame;
+  return kind === FrameKind.queryReply ? { access: 0, body } : decodeUnderRules(body);
+}
+
+function encodeUnderRules(access: number, body: Uint8Array): Uint8Array {
+  return ByteWriter.pooled(8 + body.length)
+    .u64(access)
+    .raw(body)
+    .finish();
+}
+
+function decodeUnderRules(bytes: Uint8Array): OpenedAnswer {
+  const reader = new ByteReader(bytes);
   const access = reader.u64();
   if (access === 0) throw new DecodeError('an answer under access rules that do not exist');
   return { access, body: reader.raw(reader.remaining) };

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { ByteReader, InvariantError, term } from '@kvstore/std';
+import { ByteReader, InvariantError, nodeId, term } from '@kvstore/std';
 import {
   FrameCodec,
   FrameKind,
@@ -8,6 +8,9 @@ import {
   newLocalTag,
   type SenderRole,
 } from './frame.ts';
+import { payloadBytes } from './payload.ts';
+import { encodePropose, PROPOSE } from './propose.ts';
+import { READ } from './read.ts';
 
 const secret = Buffer.alloc(32, 7);
 
@@ -140,5 +143,40 @@ describe('frames', () => {
 
   test('a short secret is a bug', () => {
     expect(() => codec('gateway', { secret: Buffer.alloc(8) })).toThrow(InvariantError);
+  });
+});
+
+describe('a frame that is a value', () => {
+  const propose = {
+    route: { home: nodeId('node-1'), gateway: 'gateway-1' },
+    batch: Uint8Array.of(1),
+  };
+  const wrapped = codec('gateway').wrap(PROPOSE, term(4), propose);
+
+  test('gives a receiver in its thread the very body', () => {
+    expect(codec('consensus').unwrap(wrapped, PROPOSE)?.body).toBe(propose);
+  });
+
+  test('leaves its thread as the sealed frame, and says the same there', () => {
+    const bytes = payloadBytes(wrapped);
+    expect(bytes).toEqual(
+      codec('gateway').seal(FrameKind.propose, term(4), encodePropose(propose)),
+    );
+    const { kind, sender, body } = codec('consensus').unwrap(wrapped, PROPOSE)!;
+    expect(codec('consensus').unwrap(bytes, PROPOSE)).toEqual({ kind, sender, term: 4, body });
+  });
+
+  test.each([{ cluster: 'prod' }, { group: 'g1' }])(
+    'is refused and counted by a receiver of %j',
+    (over) => {
+      const receiver = codec('consensus', over);
+      expect(receiver.unwrap(wrapped, PROPOSE)).toBeUndefined();
+      expect([...receiver.refused]).toEqual([[FrameRefusal.cluster, 1]]);
+    },
+  );
+
+  test('is refused where another kind is expected, and cannot be made by another role', () => {
+    expect(codec('storage').unwrap(wrapped, READ)).toBeUndefined();
+    expect(() => codec('storage').wrap(PROPOSE, term(4), propose)).toThrow(InvariantError);
   });
 });

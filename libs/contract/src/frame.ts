@@ -293,7 +293,9 @@ export class FrameCodec {
       if (isOurs) return payload as Frame<Body>;
     }
     const received = this.receive(payload, format.kind, format.decode);
-    return received && { ...received.frame, body: received.body };
+    if (received === undefined) return undefined;
+    const { frame, body } = received;
+    return { kind: frame.kind, sender: frame.sender, term: frame.term, body };
   }
 
   /** Counts a frame that its receiver refuses for what is in its body. */

@@ -3,7 +3,7 @@
  * bodies of each kind of frame, the batch and command format, limits, and the public error table.
  * It knows no transport and no framework.
  */
-export { openAnswer, sealAnswer } from './access-answer.ts';
+export { openQueryReply, sealQueryReply, unwrapReadReply, wrapReadReply } from './access-answer.ts';
 export type { OpenedAnswer } from './access-answer.ts';
 export type {
   CapacityStatus,
@@ -141,6 +141,7 @@ export {
   decodeOutcomesQuery,
   encodeOutcomesFrame,
   encodeOutcomesQuery,
+  OUTCOMES,
   OutcomeStatus,
 } from './outcomes.ts';
 export type { BatchOutcomeBytes, Outcomes, OutcomesQuery } from './outcomes.ts';
@@ -149,6 +150,8 @@ export {
   decodeProposeReply,
   encodePropose,
   encodeProposeReply,
+  PROPOSE,
+  PROPOSE_REPLY,
   RefusalReason,
 } from './propose.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
@@ -173,6 +176,7 @@ export {
   decodeReadReply,
   encodeRead,
   encodeReadReply,
+  READ,
   ReadStatus,
 } from './read.ts';
 export type { ReadAnswer, ReadBatch, ReadOperation, ReadReply } from './read.ts';

@@ -7,6 +7,7 @@
  * A batch outcome is the state machine's own encoding, stored and sent as the same bytes.
  */
 import { ByteReader, ByteWriter, DecodeError, logIndex, type LogIndex } from '@kvstore/std';
+import { type BodyFormat, FrameKind } from './frame.ts';
 
 export const OutcomeStatus = {
   /** The bytes are the batch's outcome. */
@@ -30,6 +31,12 @@ export interface Outcomes {
   readonly session: number;
   readonly batches: readonly BatchOutcomeBytes[];
 }
+
+export const OUTCOMES: BodyFormat<Outcomes> = {
+  kind: FrameKind.outcomes,
+  encode: encodeOutcomesFrame,
+  decode: decodeOutcomesFrame,
+};
 
 export function encodeOutcomesFrame(outcomes: Outcomes): Uint8Array {
   let bytes = 10;

@@ -10,12 +10,14 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
+  encodeName,
   encodeUtf8,
   isNodeId,
   logIndex,
   type LogIndex,
   type NodeId,
 } from '@kvstore/std';
+import { type BodyFormat, FrameKind } from './frame.ts';
 import { isSubjectToken } from './subjects.ts';
 
 /** Where the outcomes of a batch go: applied at `home`, sent to `gateway`. */
@@ -30,7 +32,7 @@ export interface Propose {
 }
 
 export function encodeRoute(writer: ByteWriter, route: OutcomeRoute): void {
-  writer.bytes8(encodeUtf8(route.home)).bytes8(encodeUtf8(route.gateway));
+  writer.bytes8(encodeName(route.home)).bytes8(encodeName(route.gateway));
 }
 
 export function decodeRoute(reader: ByteReader): OutcomeRoute {
@@ -39,6 +41,12 @@ export function decodeRoute(reader: ByteReader): OutcomeRoute {
   if (!isNodeId(home) || !isSubjectToken(gateway)) throw new DecodeError('bad route');
   return { home, gateway };
 }
+
+export const PROPOSE: BodyFormat<Propose> = {
+  kind: FrameKind.propose,
+  encode: encodePropose,
+  decode: decodePropose,
+};
 
 export function encodePropose(propose: Propose): Uint8Array {
   const writer = ByteWriter.pooled(128 + propose.batch.length);
@@ -71,6 +79,12 @@ export type ProposeReply =
   | { readonly kind: 'refused'; readonly reason: RefusalReason }
   /** Appended, then leadership was lost: it may still be committed. */
   | { readonly kind: 'unknown' };
+
+export const PROPOSE_REPLY: BodyFormat<ProposeReply> = {
+  kind: FrameKind.proposeReply,
+  encode: encodeProposeReply,
+  decode: decodeProposeReply,
+};
 
 export function encodeProposeReply(reply: ProposeReply): Uint8Array {
   const writer = ByteWriter.pooled(48);

@@ -12,12 +12,13 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  encodeUtf8,
+  encodeName,
   logIndex,
   type LogIndex,
   revision,
   type Revision,
 } from '@kvstore/std';
+import { type BodyFormat, FrameKind } from './frame.ts';
 
 export interface ReadOperation {
   readonly namespace: string;
@@ -32,6 +33,12 @@ export interface ReadBatch {
   readonly reads: readonly ReadOperation[];
 }
 
+export const READ: BodyFormat<ReadBatch> = {
+  kind: FrameKind.read,
+  encode: encodeRead,
+  decode: decodeRead,
+};
+
 export function encodeRead(batch: ReadBatch): Uint8Array {
   const writer = ByteWriter.pooled(22 + batch.reads.length * 64)
     .u64(batch.minIndex)
@@ -40,7 +47,7 @@ export function encodeRead(batch: ReadBatch): Uint8Array {
     .u16(batch.reads.length);
   for (const read of batch.reads) {
     writer
-      .bytes8(encodeUtf8(read.namespace))
+      .bytes8(encodeName(read.namespace))
       .bytes16(read.key)
       .u64(read.atRevision ?? 0);
   }

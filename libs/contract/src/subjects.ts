@@ -61,7 +61,11 @@ export class Subjects {
   readonly #cluster: string;
   readonly #prefix: string;
   /** Why cached: a new string is flattened and hashed at its first lookup, which is once for each message. */
-  readonly #known = new Map<string, Map<string, string>>();
+  readonly #known = {
+    consensus: new Map<string, Map<string, string>>(),
+    storage: new Map<string, Map<string, string>>(),
+    gateway: new Map<string, Map<string, string>>(),
+  };
 
   constructor(cluster: string, group: string) {
     assert(isSubjectToken(cluster), 'cluster name must match [a-z0-9][a-z0-9-]{0,62}');
@@ -98,8 +102,7 @@ export class Subjects {
 
   /** Where a storage sends the outcomes of this gateway's batches. */
   gatewayOutcomes(gateway: string): string {
-    assert(isSubjectToken(gateway), 'gateway name must match [a-z0-9][a-z0-9-]{0,62}');
-    return `${this.#prefix}.gateway.${gateway}.outcomes`;
+    return this.#subject('gateway', gateway, 'outcomes');
   }
 
   control(role: SenderRole, name: string, operation: ControlOperation): string {
@@ -118,16 +121,17 @@ export class Subjects {
     return inbox(this.#cluster, role, name);
   }
 
-  /** Consensus and storage have no operation in common, so the role is no part of the key. */
-  #subject(role: string, node: NodeId, operation: string): string {
-    const known = this.#known.get(node)?.get(operation);
+  #subject(role: Exclude<SenderRole, 'backup'>, name: string, operation: string): string {
+    const ofRole = this.#known[role];
+    const known = ofRole.get(name)?.get(operation);
     if (known !== undefined) return known;
-    if (this.#known.size >= KNOWN_NODES_MAX) this.#known.clear();
-    const subject = `${this.#prefix}.${role}.${node}.${operation}`;
-    this.#known.set(
-      node,
-      (this.#known.get(node) ?? new Map<string, string>()).set(operation, subject),
+    assert(
+      role !== 'gateway' || isSubjectToken(name),
+      'gateway name must match [a-z0-9][a-z0-9-]{0,62}',
     );
+    if (ofRole.size >= KNOWN_NODES_MAX) ofRole.clear();
+    const subject = `${this.#prefix}.${role}.${name}.${operation}`;
+    ofRole.set(name, (ofRole.get(name) ?? new Map<string, string>()).set(operation, subject));
     return subject;
   }
 }

@@ -22,21 +22,19 @@ export function homeOutcomes(
   routes: readonly OutcomeRoute[],
   { batches, result }: Applied,
 ): readonly HomeOutcomes[] {
-  const messages: HomeOutcomes[] = [];
-  const open = new Map<string, { readonly message: HomeOutcomes; bytes: number }>();
+  const messages: (HomeOutcomes & { bytes: number })[] = [];
   for (const [place, route] of routes.entries()) {
     const batch = batches[place];
     const bytes = result.encoded[place];
     if (route.home !== home || batch === undefined || bytes === undefined) continue;
+    const { gateway } = route;
     const { session, batchNo } = batch;
-    const id = `${route.gateway} ${session}`;
-    let last = open.get(id);
+    let last = messages.findLast((each) => each.session === session && each.gateway === gateway);
     if (last === undefined || last.bytes + bytes.length > Limits.batchBytesMax) {
-      last = { message: { gateway: route.gateway, session, batches: [] }, bytes: 0 };
-      messages.push(last.message);
-      open.set(id, last);
+      last = { gateway, session, batches: [], bytes: 0 };
+      messages.push(last);
     }
-    last.message.batches.push({ batchNo, status: OutcomeStatus.decided, bytes });
+    last.batches.push({ batchNo, status: OutcomeStatus.decided, bytes });
     last.bytes += bytes.length;
   }
   return messages;

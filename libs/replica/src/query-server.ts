@@ -11,7 +11,7 @@ import {
   FrameKind,
   type QueryRequest,
   ReadStatus,
-  sealAnswer,
+  sealQueryReply,
 } from '@kvstore/contract';
 import { ByteWriter, type Clock, type Timers } from '@kvstore/std';
 import { AnswerQueue } from './answer-queue.ts';
@@ -98,6 +98,6 @@ export class QueryServer {
   #reply(message: BusMessage, body: Uint8Array): void {
     const { frames, served } = this.#options;
     const { accessRevision } = served.stateMachine();
-    message.respond(sealAnswer(frames, FrameKind.queryReply, accessRevision, body));
+    message.respond(sealQueryReply(frames, accessRevision, body));
   }
 }

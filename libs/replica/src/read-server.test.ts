@@ -8,7 +8,10 @@ import {
   FrameCodec,
   FrameKind,
   OutcomeStatus,
+  READ,
+  type ReadAnswer,
   ReadStatus,
+  unwrapReadReply,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type Command, decodeRecord, StateMachine } from '@kvstore/state-machine';
@@ -134,6 +137,23 @@ class Harness {
     });
   }
 
+  /** Asks for one key as a gateway of the same thread does. */
+  askByValue(key: string, atRevision?: Revision): ReadAnswer | undefined {
+    const gateway = codec('gateway');
+    const reads = [{ namespace: 'default', key: encodeUtf8(key), atRevision }];
+    const batch = { minIndex: logIndex(2), minRevision: revision(1), waitMs: 250, reads };
+    let answer: ReadAnswer | undefined;
+    this.#server.onRead({
+      subject: 'read',
+      payload: gateway.wrap(READ, term(1), batch),
+      isRequest: true,
+      respond: (reply) => {
+        answer = unwrapReadReply(gateway, reply)?.body.answers[0];
+      },
+    });
+    return answer;
+  }
+
   /** Asks for the outcomes of these batches. Each time, tells `heard` which of them were known. */
   askOutcomes(batches: readonly number[], heard: (known: number[], turn: number) => void): void {
     const query = encodeOutcomesQuery({ session: SESSION, minIndex: logIndex(2), batches });
@@ -176,6 +196,19 @@ test('reads from the cache are answered at once, with a look at the clock for ev
   harness.time.looks = 0;
   harness.ask('b', ['key-1']);
   expect(harness.time.looks).toBe(2);
+});
+
+test('a record that is answered as a value survives the reuse of the memory of the store', () => {
+  const harness = new Harness();
+  const record = Uint8Array.of(1, 2, 3);
+  harness.machine.get = () => ({ kind: 'found', record });
+  const answer = harness.askByValue('key-1');
+  record.fill(0);
+  expect(answer?.bytes).toEqual(Uint8Array.of(1, 2, 3));
+});
+
+test('revision 0 is the present in a read that arrives as a value, as it is on the wire', () => {
+  expect(new Harness().askByValue('key-1', revision(0))?.kind).toBe(AnswerKind.found);
 });
 
 test('an answer ends when its time is up, and the rest is answered in order, each once', () => {

@@ -11,21 +11,20 @@ import {
   type BusMessage,
   claimedKind,
   decodeOutcomesQuery,
-  decodeRead,
-  encodeOutcomesFrame,
-  encodeReadReply,
   type FrameCodec,
   FrameKind,
   Limits,
+  OUTCOMES,
   type OutcomesQuery,
   OutcomeStatus,
+  READ,
   type ReadAnswer,
   type ReadBatch,
   type ReadOperation,
   ReadStatus,
-  sealAnswer,
+  wrapReadReply,
 } from '@kvstore/contract';
-import { ByteWriter, type Clock, revision, term } from '@kvstore/std';
+import { ByteWriter, type Clock, pooledCopy, revision, term } from '@kvstore/std';
 import { AnswerQueue } from './answer-queue.ts';
 import { AnswerTime } from './answer-time.ts';
 import { QueryServer, type QueryServerOptions } from './query-server.ts';
@@ -63,7 +62,7 @@ export class ReadServer {
       this.#queries.onQuery(message);
       return;
     }
-    const batch = this.#frames.receive(message.payload, FrameKind.read, decodeRead)?.body;
+    const batch = this.#frames.unwrap(message.payload, READ)?.body;
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
     whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
@@ -107,10 +106,13 @@ export class ReadServer {
   }
 
   #read(read: ReadOperation): ReadAnswer {
-    const found = this.#served.stateMachine().get(read.namespace, read.key, read.atRevision);
+    // Why: revision 0 means the present in an encoded read, so it must in a value, too.
+    const at = read.atRevision === 0 ? undefined : read.atRevision;
+    const found = this.#served.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {
       case 'found':
-        return { kind: AnswerKind.found, bytes: found.record };
+        // Why a copy: the record is valid only until the next write, and a gateway of this thread gets these very bytes.
+        return { kind: AnswerKind.found, bytes: pooledCopy(found.record) };
       case 'not-found':
         return { kind: AnswerKind.notFound, bytes: NOTHING };
       case 'future':
@@ -129,8 +131,7 @@ export class ReadServer {
 
   #reply(message: BusMessage, status: ReadStatus, answers: readonly ReadAnswer[]): void {
     const { revision: at, accessRevision } = this.#served.stateMachine();
-    const body = encodeReadReply({ status, revision: at, answers });
-    message.respond(sealAnswer(this.#frames, FrameKind.readReply, accessRevision, body));
+    message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision: at, answers }));
   }
 
   onOutcomesQuery(message: BusMessage): void {
@@ -180,8 +181,7 @@ export class ReadServer {
       ...found,
       ...others.map((batchNo) => ({ batchNo, status: OutcomeStatus.behind, bytes: NOTHING })),
     ];
-    const body = encodeOutcomesFrame({ session: query.session, batches });
-    message.respond(this.#frames.seal(FrameKind.outcomes, term(0), body));
+    message.respond(this.#frames.wrap(OUTCOMES, term(0), { session: query.session, batches }));
   }
 
   #storedOutcome(session: number, batchNo: number): BatchOutcomeBytes {

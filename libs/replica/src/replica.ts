@@ -24,7 +24,6 @@ import {
   decodeEntryHeader,
   decodeLive,
   decodeMark,
-  encodeOutcomesFrame,
   FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
@@ -32,6 +31,7 @@ import {
   type LogEntry,
   type Mark,
   type OutcomeRoute,
+  OUTCOMES,
   RecentTimes,
   SenderRole,
   StorageOperation,
@@ -563,8 +563,7 @@ export class Replica {
     const { node, lanes } = this.#options;
     if (!routes.some(({ home }) => home === node)) return;
     for (const outcomes of homeOutcomes(node, routes, applied)) {
-      const body = encodeOutcomesFrame(outcomes);
-      const frame = this.#frames.seal(FrameKind.outcomes, term(0), body);
+      const frame = this.#frames.wrap(OUTCOMES, term(0), outcomes);
       lanes.data.publish(this.#subjects.gatewayOutcomes(outcomes.gateway), frame);
     }
   }

@@ -20,12 +20,12 @@ import {
   ByteWriter,
   DecodeError,
   decodeName,
+  encodeName,
   encodeUtf8,
   type LogTimeMs,
   plainBytes,
   type Revision,
 } from '@kvstore/std';
-import { text } from './commands/wire-fields.ts';
 import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 import type { Scratch } from './scratch.ts';
@@ -192,7 +192,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   const { value, contentType, tags } = record;
   const more = saysMore(record) ? encodeMore(record) : NOTHING;
   const valueOffset = VALUE_OFFSET + more.length;
-  const type = text(contentType);
+  const type = encodeName(contentType);
   let length = valueOffset + value.length + 1 + type.length + 1;
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);

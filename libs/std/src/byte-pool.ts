@@ -21,3 +21,9 @@ export function pooledBytes(length: number): Uint8Array {
   freeBytes -= length;
   return new Uint8Array(slab, freeBytes, length);
 }
+
+export function pooledCopy(bytes: Uint8Array): Uint8Array {
+  const copy = pooledBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
+}

@@ -14,7 +14,7 @@ export {
 } from './address.ts';
 export { assert, assertNever, InvariantError } from './assert.ts';
 export { Backoff, backoffMs } from './backoff.ts';
-export { pooledBytes } from './byte-pool.ts';
+export { pooledBytes, pooledCopy } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter, compareBytes, DecodeError, equalBytes, plainBytes } from './bytes.ts';
 export { nextChain } from './chain.ts';
@@ -63,7 +63,7 @@ export { certificateOption, shellWord, tokenOption } from './shell-word.ts';
 export { decodeLine, decodeText } from './text.ts';
 export { clientTokenIn, tokensIn } from './token-text.ts';
 export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
-export { decodeName, decodeUtf8, encodeUtf8 } from './utf8.ts';
+export { decodeName, decodeUtf8, encodeName, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';
 export { manualPage } from './manual-page.ts';

@@ -55,6 +55,18 @@ export function decodeName(bytes: Uint8Array, at: number, length: number): strin
   return text;
 }
 
+const encodedNames = new Map<string, Uint8Array>();
+
+/** As `encodeUtf8`, for names, of which the same few come repeatedly. The bytes are shared, and must not be changed. */
+export function encodeName(name: string): Uint8Array {
+  const known = encodedNames.get(name);
+  if (known !== undefined) return known;
+  const bytes = encodeUtf8(name);
+  if (encodedNames.size >= KNOWN_NAMES) encodedNames.clear();
+  encodedNames.set(name, bytes);
+  return bytes;
+}
+
 function isPart(bytes: Uint8Array, at: number, length: number, part: Uint8Array): boolean {
   if (length !== part.length) return false;
   for (let i = 0; i < length; i++) if (bytes[at + i] !== part[i]) return false;

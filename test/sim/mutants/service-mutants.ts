@@ -60,6 +60,22 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: 'B95',
+    title: 'a reply that travels as a value shares a buffer that is reused',
+    edits: [
+      {
+        file: 'libs/replica/src/read-server.ts',
+        find: 'const OUTCOME_WAIT_MS',
+        replace: 'const reused = new ByteWriter();\nconst OUTCOME_WAIT_MS',
+      },
+      {
+        file: 'libs/replica/src/read-server.ts',
+        find: 'pooledCopy(found.record)',
+        replace: 'reused.clear().raw(found.record).view()',
+      },
+    ],
+  },
+  {
     id: 'M39',
     title: 'a cache decides the order in which batches are applied',
     edits: [

@@ -17,13 +17,13 @@ import {
   type BusSubscription,
   type Lanes,
   type Payload,
-  payloadBytes,
   type StorageLanes,
 } from '@kvstore/contract';
 import type { Dice } from './dice.ts';
 import type { EventOwner, SimEvent } from './event-heap.ts';
 import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
 import type { Scheduler } from './scheduler.ts';
+import { SentValues } from './sent-values.ts';
 import type { SimProcess } from './sim-process.ts';
 
 export type Lane = 'data' | 'control';
@@ -72,6 +72,7 @@ export class SimNetwork {
   readonly #lastArrivalUs = new Map<string, number>();
   readonly #blocked = new Map<string, number>();
   readonly #clogged = new Map<string, number>();
+  readonly values = new SentValues();
   tap: NetworkTap = { sent: () => undefined, delivered: () => undefined };
   faults: NetworkFaults = CALM;
   /** When the last late copy has arrived. */
@@ -251,7 +252,7 @@ function maskOf(lane: Lane): number {
 
 interface PendingRequest {
   readonly timer: SimEvent;
-  readonly resolve: (payload: Uint8Array) => void;
+  readonly resolve: (payload: Payload) => void;
   readonly reject: (error: BusError) => void;
 }
 
@@ -287,7 +288,7 @@ export class Connection implements Bus {
     return { publish: (subject, payload) => this.#send(subject, payload, undefined, reaches) };
   }
 
-  request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
+  request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
     return new Promise((resolve, reject) => {
       const id = this.#nextRequest++;
       const timer = this.#network.scheduler.schedule(timeoutMs * 1000, this.process, () => {
@@ -362,7 +363,7 @@ export class Connection implements Bus {
   ): boolean {
     if (this.status !== 'connected' || !this.process.isAlive) return false;
     const network = this.#network;
-    const copy = new Uint8Array(payloadBytes(payload));
+    const copy = network.values.copy(payload);
     network.tap.sent(
       this.process,
       copy,
@@ -412,20 +413,21 @@ export class Connection implements Bus {
     const respond = (answer: Payload): void => {
       if (request !== undefined) this.#respond(from, request, answer);
     };
+    const arriving = this.#network.values.arriving(payload, this.process);
     for (const handler of handlers) {
-      handler({ subject, payload, isRequest: request !== undefined, respond });
+      handler({ subject, payload: arriving, isRequest: request !== undefined, respond });
     }
   }
 
   #respond(to: Connection, request: number, answer: Payload): void {
     if (this.status !== 'connected' || !this.process.isAlive) return;
-    const copy = new Uint8Array(payloadBytes(answer));
+    const copy = this.#network.values.copy(answer);
     this.#network.tap.sent(this.process, copy, to.exchange(request));
     this.#network.carry(this, to.process, to.process, 'inbox', true, () => {
       const pending = to.#take(request);
       if (pending === undefined) return;
       this.#network.tap.delivered(to.process, copy);
-      pending.resolve(copy);
+      pending.resolve(this.#network.values.arriving(copy, to.process));
     });
   }
 }

@@ -14,13 +14,12 @@
  * replica. A command above this build's feature level throws `FeatureLevelError`, and the replica
  * must stop.
  */
-import { assert, ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
+import { assert, ByteReader, type ByteWriter, DecodeError, encodeName } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
 import { SCHEMAS_LEVEL } from './schema-digest.ts';
 import type { Command, Encodable } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
-import { text } from './wire-fields.ts';
 import { writeTypeByNumber, writeTypeOf } from './writes.ts';
 
 const REGISTER_SESSION = 3;
@@ -96,7 +95,7 @@ export function encodeCommand(
       const type = writeTypeOf(command.kind);
       writer.u8(type.number);
       if (level > 1) encodeHeader(writer, header, command.schemas);
-      writer.bytes8(text(command.principal)).bytes8(text(command.namespace));
+      writer.bytes8(encodeName(command.principal)).bytes8(encodeName(command.namespace));
       type.encode(writer, command, level);
     }
   }

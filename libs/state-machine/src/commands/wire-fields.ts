@@ -16,9 +16,10 @@ import {
   type ByteWriter,
   DecodeError,
   decodeUtf8,
+  encodeName,
   encodeUtf8,
-  revision,
   type Revision,
+  revision,
   xxh32,
 } from '@kvstore/std';
 import type { Condition, Tag } from './write.ts';
@@ -132,9 +133,10 @@ export function onKeyBytesMax(key: Uint8Array, conditions: readonly Condition[])
 export function writeContent(writer: ByteWriter, content: Content): void {
   writer
     .u64(typeof content.ttlMs === 'number' ? content.ttlMs : 0)
-    .bytes8(text(content.contentType))
+    .bytes8(encodeName(content.contentType))
     .u8(content.tags.length);
-  for (const tag of content.tags) writer.bytes8(text(tag.name)).bytes16(encodeUtf8(tag.value));
+  for (const tag of content.tags)
+    writer.bytes8(encodeName(tag.name)).bytes16(encodeUtf8(tag.value));
   writer.bytes32(content.value);
 }
 
@@ -175,7 +177,7 @@ export function writeMore(writer: ByteWriter, content: Content): void {
   const keeps = ttlMs === 'keep' ? MoreFlag.keepsTtl : 0;
   const leased = lease === undefined ? 0 : MoreFlag.lease;
   writer.u8(keeps | leased | (contentEncoding === undefined ? 0 : MoreFlag.contentEncoding));
-  if (contentEncoding !== undefined) writer.bytes8(text(contentEncoding));
+  if (contentEncoding !== undefined) writer.bytes8(encodeName(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
 }
 
@@ -226,21 +228,4 @@ export function digestOf(
   const request = reader.since(start);
   const seed = (xxh32(encodeUtf8(namespace), kind) ^ xxh32(key, kind)) >>> 0;
   return (xxh32(request, ~seed) & 0x1f_ffff) * 0x1_0000_0000 + xxh32(request, seed);
-}
-
-/**
- * Principals, namespaces, content types and tag names are few, and repeat in every command. A small
- * bounded cache spares the text encoder.
- */
-const CACHE_ENTRIES_MAX = 256;
-const encoded = new Map<string, Uint8Array>();
-
-/** Encodes a text that repeats. */
-export function text(value: string): Uint8Array {
-  const cached = encoded.get(value);
-  if (cached !== undefined) return cached;
-  const bytes = encodeUtf8(value);
-  if (encoded.size >= CACHE_ENTRIES_MAX) encoded.clear();
-  encoded.set(value, bytes);
-  return bytes;
 }

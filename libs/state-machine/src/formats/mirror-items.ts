@@ -24,16 +24,16 @@ import {
   type ByteWriter,
   DecodeError,
   decodeUtf8,
+  encodeName,
   encodeUtf8,
-  revision,
   type Revision,
+  revision,
 } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
 import {
   readContent,
   readKey,
   readMore,
-  text,
   writeContent,
   writeMore,
 } from '../commands/wire-fields.ts';
@@ -117,23 +117,26 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
     case 'put-upload': {
       const { value, contentType, tags, contentEncoding, expiresAt } = item.content;
       const content = { value, contentType, tags, contentEncoding, ttlMs: expiresAt };
-      writeContent(writer.bytes8(text(item.namespace)).bytes16(item.key), content);
+      writeContent(writer.bytes8(encodeName(item.namespace)).bytes16(item.key), content);
       writeMore(writer, content);
       if (item.kind !== 'put') writer.u64(item.bytes).u32(item.checksum);
       if (item.kind === 'put-upload') writer.u64(item.upload);
       return;
     }
     case 'delete':
-      return void writer.bytes8(text(item.namespace)).bytes16(item.key).u8(Number(item.hasExpired));
+      return void writer
+        .bytes8(encodeName(item.namespace))
+        .bytes16(item.key)
+        .u8(Number(item.hasExpired));
     case 'chunk':
-      return void writer.bytes8(text(item.namespace)).bytes32(item.bytes);
+      return void writer.bytes8(encodeName(item.namespace)).bytes32(item.bytes);
     case 'commit':
     case 'copy':
       return void writer.u64(item.revision);
     case 'copied':
       return void writer.bytes16(encodeUtf8(item.place));
     case 'sweep':
-      return void writer.bytes8(text(item.namespace)).bytes16(item.from);
+      return void writer.bytes8(encodeName(item.namespace)).bytes16(item.from);
     case 'copy-end':
       return;
     case 'progress':
