@@ -32,6 +32,25 @@ describe('frames', () => {
     expect(Buffer.compare(frame!.body, body)).toBe(0);
   });
 
+  test('name their own sender, however many senders the receiver has seen', () => {
+    const receiver = codec('gateway');
+    for (let i = 0; i < 200; i++) {
+      const sender = { role: 'consensus', name: `node-${(i >> 1) % 70}`, incarnation: i } as const;
+      const bytes = codec('consensus', { sender }).seal(FrameKind.mark, term(1), secret);
+      expect(receiver.open(bytes, FrameKind.mark)?.sender).toEqual(sender);
+    }
+  });
+
+  test('of a known sender still need its MAC and its role', () => {
+    const localTag = newLocalTag();
+    const receiver = codec('gateway', { localTag });
+    const bytes = codec('storage', { localTag }).seal(FrameKind.outcomes, term(1), secret);
+    expect(receiver.open(bytes, FrameKind.outcomes)).toBeDefined();
+    receiver.open(bytes.with(-1, bytes.at(-1)! ^ 1), FrameKind.outcomes);
+    receiver.open(bytes.with(1, FrameKind.live), FrameKind.live);
+    expect([...receiver.refused.keys()]).toEqual([FrameRefusal.mac, FrameRefusal.role]);
+  });
+
   test('a role cannot seal a kind that is not its own', () => {
     expect(() => codec('gateway').seal(FrameKind.live, term(1), new Uint8Array(0))).toThrow(
       InvariantError,

@@ -30,6 +30,7 @@ import { type Payload, payloadBytes } from './payload.ts';
 const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
 const FIXED_BYTES = 1 + 1 + 8 + 8 + 4;
+const SENDERS_MAX = 64;
 const NO_MAC = new Uint8Array(MAC_BYTES);
 
 export const SenderRole = {
@@ -203,6 +204,8 @@ export class FrameCodec {
   readonly #identity: FrameIdentity;
   readonly #refused = new Map<FrameRefusal, number>();
   readonly #underSecondSecret = new Map<string, number>();
+  /** The latest senders of authentic frames. Their names are recognized by their bytes, and not decoded again. */
+  #senders: readonly SenderNames[] = [];
   /** Called after every frame that was refused. */
   onRefused: (() => void) | undefined;
 
@@ -316,9 +319,10 @@ export class FrameCodec {
       if (!kinds.includes(kind)) return FrameRefusal.kind;
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
-      const { cluster, group, localTag } = this.#identity;
-      if (reader.name8() !== cluster || reader.name8() !== group) return FrameRefusal.cluster;
-      const from = reader.name8();
+      const { localTag } = this.#identity;
+      const known = this.#senders.find(({ bytes: names }) => reader.skip(names));
+      const from = known ?? this.#readNames(reader);
+      if (from === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
       const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
@@ -327,13 +331,12 @@ export class FrameCodec {
       if (!isUnderFirst && this.#secondMac?.verifies(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
-      const role = sendersOf[kind].find(
-        (each) => from[each.length] === '/' && from.startsWith(each),
-      );
-      if (role === undefined) return FrameRefusal.role;
-      const name = from.slice(role.length + 1);
+      const { role, name } = from;
+      if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
+      if (known === undefined) this.#senders = [from, ...this.#senders].slice(0, SENDERS_MAX);
       if (!isUnderFirst && !isArchived) {
-        this.#underSecondSecret.set(from, (this.#underSecondSecret.get(from) ?? 0) + 1);
+        const sender = `${role}/${name}`;
+        this.#underSecondSecret.set(sender, (this.#underSecondSecret.get(sender) ?? 0) + 1);
       }
       return { kind, sender: { role, name, incarnation }, term: atTerm, body };
     } catch (error) {
@@ -341,6 +344,23 @@ export class FrameCodec {
       throw error;
     }
   }
+
+  /** Undefined for another cluster or group. */
+  #readNames(reader: ByteReader): SenderNames | undefined {
+    const { cluster, group } = this.#identity;
+    const start = reader.offset;
+    if (reader.name8() !== cluster || reader.name8() !== group) return undefined;
+    const from = reader.name8();
+    const role = EVERY_ROLE.find((each) => from.startsWith(`${each}/`));
+    return { bytes: reader.since(start).slice(), role, name: from.slice(from.indexOf('/') + 1) };
+  }
+}
+
+interface SenderNames {
+  /** Cluster, group and sender, as in a frame. */
+  readonly bytes: Uint8Array;
+  readonly role: SenderRole | undefined;
+  readonly name: string;
 }
 
 /** A frame whose body is still a value. */

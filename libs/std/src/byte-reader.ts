@@ -74,6 +74,17 @@ export class ByteReader {
     return decodeName(this.#bytes, this.#take(length), length);
   }
 
+  /** Reads these bytes if they come next. Returns whether they did. */
+  skip(expected: Uint8Array): boolean {
+    if (expected.length > this.#end - this.#offset) return false;
+    // Why backwards: names such as `node-1` differ at their end.
+    for (let i = expected.length - 1; i >= 0; i--) {
+      if (this.#bytes[this.#offset + i] !== expected[i]) return false;
+    }
+    this.#offset += expected.length;
+    return true;
+  }
+
   /** Reads `count` items. Nothing is allocated in advance, so a wrong count does no harm. */
   list<Item>(count: number, read: (reader: ByteReader) => Item): Item[] {
     const items: Item[] = [];

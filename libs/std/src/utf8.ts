@@ -37,7 +37,7 @@ interface KnownName {
 
 const KNOWN_NAMES = 256;
 const KNOWN_BYTES_MAX = 64;
-const knownNames: (KnownName | undefined)[] = Array.from({ length: KNOWN_NAMES });
+const knownNames: (KnownName | undefined)[] = Array.from({ length: 2 * KNOWN_NAMES });
 
 /**
  * As `decodeUtf8`, for a part of `bytes`. Remembers a few short texts, because to compare bytes is
@@ -46,12 +46,17 @@ const knownNames: (KnownName | undefined)[] = Array.from({ length: KNOWN_NAMES }
 export function decodeName(bytes: Uint8Array, at: number, length: number): string {
   if (length === 0) return '';
   const ends = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
-  const place = (length + ends) % KNOWN_NAMES;
-  const known = knownNames[place];
-  if (known !== undefined && isPart(bytes, at, length, known.bytes)) return known.text;
+  // Why two places: two names of every request would otherwise evict each other forever.
+  const place = 2 * ((length + ends) % KNOWN_NAMES);
+  const newer = knownNames[place];
+  if (newer !== undefined && isPart(bytes, at, length, newer.bytes)) return newer.text;
+  const older = knownNames[place + 1];
+  if (older !== undefined && isPart(bytes, at, length, older.bytes)) return older.text;
   const name = bytes.slice(at, at + length);
   const text = decodeUtf8(name);
-  if (length <= KNOWN_BYTES_MAX) knownNames[place] = { bytes: name, text };
+  if (length > KNOWN_BYTES_MAX) return text;
+  knownNames[place + 1] = newer;
+  knownNames[place] = { bytes: name, text };
   return text;
 }
 

@@ -3,12 +3,13 @@
  *
  * What is sent in one turn of the event loop travels in one message. Its buffer changes threads without a copy.
  *
- *   u8 kind · u32 id · u32 detail · u16+subject · u32+payload
+ *   u8 kind · u32 id · u32 detail · u8+subject · u32+payload
  *
  * Invariant: at most `WAITING_BYTES_MAX` wait for the other thread. A MessagePort itself takes everything, outside all
  * limits of the heap.
  */
 import type { BusStatus } from '@kvstore/contract';
+import { assert, ByteReader, ByteWriter, encodeName } from '@kvstore/std';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
 /** Can be given to a new thread, with `port` in its transfer list. */
@@ -28,7 +29,7 @@ export interface Operation {
 }
 
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-const HEADER_BYTES = 15;
+const HEADER_BYTES = 14;
 /**
  * Slots in the shared memory: the bytes that each side has consumed, then the status of the bus.
  */
@@ -60,7 +61,7 @@ export class PortChannel {
     this.#shared = new Int32Array(shared);
     this.#side = side;
     this.#onOperation = onOperation;
-    port.on('message', (bytes: ArrayBuffer) => this.#take(Buffer.from(bytes)));
+    port.on('message', (bytes: ArrayBuffer) => this.#take(new Uint8Array(bytes)));
   }
 
   /** The status of the bus behind the port, as last published by that side. */
@@ -97,38 +98,30 @@ export class PortChannel {
 
   #flush(): void {
     if (this.#queue.length === 0 || this.#isClosed) return;
-    // Why slow: a buffer from the pool would take the whole pool with it.
-    const bytes = Buffer.allocUnsafeSlow(this.#queueBytes);
-    let at = 0;
+    // Why not pooled: the transfer would take the whole slab with it.
+    const writer = new ByteWriter(this.#queueBytes);
     for (const { kind, id, detail, subject, payload } of this.#queue) {
-      at = bytes.writeUInt8(kind, at);
-      at = bytes.writeUInt32LE(id, at);
-      at = bytes.writeUInt32LE(detail, at);
-      at = bytes.writeUInt16LE(subject.length, at);
-      at += bytes.write(subject, at, 'latin1');
-      at = bytes.writeUInt32LE(payload.length, at);
-      bytes.set(payload, at);
-      at += payload.length;
+      writer.u8(kind).u32(id).u32(detail).bytes8(encodeName(subject)).bytes32(payload);
     }
+    assert(writer.length === this.#queueBytes, 'subjects are ASCII');
+    const buffer = writer.finish().buffer as ArrayBuffer;
     this.#sentBytes = (this.#sentBytes + this.#queueBytes) | 0;
     this.#queue = [];
     this.#queueBytes = 0;
-    this.#port.postMessage(bytes.buffer, [bytes.buffer]);
+    this.#port.postMessage(buffer, [buffer]);
   }
 
-  #take(bytes: Buffer): void {
+  #take(bytes: Uint8Array): void {
     Atomics.add(this.#shared, this.#side, bytes.length);
-    let at = 0;
-    while (at < bytes.length) {
-      const kind = bytes.readUInt8(at);
-      const id = bytes.readUInt32LE(at + 1);
-      const detail = bytes.readUInt32LE(at + 5);
-      const subjectEnd = at + 11 + bytes.readUInt16LE(at + 9);
-      const subject = bytes.toString('latin1', at + 11, subjectEnd);
-      const end = subjectEnd + 4 + bytes.readUInt32LE(subjectEnd);
-      const payload = bytes.subarray(subjectEnd + 4, end);
-      at = end;
-      this.#onOperation({ kind, id, detail, subject, payload });
+    const reader = new ByteReader(bytes);
+    while (reader.remaining > 0) {
+      this.#onOperation({
+        kind: reader.u8(),
+        id: reader.u32(),
+        detail: reader.u32(),
+        subject: reader.name8(),
+        payload: reader.bytes32(),
+      });
     }
   }
 }
