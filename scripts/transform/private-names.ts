@@ -15,12 +15,15 @@ import type { Edit } from './edits.ts';
 export const HOT_LIBRARIES =
   /^libs\/(std|raft|lsm|state-machine|features\/src\/\w+\/apply|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
 
-/** A module stays as it is if it has a subclass, whose names could collide with those of its base, or a `#name in object`. */
+/** A module stays as it is if it has a `#name in object`, or a subclass with private names, which could collide with those of its base. */
 export function privateNamesAsProperties(program: Program): Edit[] {
   const edits: Edit[] = [];
   let needsPrivateNames = false;
-  const checkClass = ({ superClass }: Class): void => {
-    if (superClass !== null) needsPrivateNames = true;
+  const checkClass = ({ superClass, body }: Class): void => {
+    const hasPrivateNames = body.body.some(
+      (member) => 'key' in member && member.key.type === 'PrivateIdentifier',
+    );
+    if (superClass !== null && hasPrivateNames) needsPrivateNames = true;
   };
   new Visitor({
     ClassDeclaration: checkClass,

@@ -22,6 +22,11 @@ test('private names become properties in hot libraries only', () => {
   expect(transform('libs/config/src/example.ts', source)).toBe(source);
 });
 
+test('a subclass without private names does not keep those of its module private', () => {
+  const source = 'class Failed extends Error {} class A { #b = 1; }';
+  expect(transform(HOT, source)).toBe(source.replace('#', '$'));
+});
+
 test.each([
   'const link = "page.#top import.meta.url";',
   "const example = `\nimport { assert } from '@kvstore/std';\n`;",
