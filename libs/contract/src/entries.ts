@@ -21,6 +21,7 @@ import {
   term,
   type Term,
 } from '@kvstore/std';
+import { type BodyFormat, FrameKind } from './frame.ts';
 import { decodeRoute, encodeRoute, type OutcomeRoute } from './propose.ts';
 
 /** What the log holds at an index, as far as a storage cares. */
@@ -53,6 +54,12 @@ export interface Live {
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];
 }
+
+export const LIVE: BodyFormat<Live> = {
+  kind: FrameKind.live,
+  encode: encodeLive,
+  decode: decodeLive,
+};
 
 export function encodeLive(live: Live): Uint8Array {
   const writer = ByteWriter.pooled(

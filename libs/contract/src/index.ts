@@ -93,6 +93,7 @@ export {
   encodeLive,
   encodePull,
   encodePullReply,
+  LIVE,
 } from './entries.ts';
 export { type CommitNotice, decodeCommitNotice, encodeCommitNotice } from './commit-notice.ts';
 export type { Archived, Live, LogEntry, Pull, PullReply } from './entries.ts';

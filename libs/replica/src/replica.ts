@@ -22,12 +22,12 @@ import {
   CLUSTER_FORGOTTEN_MS,
   decodeBeacon,
   decodeEntryHeader,
-  decodeLive,
   decodeMark,
   FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
   FrameRefusal,
+  LIVE,
   type LogEntry,
   type Mark,
   type OutcomeRoute,
@@ -341,7 +341,7 @@ export class Replica {
 
   #onLive(message: BusMessage): void {
     if (!this.#takes) return;
-    const live = this.#frames.receive(message.payload, FrameKind.live, decodeLive)?.body;
+    const live = this.#frames.unwrap(message.payload, LIVE)?.body;
     if (live === undefined) return;
     if (!this.#hasOwnTag(live.clusterTag)) return;
     const { applied } = this.#options.store;

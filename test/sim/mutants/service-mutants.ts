@@ -61,17 +61,13 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 'B95',
-    title: 'a reply that travels as a value shares a buffer that is reused',
+    title: 'the memory of a reply is reused after it was sent as a value',
     edits: [
       {
         file: 'libs/replica/src/read-server.ts',
-        find: 'const OUTCOME_WAIT_MS',
-        replace: 'const reused = new ByteWriter();\nconst OUTCOME_WAIT_MS',
-      },
-      {
-        file: 'libs/replica/src/read-server.ts',
-        find: 'pooledCopy(found.record)',
-        replace: 'reused.clear().raw(found.record).view()',
+        find: 'this.#reply(message, ReadStatus.served, answers);',
+        replace:
+          'this.#reply(message, ReadStatus.served, answers);\n    for (const each of answers) each.bytes.fill(0);',
       },
     ],
   },

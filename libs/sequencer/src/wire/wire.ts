@@ -16,13 +16,10 @@ import {
   decodeBeacon,
   decodeCommitNotice,
   decodeMark,
-  decodePropose,
   decodePull,
   decodeReadIndexRequest,
   encodeCommitNotice,
-  encodeLive,
   encodeMark,
-  encodeProposeReply,
   encodePullReply,
   encodeReadIndexReply,
   FrameCodec,
@@ -30,9 +27,12 @@ import {
   FrameRefusal,
   type Lanes,
   type Live,
+  LIVE,
   type Mark,
   type MemberHello,
   type Propose,
+  PROPOSE,
+  PROPOSE_REPLY,
   type ProposeReply,
   type Pull,
   type PullReply,
@@ -165,10 +165,10 @@ export class Wire {
 
   /** Sends a committed entry to the storage of this process, or to those of other processes. */
   live(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
-    const body = encodeLive({ clusterTag: this.#clusterTag, entry, routes });
+    const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
     const bus = storageLanes?.[to] ?? lanes.data;
-    bus.publish(this.#subjects.live, this.#seal(FrameKind.live, body));
+    bus.publish(this.#subjects.live, this.frames.wrap(LIVE, this.#term(), live));
   }
 
   notify(follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>): void {
@@ -196,10 +196,10 @@ export class Wire {
   }
 
   #onPropose(message: BusMessage, listener: WireListener): void {
-    const propose = this.frames.receive(message.payload, FrameKind.propose, decodePropose)?.body;
+    const propose = this.frames.unwrap(message.payload, PROPOSE)?.body;
     if (propose === undefined) return;
     listener.propose(propose, (reply) => {
-      message.respond(this.#seal(FrameKind.proposeReply, encodeProposeReply(reply)));
+      message.respond(this.frames.wrap(PROPOSE_REPLY, this.#term(), reply));
     });
   }
 
