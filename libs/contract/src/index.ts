@@ -120,7 +120,7 @@ export {
 export { endsWithTag, MAC_BYTES } from './frame-mac.ts';
 export { payloadBytes } from './payload.ts';
 export type { Payload } from './payload.ts';
-export type { BodyFormat, Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
+export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
 export type { GivenLease, Moment } from './lease-board.ts';
 export { Limits } from './limits.ts';
