@@ -23,7 +23,8 @@ function startMixed(name: string, env = {}) {
 }
 
 async function kvstore({ url }: Region, command: string): Promise<string> {
-  const words = [join(root, 'dist/cli/main.js'), ...command.split(' '), '--endpoints', url];
+  const options = ['--endpoints', url, '--timeout', '60s'];
+  const words = [join(root, 'dist/cli/main.js'), ...command.split(' '), ...options];
   return (await promisify(execFile)(process.execPath, words)).stdout;
 }
 
@@ -36,9 +37,11 @@ test('they switch in both directions with a unique index, and each yields to a f
       key: `u/${batch}/${n}`,
       value: `{"mail":"${batch}/${n}"}`,
     }));
-    await old.call('POST', 'transaction', { operations });
+    const written = await old.call('POST', 'transaction?timeout=60s', { operations });
+    expect(written).not.toHaveProperty('code');
   }
-  await old.call('PUT', 'admin/indexes/mail', { prefix: 'u/', fields: ['/mail'], unique: true });
+  const index = { prefix: 'u/', fields: ['/mail'], unique: true };
+  expect(await old.call('PUT', 'admin/indexes/mail', index)).not.toHaveProperty('code');
   await kvstore(current, 'mirror follow --wait');
   expect(await kvstore(current, 'mirror promote --dry-run')).toMatch(/would.lose +Leases/);
   await kvstore(current, 'mirror promote');
@@ -88,11 +91,11 @@ test('a webhook gets every write across a switch to the new region under a write
     let isOver = false;
     const write = async () => {
       const key = `k${written.size}`;
-      if ('revision' in (await old.call('PUT', `keys/${key}`, 'v'))) written.add(key);
+      if ('revision' in (await old.call('PUT', `keys/${key}?timeout=60s`, 'v'))) written.add(key);
       return isOver;
     };
     await Promise.all([
-      kvstore(current, 'mirror promote --timeout 30s').finally(() => (isOver = true)),
+      kvstore(current, 'mirror promote').finally(() => (isOver = true)),
       eventually('the switch ends', write, 60_000),
     ]);
     await kvstore(current, 'put last v');

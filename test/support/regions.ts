@@ -92,9 +92,10 @@ export class Region {
   }
 
   mirror(verb?: 'follow' | 'promote' | 'demote', request: object = {}): Promise<Fields> {
-    return verb
-      ? this.call('POST', `admin/mirror/${verb}`, request)
-      : this.call('GET', 'admin/mirror');
+    if (verb === undefined) return this.call('GET', 'admin/mirror');
+    // A switch waits for several polls, and gives up on indexes and sinks after half of its timeout.
+    const query = verb === 'promote' ? '?timeout=60s' : '';
+    return this.call('POST', `admin/mirror/${verb}${query}`, request);
   }
 
   /** Resolves when it has all that its source has now. */

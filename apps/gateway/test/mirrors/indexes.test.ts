@@ -98,7 +98,7 @@ test('a planned switch waits for the builds of both regions, while the primary t
     [primary, 'at the primary'],
     [standby, 'here'],
   ] as const) {
-    expect(await standby.call('POST', 'admin/mirror/promote?timeout=1s', {})).toMatchObject({
+    expect(await standby.trySwitch()).toMatchObject({
       code: 'CONDITION_FAILED',
       reason: 'index-building',
     });

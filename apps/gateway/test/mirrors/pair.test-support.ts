@@ -119,9 +119,20 @@ export class Region {
   }
 
   mirror(verb?: 'follow' | 'promote' | 'demote', request: object = {}): Promise<Fields> {
-    return verb
-      ? this.call('POST', `admin/mirror/${verb}`, request)
-      : this.call('GET', 'admin/mirror');
+    if (verb === undefined) return this.call('GET', 'admin/mirror');
+    // A switch waits for several polls, and gives up on indexes and sinks after half of its timeout.
+    const query = verb === 'promote' ? '?timeout=60s' : '';
+    return this.call('POST', `admin/mirror/${verb}${query}`, request);
+  }
+
+  /** A planned switch that soon gives up on an obstacle. It is repeated if the primary misses that short timeout. */
+  async trySwitch(): Promise<Fields> {
+    let answer: Fields = {};
+    await until(async () => {
+      answer = await this.call('POST', 'admin/mirror/promote?timeout=1s', {});
+      return !/^Nothing was changed.*no answer within/.test(String(answer['detail']));
+    });
+    return answer;
   }
 
   /** The status of `/readyz`, and what its check `mirror` says. */

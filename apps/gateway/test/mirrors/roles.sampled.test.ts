@@ -91,7 +91,7 @@ test('a standby gets keys, settings and definitions, and takes over without loss
     quotas: [{ namespace: 'shop', keys: 1 }],
   });
   expect(await primary.revision()).toBeGreaterThan((await standby.revision()) + 2 ** 43);
-}, 60_000);
+});
 
 longTest()(
   'after a forced promotion both sides name the first lost revision, and keep what they have',

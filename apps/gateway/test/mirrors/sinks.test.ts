@@ -16,7 +16,7 @@ async function withSink() {
 
 test('a switch is refused while a sink has a backlog, and then the sink continues in the new region', async () => {
   const { east, west, receiver } = await withSink();
-  expect(await west.call('POST', 'admin/mirror/promote?timeout=1s', {})).toMatchObject({
+  expect(await west.trySwitch()).toMatchObject({
     code: 'CONDITION_FAILED',
     detail: expect.stringMatching(/sink out has a backlog.*--skip-sinks/),
   });
