@@ -9,7 +9,8 @@ const User = z.object({ name: z.string(), nick: z.string().optional() });
 export function testCollections(store: Store): void {
   let kv: KvClient;
   beforeEach(() => {
-    kv = new KvClient(store.endpoints, { namespace: 'collections' });
+    // The first use of a schema starts a thread, which takes seconds on a busy machine.
+    kv = new KvClient(store.endpoints, { namespace: 'collections', timeout: '60s' });
   });
   afterEach(async () => {
     await kv.deleteRange({ start: '\0' });

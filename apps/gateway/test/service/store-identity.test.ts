@@ -42,12 +42,16 @@ async function hasKey(harness: GatewayHarness, key: string): Promise<boolean> {
   return (await harness.request(`/api/v1/keys/${key}`)).status === 200;
 }
 
+/** Ignores the time limit of the client's survey, after which a gateway would count as down. */
+const fetchWholeSurvey: Fetch = (url, request) =>
+  fetch(url, url.endsWith('/livez') ? { ...request, signal: null } : request);
+
 /** Fails as a closed port does for the gateways in `down`. */
 function fetchWithout(down: ReadonlySet<GatewayHarness>): Fetch {
   return (url, request) =>
     [...down].some((each) => url.startsWith(`${urlOf(each)}/`))
       ? Promise.reject(Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }))
-      : fetch(url, request);
+      : fetchWholeSurvey(url, request);
 }
 
 describe('a gateway', () => {
@@ -108,7 +112,7 @@ describe('a client with several endpoints', () => {
   test('sends nothing to unrelated stores, whichever is first', async () => {
     const gateways = await Promise.all([B, A, A].map(gatewayOf));
     for (const order of [gateways, gateways.toReversed()]) {
-      await using kv = new KvClient(order.map(urlOf));
+      await using kv = new KvClient(order.map(urlOf), { fetch: fetchWholeSurvey });
       const refusal = {
         code: 'WRONG_STORE',
         retryable: false,
@@ -161,7 +165,7 @@ describe('a client with several endpoints', () => {
 
   test('watches only its own store', async () => {
     const [wiped, intact] = [await gatewayOf(A), await gatewayOf(A)];
-    await using kv = new KvClient([intact, wiped].map(urlOf));
+    await using kv = new KvClient([intact, wiped].map(urlOf), { fetch: fetchWholeSurvey });
     await kv.put('k', 'v');
     // The watch begins at the endpoint that has not been used yet.
     serve(wiped, B);
