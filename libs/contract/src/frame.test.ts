@@ -46,7 +46,7 @@ describe('frames', () => {
     const receiver = codec('gateway', { localTag });
     const bytes = codec('storage', { localTag }).seal(FrameKind.outcomes, term(1), secret);
     expect(receiver.open(bytes, FrameKind.outcomes)).toBeDefined();
-    receiver.open(bytes.with(-1, bytes.at(-1)! ^ 1), FrameKind.outcomes);
+    receiver.open(bytes.with(bytes.length - 1, bytes.at(-1)! ^ 1), FrameKind.outcomes);
     receiver.open(bytes.with(1, FrameKind.live), FrameKind.live);
     expect([...receiver.refused.keys()]).toEqual([FrameRefusal.mac, FrameRefusal.role]);
   });
