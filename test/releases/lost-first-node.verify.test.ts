@@ -18,8 +18,15 @@ test('the first node serves no second store while another member runs, and advis
   });
   const untilVoters = (machine: Machine, names: string): Promise<void> =>
     eventually(`${names} vote`, async () => (await machine.voters()).join() === names, SETTLE_MS);
-  for (const machine of machines) machine.start(commandOf(machine), releasedPackage('2176e1d4'));
-  await untilVoters(first, 'node-1,node-2,node-3');
+  // One at a time: a node gives up joining if the first one takes long to start.
+  for (const machine of machines) {
+    machine.start(commandOf(machine), releasedPackage('2176e1d4'));
+    await eventually(
+      () => `machine ${machine.number} votes: ${machine.output}`,
+      async () => (await machine.voters()).length === machine.number,
+      SETTLE_MS,
+    );
+  }
   await eventually('a key is written', async () => {
     return (await first.ask('PUT', 'keys/kept', { by: 'the release' })).status < 300;
   });
@@ -28,7 +35,13 @@ test('the first node serves no second store while another member runs, and advis
     machine.start(commandOf(machine));
     await untilVoters(machine, 'node-1,node-2,node-3');
   }
-  const { findings } = JSON.parse((await first.ask('GET', 'admin/advice')).text) as {
+  let advice = '';
+  await eventually('every member has answered', async () => {
+    const { status, text } = await first.ask('GET', 'admin/advice');
+    advice = text;
+    return status === 200 && !text.includes('does not answer');
+  });
+  const { findings } = JSON.parse(advice) as {
     readonly findings: readonly { readonly rule: string }[];
   };
   expect(findings.filter(({ rule }) => rule === 'second-store')).toMatchObject([
@@ -49,5 +62,6 @@ test('the first node serves no second store while another member runs, and advis
   await untilVoters(third, 'node-1,node-2,node-3');
   first.start({ app: 'standalone', env: rejoin });
   await untilVoters(first, 'node-2,node-3,node-4');
+  await eventually('it is ready', () => first.answers('readyz'));
   expect((await first.ask('GET', 'keys/kept')).text).toBe('{"by":"the release"}');
 });

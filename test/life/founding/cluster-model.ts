@@ -78,7 +78,6 @@ export class ClusterModel {
     await eventually('three nodes vote', isComplete, SETTLE_MS);
     for (const place of this.places) await this.learnName(place);
     this.#storeId = await first.storeId();
-    expect(this.#storeId).toBeDefined();
   }
 
   async learnName(place: Place): Promise<void> {
@@ -150,12 +149,7 @@ export class ClusterModel {
     if (mustSucceed)
       await eventually(() => `machine ${machine.number} writes: ${answer.text}`, put);
     else if (!(await put())) return;
-    let storeId: string | undefined;
-    await eventually(
-      'it names its store',
-      async () => (storeId = await machine.storeId()) !== undefined,
-    );
-    if (storeId === this.#storeId) {
+    if ((await machine.storeId()) === this.#storeId) {
       this.#written.set(key, (JSON.parse(answer.text) as { revision: number }).revision);
       return;
     }

@@ -1,6 +1,7 @@
 /** One machine of a cluster: fixed addresses, a data directory that can be lost and put back, and at most one process. */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
 import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import { ServiceProcess } from '../../support/service-process.ts';
 
@@ -87,10 +88,16 @@ export class Machine {
     return (await request(`${this.url}/${probe}`)).status === 200;
   }
 
-  /** Undefined if it does not say which store it serves. */
-  async storeId(): Promise<string | undefined> {
-    const { status, text } = await this.ask('GET', 'admin/status');
-    return status === 200 ? (JSON.parse(text) as { cluster_id?: string }).cluster_id : undefined;
+  /** Waits until it names its store. The status has no id if no member has answered in time. */
+  async storeId(): Promise<string> {
+    let id = '';
+    await eventually(`machine ${this.number} names its store`, async () => {
+      const { status, text } = await this.ask('GET', 'admin/status');
+      if (status === 200)
+        id = (JSON.parse(text) as { cluster_id?: string | null }).cluster_id ?? '';
+      return id !== '';
+    });
+    return id;
   }
 
   async hasAlarm(): Promise<boolean> {
