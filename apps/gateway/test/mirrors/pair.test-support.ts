@@ -91,6 +91,21 @@ export class Region {
     this.proxy.cut();
   }
 
+  /** Resolves when its follower is about to ask for a page, with the function that lets it go on. */
+  holdNextPage(): Promise<() => void> {
+    const { peer } = this.#link;
+    const call = peer.call.bind(peer);
+    return new Promise((onHeld) => {
+      peer.call = async (method, path, ...rest) => {
+        if (path === '/mirror/page') {
+          peer.call = call;
+          await new Promise<void>((release) => onHeld(release));
+        }
+        return call(method, path, ...rest);
+      };
+    });
+  }
+
   /** What was in its memory is lost. */
   async restartFollower(): Promise<void> {
     await this.#follower.stop();

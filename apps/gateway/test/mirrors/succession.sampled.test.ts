@@ -15,7 +15,7 @@ async function whileCut(regions: readonly Region[], work: () => Promise<unknown>
 test('a region that returns after a switch yields to the one that was promoted in its absence', async () => {
   const [east, west] = await pair();
   west.cutOff();
-  await west.mirror('promote');
+  expect(await west.mirror('promote')).toMatchObject({ role: 'primary' });
   const { revision } = await west.call('PUT', 'keys/of-west', 'v');
   await whileCut([east, west], () => east.mirror('promote', FORCE));
   await west.shows('role', /demoted/);
@@ -49,6 +49,19 @@ longTest()(
     for (const region of [east, west]) await region.shows('detail', /primary too/);
   },
 );
+
+test('a page that arrives after a promotion does not count as known to it', async () => {
+  const [east, west] = await pair();
+  const releasePage = await west.holdNextPage();
+  west.cutOff();
+  await west.mirror('promote', FORCE);
+  await east.mirror('demote');
+  await east.mirror('promote', FORCE);
+  releasePage();
+  await west.shows('detail', /primary too/);
+  west.proxy.heal();
+  await east.shows('detail', /primary too/);
+});
 
 test('a restored primary and its promoted standby both raise the alarm', async () => {
   const [east, west] = await pair();

@@ -7,6 +7,8 @@
  *      late or of unknown outcome ends the turn, and nothing is applied twice or out of order.
  *   2. Two pages at most are in memory.
  *   3. The fingerprint of a page is stored before the page is applied, so it covers the cursor at any promotion.
+ *   4. Nothing is stored of a page that arrives after a promotion. The stored turn of the source says what that
+ *      promotion knew, and decides which of two primaries yields (`succession.ts`).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -28,7 +30,15 @@ import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';
 import { END, parsePosition, positionText, START, storedPosition } from './position.ts';
-import { ask, type MirrorClient, NOTHING, ORIGIN, sharedDefinitions, TIMEOUT_MS } from './store.ts';
+import {
+  ask,
+  type MirrorClient,
+  NOTHING,
+  ORIGIN,
+  refuse,
+  sharedDefinitions,
+  TIMEOUT_MS,
+} from './store.ts';
 
 export interface TurnParts {
   readonly client: MirrorClient;
@@ -137,6 +147,8 @@ export class Turn {
     const fingerprint = this.#fingerprint;
     if (turn === undefined) return;
     if (turn === this.#known?.turn && fingerprint === this.#known.fingerprint) return;
+    const present = await ask(this.#parts.client, { kind: 'mirror' });
+    if (present.turn !== this.#state.turn) refuse('The turn of this gateway has ended.');
     this.#known = { cluster, lineage, turn, fingerprint };
     await rememberPeer(this.#parts.client, this.#state, this.#known);
   }
