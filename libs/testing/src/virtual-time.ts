@@ -25,8 +25,9 @@ export class VirtualTime implements Clock, Timers {
     return this.nowMs;
   }
 
+  /** Whole milliseconds, as a real wall clock gives them. A timer may be due between two. */
   wallMs(): number {
-    return this.nowMs;
+    return Math.floor(this.nowMs);
   }
 
   after(delayMs: number, callback: () => void): Timer {
