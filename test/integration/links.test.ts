@@ -8,6 +8,8 @@ import { put } from '../support/requests.ts';
 
 const HOST = '127.0.0.1';
 const OPERATIONS = { data: ConsensusOperation.raft, control: ConsensusOperation.vote };
+/** An election timeout that outlasts the stalls of a busy machine, and ends before a link is given up after 2 s. */
+const CONFIG = { electionTicks: 10 };
 
 let cluster: LocalCluster;
 const listeners: LinkListener[] = [];
@@ -53,7 +55,7 @@ async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
 
 beforeEach(() => {
   lost = 0;
-  cluster = new LocalCluster({ members: 3, openStores: lastingStores(), lanesOf });
+  cluster = new LocalCluster({ members: 3, openStores: lastingStores(), lanesOf, config: CONFIG });
 });
 afterEach(async () => {
   await cluster.stopAll();
