@@ -259,3 +259,18 @@ test('an entry that was slow without a read from the disk has nothing read ahead
     reads: 3,
   });
 });
+
+test('reading ahead ends after a thousand commands that needed no file', async () => {
+  const session = 1_024;
+  const puts = Array.from({ length: 50 }, (_, i) => putOf(`key-${i}`));
+  const entries = Array.from({ length: 30 }, (_, i) => [batchOf(session, i + 1, puts)]);
+  committed = logOf([[batchOf(0, 1, [{ kind: 'register-session', ttlMs: 10_000 }])], ...entries]);
+  store.entryMs = 0;
+  store.readMs = 1;
+  store.cache = new Set();
+  const newest = jest.spyOn(store, 'newest');
+  publish(committed);
+  await appliedPerTurn();
+  expect(store.applied.index).toBe(committed.length);
+  expect(newest.mock.calls.length - entries.length * puts.length).toBe(1_000);
+});

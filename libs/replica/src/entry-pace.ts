@@ -18,7 +18,10 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 /** An entry was slow if it took so long, and so long for each of its commands. */
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
-/** So many entries after a slow one are read ahead. Reading what is in a cache costs them a tenth more. */
+/**
+ * So many entries after a slow one are read ahead. Reading what is in a cache costs them up to a quarter more, so an entry
+ * that needed no file counts once for each of its commands.
+ */
 const READ_AHEAD_ENTRIES = 1_000;
 
 /** With fewer of them, the first slow entry is applied as it is: it takes a few hundredths of a second. */
@@ -40,6 +43,8 @@ export class EntryPace {
   readonly #turn: TurnTime;
   /** How many entries more are read ahead. */
   #toReadAhead = 0;
+  /** `fileReads` of the store after the previous entry. */
+  #earlierFileReads = 0;
   /** The entry that is being read ahead, named by its chain, and its keys that were not read yet. */
   #reading: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
@@ -74,9 +79,14 @@ export class EntryPace {
       const { fileReads } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
-      if (isSlow(tookMs, applied) && this.#hasReadFiles(fileReads))
+      if (isSlow(tookMs, applied) && this.#hasReadFiles(fileReads)) {
         this.#toReadAhead = READ_AHEAD_ENTRIES;
-      else if (this.#toReadAhead > 0) this.#toReadAhead -= 1;
+      } else if (this.#toReadAhead > 0) {
+        const wasCached = !this.#hasReadFiles(this.#earlierFileReads);
+        const weight = wasCached ? Math.max(1, commandsOf(applied)) : 1;
+        this.#toReadAhead = Math.max(0, this.#toReadAhead - weight);
+      }
+      this.#earlierFileReads = this.#store.fileReads;
       return applied;
     });
   }
@@ -127,10 +137,12 @@ export class EntryPace {
   }
 }
 
-function isSlow(tookMs: number, { batches }: Applied): boolean {
-  if (tookMs < SLOW_ENTRY_MS) return false;
-  const commands = batches.reduce((sum, batch) => sum + batch.commands.length, 0);
-  return tookMs >= commands * SLOW_COMMAND_MS;
+function isSlow(tookMs: number, applied: Applied): boolean {
+  return tookMs >= SLOW_ENTRY_MS && tookMs >= commandsOf(applied) * SLOW_COMMAND_MS;
+}
+
+function commandsOf({ batches }: Applied): number {
+  return batches.reduce((sum, batch) => sum + batch.commands.length, 0);
 }
 
 function keysOf({ batches }: EntryContent): UserKey[] {
