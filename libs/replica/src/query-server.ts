@@ -15,6 +15,7 @@ import {
 } from '@kvstore/contract';
 import { ByteWriter, type Clock, type Timers } from '@kvstore/std';
 import { AnswerQueue } from './answer-queue.ts';
+import type { Readers } from './readers.ts';
 import { isReached, type Served, whenReached } from './served.ts';
 import { SLICE_MS } from './turn-time.ts';
 import type { Awaited, Waiters } from './waiters.ts';
@@ -23,6 +24,7 @@ export interface QueryServerOptions {
   readonly frames: FrameCodec;
   readonly waiters: Waiters;
   readonly served: Served;
+  readonly readers: Pick<Readers, 'read'>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -51,12 +53,13 @@ export class QueryServer {
   }
 
   onQuery(message: BusMessage): void {
-    const { frames, waiters, served, clock } = this.#options;
+    const { frames, waiters, served, readers, clock } = this.#options;
     const request = frames.receive(message.payload, FrameKind.query, decodeQueryRequest)?.body;
     if (request === undefined) return;
     const { minIndex, minRevision, waitMs } = request;
     const deadlineMs = clock.monotonicMs() + waitMs;
     const awaited = { index: minIndex, revision: minRevision };
+    readers.read(awaited);
     whenReached(served, waiters, awaited, waitMs, (status) => {
       if (status === ReadStatus.served) this.#enqueue({ message, request, awaited, deadlineMs });
       else this.#refuse(message, status);

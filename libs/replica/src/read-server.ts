@@ -38,6 +38,7 @@ export class ReadServer {
   readonly #frames: FrameCodec;
   readonly #waiters: Waiters;
   readonly #served: Served;
+  readonly #readers: QueryServerOptions['readers'];
   readonly #queries: QueryServer;
   readonly #clock: Clock;
   readonly #queue: AnswerQueue;
@@ -47,6 +48,7 @@ export class ReadServer {
     this.#frames = options.frames;
     this.#waiters = options.waiters;
     this.#served = options.served;
+    this.#readers = options.readers;
     this.#queries = new QueryServer(options);
     this.#clock = options.clock;
     this.#queue = new AnswerQueue(options.clock, options.timers);
@@ -65,6 +67,7 @@ export class ReadServer {
     const batch = this.#frames.unwrap(message.payload, READ)?.body;
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
+    this.#readers.read(awaited);
     whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
       else if (this.#queue.isFree) this.#queue.now((ms) => this.#answerRead(message, batch, ms));

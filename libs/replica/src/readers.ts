@@ -1,28 +1,40 @@
 /**
- * Tells the leader that this storage serves reads or watches, so that it gets each entry promptly. Without readers it gets
- * entries in larger groups (`LiveLane` of `sequencer`).
+ * Tells the leader that this storage has readers, so that it gets each entry promptly. Without readers it gets entries in
+ * larger groups (`LiveLane` of `sequencer`), and a write wakes fewer threads.
  *
- * Invariant: the first read after a pause is reported at once, and so are recent reads to a new leader.
+ * Readers are watches, session reads, and frequent eventual reads. Rare eventual reads do not count, because each request
+ * for the status makes one. Neither do linearizable reads: the leader sends their entries when it grants their index.
+ *
+ * Invariant: the first reader after a pause is reported at once, and so are recent readers to a new leader.
  */
 import type { Clock, NodeId } from '@kvstore/std';
+import type { Awaited } from './waiters.ts';
 
 const REPORT_MS = 1_000;
+/** Eventual reads are frequent from this number of requests in `REPORT_MS` on. */
+export const FREQUENT_READS = 20;
 
 export class Readers {
   readonly #clock: Clock;
   readonly #report: (leader: NodeId) => void;
   #leader: NodeId | undefined;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
+  #eventualReads = 0;
+  #countedSinceMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, report: (leader: NodeId) => void) {
     this.#clock = clock;
     this.#report = report;
   }
 
-  /** Called for each request. */
-  read(): void {
+  /** Called for each request, with the state that it waits for. */
+  read(awaited: Awaited): void {
+    const isLinearizable = awaited.index > 0;
+    if (isLinearizable) return;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#reportedAtMs < REPORT_MS) return;
+    const isEventual = awaited.revision === 0;
+    if (isEventual && this.#countEventual(nowMs) < FREQUENT_READS) return;
     this.#reportedAtMs = nowMs;
     if (this.#leader !== undefined) this.#report(this.#leader);
   }
@@ -32,5 +44,15 @@ export class Readers {
     if (leader === this.#leader) return;
     this.#leader = leader;
     if (this.#clock.monotonicMs() - this.#reportedAtMs < 2 * REPORT_MS) this.#report(leader);
+  }
+
+  /** Returns the number of eventual reads in the current period. */
+  #countEventual(nowMs: number): number {
+    if (nowMs - this.#countedSinceMs >= REPORT_MS) {
+      this.#countedSinceMs = nowMs;
+      this.#eventualReads = 0;
+    }
+    this.#eventualReads += 1;
+    return this.#eventualReads;
   }
 }

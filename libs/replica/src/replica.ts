@@ -154,6 +154,7 @@ export class Replica {
       frames: this.#frames,
       waiters: this.#waiters,
       served: this.#served,
+      readers: this.#readers,
       clock,
       timers,
     });
@@ -221,10 +222,7 @@ export class Replica {
       data.subscribe(this.#subjects.live, (m) => this.#onLive(m)),
       control.subscribe(this.#subjects.mark, (m) => this.#onMark(m)),
       control.subscribe(this.#subjects.beacon, (m) => this.#onBeacon(m)),
-      data.subscribe(own(StorageOperation.read), (m) => {
-        this.#readers.read();
-        this.#reads.onRead(m);
-      }),
+      data.subscribe(own(StorageOperation.read), (m) => this.#reads.onRead(m)),
       data.subscribe(own(StorageOperation.outcomes), (m) => this.#reads.onOutcomesQuery(m)),
       data.subscribe(own(StorageOperation.snapshot), (m) => this.#onStorageRequest(m)),
     );

@@ -84,7 +84,7 @@ export class LiveLane {
     if (process !== this.#options.gateway) this.flush();
   }
 
-  /** The storage of `node` serves reads or watches. */
+  /** The storage of `node` has reported readers. */
   hasReaders(node: string): void {
     if (node === this.#options.node) return;
     this.#readUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
