@@ -37,7 +37,7 @@ await runMain(async () => {
   const start = await threadStart(given);
   const { config, log, shutdown } = start;
   // Why never as if memory were short: those collections would pause the heartbeats.
-  limitGarbage({ garbageBytes: start.memory.garbageBytes, isShort: false });
+  limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
   const servers: PortServer[] = [];
   const onStatus = (): void => {
     for (const each of servers) each.publishStatus();

@@ -5,7 +5,7 @@ import { checkAfterScavenge } from './forced-gc.ts';
 const LIMIT = 26;
 
 /** Collections after two scavenges: the first leaves 21, the second this much at its end and then later. */
-function collections(atEnd: number, later: number, isShort = false): number {
+function collections(atEnd: number, later: number, isNearLimit = () => false): number {
   const time = new VirtualTime();
   let held = 21;
   let count = 0;
@@ -15,7 +15,7 @@ function collections(atEnd: number, later: number, isShort = false): number {
     heldBytes: () => held,
     collect: () => void count++,
   };
-  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, isShort), collector, isShort);
+  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, isNearLimit), collector, isNearLimit);
   onScavenge();
   held = atEnd;
   onScavenge();
@@ -33,8 +33,8 @@ test('those that stay force one', () => {
   expect(collections(51, 50)).toBe(1);
 });
 
-test('where memory is short, the first look decides', () => {
-  expect(collections(51, 27, true)).toBe(1);
+test('near the memory limit, the first check decides', () => {
+  expect(collections(51, 27, () => true)).toBe(1);
 });
 
 test('collections do not overlap, and the last one is followed by exactly one more', async () => {
@@ -47,7 +47,7 @@ test('collections do not overlap, and the last one is followed by exactly one mo
     held = 0;
   };
   const collector = { clock: time, timers: time, heldBytes: () => held, collect };
-  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, false), collector, false);
+  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, () => false), collector, () => false);
   for (let nowMs = 0; nowMs < 20_000; nowMs += 10) {
     time.goTo(nowMs);
     await new Promise(setImmediate);

@@ -3,7 +3,7 @@
  *
  * Buffers that a scavenge found dead are freed by another thread, so they still count as held when
  * it ends, and may alone reach the limit. So the size is checked again a moment later, unless
- * memory is short.
+ * the process is near its memory limit.
  *
  * The last collection of a series is followed by one more. What was in use then, such as a memtable
  * during its flush, would otherwise stay until the next load.
@@ -25,7 +25,7 @@ export interface Collector {
 export function checkAfterScavenge(
   monitor: GcMonitor,
   { clock, timers, heldBytes, collect }: Collector,
-  isShort: boolean,
+  isNearLimit: () => boolean,
 ): () => void {
   let isBusy = false;
   let followUp: Timer | undefined;
@@ -50,7 +50,7 @@ export function checkAfterScavenge(
   };
   return () => {
     if (isBusy || !isDue()) return;
-    if (isShort) start();
+    if (isNearLimit()) start();
     else {
       isBusy = true;
       timers.after(FREED_MS, checkAgain);

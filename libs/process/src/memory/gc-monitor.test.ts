@@ -5,8 +5,8 @@ const COLLECTION_MS = 30;
 const RUN_MS = 60_000;
 
 /** The share of the time that collections take, when garbage comes at this rate. */
-function shareAt(bytesPerMs: number, isShort: boolean): { share: number; mostBytes: number } {
-  const monitor = new GcMonitor(GROWTH_BYTES, isShort);
+function shareAt(bytesPerMs: number, isNearLimit: boolean): { share: number; mostBytes: number } {
+  const monitor = new GcMonitor(GROWTH_BYTES, () => isNearLimit);
   let [heldBytes, mostBytes, collectingMs] = [0, 0, 0];
   for (let nowMs = 0; nowMs < RUN_MS; nowMs++) {
     mostBytes = Math.max(mostBytes, heldBytes);
@@ -28,11 +28,21 @@ test('garbage that comes quickly takes a tenth of the time', () => {
   expect(shareAt(1, false).share).toBeCloseTo(1 / 10, 2);
 });
 
-test('where memory is short, the limit holds whatever it costs', () => {
+test('near the memory limit, garbage is collected whatever it costs', () => {
   expect(shareAt(1, true).mostBytes).toBe(GROWTH_BYTES);
 });
 
+test('the cooldown ends when the process gets near its memory limit', () => {
+  let isNearLimit = false;
+  const monitor = new GcMonitor(GROWTH_BYTES, () => isNearLimit);
+  monitor.collected(0, COLLECTION_MS);
+  monitor.isDue(0, COLLECTION_MS);
+  expect(monitor.isDue(GROWTH_BYTES, COLLECTION_MS)).toBe(false);
+  isNearLimit = true;
+  expect(monitor.isDue(GROWTH_BYTES, COLLECTION_MS)).toBe(true);
+});
+
 test('what is held for good is no garbage', () => {
-  const monitor = new GcMonitor(GROWTH_BYTES, false);
+  const monitor = new GcMonitor(GROWTH_BYTES, () => false);
   expect([monitor.isDue(10_000, 0), monitor.isDue(10_099, 1)]).toEqual([false, false]);
 });

@@ -5,7 +5,7 @@
  * one would be due several times a second. If there is enough memory, V8's own collections then take
  * over, which tolerate more garbage.
  *
- * Invariant: unless memory is short, these collections run at most a tenth of the time.
+ * Invariant: unless the process is near its memory limit, these collections run at most a tenth of the time.
  */
 
 /** The cooldown after a collection, as a multiple of its duration. */
@@ -13,23 +13,24 @@ const COOLDOWN_FACTOR = 9;
 
 export class GcMonitor {
   readonly #growthBytes: number;
-  readonly #cooldownFactor: number;
+  readonly #isNearLimit: () => boolean;
   #leastBytes = Number.POSITIVE_INFINITY;
   #cooldownUntilMs = Number.NEGATIVE_INFINITY;
 
   /** `growthBytes`: allowed growth above the minimum held since the last collection. */
-  constructor(growthBytes: number, isShort: boolean) {
+  constructor(growthBytes: number, isNearLimit: () => boolean) {
     this.#growthBytes = growthBytes;
-    this.#cooldownFactor = isShort ? 0 : COOLDOWN_FACTOR;
+    this.#isNearLimit = isNearLimit;
   }
 
   isDue(heldBytes: number, nowMs: number): boolean {
     this.#leastBytes = Math.min(this.#leastBytes, heldBytes);
-    return heldBytes >= this.#leastBytes + this.#growthBytes && nowMs >= this.#cooldownUntilMs;
+    if (heldBytes < this.#leastBytes + this.#growthBytes) return false;
+    return nowMs >= this.#cooldownUntilMs || this.#isNearLimit();
   }
 
   collected(beganMs: number, endedMs: number): void {
     this.#leastBytes = Number.POSITIVE_INFINITY;
-    this.#cooldownUntilMs = endedMs + (endedMs - beganMs) * this.#cooldownFactor;
+    this.#cooldownUntilMs = endedMs + (endedMs - beganMs) * COOLDOWN_FACTOR;
   }
 }

@@ -21,7 +21,7 @@ import { GcMonitor } from './gc-monitor.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
-type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'isShort'>;
+type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 
 /** Percent of the headroom between the last collection and the limit. */
 const SOFT_TRIGGER = 80;
@@ -61,17 +61,19 @@ export function tuneHeaps(budget: GarbageBudget): void {
 
 /**
  * Keeps the old garbage of this thread at about half of `garbageBytes`: every scavenge checks how
- * much has accumulated since the last full GC. Nothing wakes an idle thread. Unless memory `isShort`,
+ * much has accumulated since the last full GC. Nothing wakes an idle thread. Up to `pauseAboveBytes`,
  * the collections are concurrent and `GcMonitor` limits their time, so a burst leaves more garbage
  * for a while.
  */
-export function limitGarbage({ garbageBytes, isShort }: GarbageBudget): void {
-  const monitor = new GcMonitor(garbageBytes / 2, isShort);
+export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): void {
+  const isNearLimit = (): boolean =>
+    pauseAboveBytes !== undefined && residentBytes() > pauseAboveBytes;
+  const monitor = new GcMonitor(garbageBytes / 2, isNearLimit);
   let isMarking = false;
   const collectUnlessMarking = () => (isMarking ? undefined : collectConcurrently());
-  const collect = isShort ? collectNow : collectUnlessMarking;
+  const collect = () => (isNearLimit() ? collectNow() : collectUnlessMarking());
   const collector = { clock: systemClock, timers: systemTimers, heldBytes, collect };
-  const check = checkAfterScavenge(monitor, collector, isShort);
+  const check = checkAfterScavenge(monitor, collector, isNearLimit);
   afterEachGc((kind) => {
     if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true;
     else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) isMarking = false;
@@ -91,6 +93,15 @@ function heldBytes(): number {
   // Why: V8 accounts for freed memory when the next buffer is allocated.
   Buffer.allocUnsafeSlow(BUFFER_BYTES);
   return getHeapStatistics().external_memory + space('old_space').space_used_size;
+}
+
+/** Reading it needs a file descriptor. Without one, the process counts as being at its limit. */
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
 }
 
 function space(name: string): HeapSpaceInfo {

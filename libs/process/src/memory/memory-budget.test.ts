@@ -55,6 +55,12 @@ test('a gateway alone collects as V8 likes, where there is memory', () => {
   });
 });
 
+test('a process pauses for collections only near a small limit', () => {
+  expect(budget(256).pauseAboveBytes).toBe(0);
+  expect(budget(1024).pauseAboveBytes).toBeCloseTo(712.8 * MIB);
+  expect(budget(2048).pauseAboveBytes).toBeUndefined();
+});
+
 test.each([192, 256, 384, 512, 768, 1024, 2048])(
   'in %i MiB, what a node may hold fits beside what it needs',
   (mib) => {
@@ -71,6 +77,7 @@ test('no size falls when there is more memory', () => {
       memtableLogBytes: 0,
       garbageBytes: 0,
       isShort: 0,
+      pauseAboveBytes: 0,
       warning: 0,
       cacheSizedBy: 0,
     }),

@@ -52,6 +52,8 @@ export interface MemoryBudget extends MemorySettings {
   readonly garbageBytes: number;
   /** Whether the allocator must be told to give memory back. */
   readonly isShort: boolean;
+  /** Above this resident size, the main thread pauses to collect garbage. Only if memory `isShort`. */
+  readonly pauseAboveBytes: number | undefined;
   /** Set if the limit is too low. */
   readonly warning: string | undefined;
 }
@@ -89,6 +91,8 @@ const KERNEL_SHARE = 0.05;
 /** The garbage that V8 tolerates by default. Memory is short if that is more than `GARBAGE_SHARE`. */
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
+/** Room for what the main thread and the consensus thread can each add before a concurrent collection ends. */
+const PAUSE_MARGIN_BYTES = 2 * RELAXED_GARBAGE_BYTES;
 /** Whatever the limit. Without this cap, a node under full write load needs 100 to 200 MB more. */
 const GARBAGE_BYTES_MAX = 52 * MIB;
 const GARBAGE_BYTES_MIN = 16 * MIB;
@@ -151,9 +155,11 @@ function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget
 function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set } = options;
   const garbageBytes = within(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
+  const isShort = limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES;
+  const usableBytes = limitBytes * (1 - KERNEL_SHARE);
   const needBytes = needOf(options) + garbageBytes;
   const setBytes = bytesOf(set);
-  const spareBytes = limitBytes * (1 - KERNEL_SHARE) - needBytes;
+  const spareBytes = usableBytes - needBytes;
   const shares = shareOut(spareBytes - setBytes, openShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { requests, proposals } = shares;
@@ -177,7 +183,8 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     sentBytes: within(PASSING_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
     proposalBytes: within(PASSING_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
-    isShort: limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES,
+    isShort,
+    pauseAboveBytes: isShort ? Math.max(0, usableBytes - PAUSE_MARGIN_BYTES) : undefined,
     warning: spareBytes < setBytes ? warningOf(limitBytes, needBytes, setBytes) : undefined,
   };
 }
