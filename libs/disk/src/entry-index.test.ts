@@ -35,15 +35,18 @@ test('there is a place at every segment and every so many bytes', () => {
   expect(index.locate(logIndex(1))).toEqual({
     place: { index: 1, segment: first, offset: 4096 },
     until: 4,
+    bytesMax: 300,
   });
   expect(index.locate(logIndex(5)).place).toEqual({ index: 4, segment: first, offset: 4396 });
   expect(index.locate(logIndex(8))).toEqual({
     place: { index: 7, segment: first, offset: 4696 },
     until: 9,
+    bytesMax: Infinity,
   });
   expect(index.locate(logIndex(10))).toEqual({
     place: { index: 9, segment: second, offset: 4096 },
     until: 11,
+    bytesMax: Infinity,
   });
 });
 
@@ -59,6 +62,7 @@ test('an entry at or below the last index cuts the log off there and starts a ne
   expect(index.locate(logIndex(4))).toEqual({
     place: { index: 4, segment: first, offset: 4396 },
     until: 5,
+    bytesMax: Infinity,
   });
   expect(index.locate(logIndex(6)).place).toEqual({ index: 5, segment: second, offset: 4296 });
   expect(() => index.locate(logIndex(7))).toThrow('no such entry');

@@ -21,6 +21,15 @@ export interface Place {
   readonly offset: number;
 }
 
+/** The records from one place up to the next. */
+export interface Run {
+  readonly place: Place;
+  /** The index at which the next place begins. */
+  readonly until: number;
+  /** The records take at most this much. Infinity at the end of a segment. */
+  readonly bytesMax: number;
+}
+
 export class EntryIndex {
   readonly #spacingBytes: number;
   readonly #spans: TermSpans;
@@ -84,8 +93,8 @@ export class EntryIndex {
     this.#endOffset = offset + bytes;
   }
 
-  /** The last place at or before `index`, and the index at which the next place begins. */
-  locate(index: LogIndex): { readonly place: Place; readonly until: number } {
+  /** The run that has the entry at `index`. */
+  locate(index: LogIndex): Run {
     assert(index > this.#base.index && index <= this.#last.index, 'no such entry');
     let low = 0;
     let high = this.#places.length;
@@ -95,7 +104,12 @@ export class EntryIndex {
       else high = middle;
     }
     const place = this.#places[low] as Place;
-    return { place, until: this.#places[low + 1]?.index ?? this.#last.index + 1 };
+    const next = this.#places[low + 1];
+    return {
+      place,
+      until: next?.index ?? this.#last.index + 1,
+      bytesMax: next?.segment === place.segment ? next.offset - place.offset : Infinity,
+    };
   }
 
   /**

@@ -5,7 +5,7 @@
 import type { Disk, LogIndex } from '@kvstore/std';
 import type { Entry } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
-import type { EntryIndex, Place } from './entry-index.ts';
+import type { EntryIndex, Run } from './entry-index.ts';
 import type { LogRecord } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
 import { RecordWindow } from './record-window.ts';
@@ -28,8 +28,7 @@ export async function readEntries(
   const collected = new EntryCollector(from, maxBytes);
   const { cuts } = index;
   while (!collected.full && collected.next <= to && index.cuts === cuts) {
-    const { place, until } = index.locate(collected.next);
-    await readRun(disk, place, Math.min(until - 1, to), collected);
+    await readRun(disk, index.locate(collected.next), to, collected);
   }
   return collected;
 }
@@ -63,15 +62,16 @@ export class EntryCollector {
   }
 }
 
-/** Reads consecutive records of one file, from `place` up to index `last`. */
+/** Reads consecutive records of one file, at most up to index `to`. */
 async function readRun(
   disk: Disk,
-  place: Place,
-  last: number,
+  { place, until, bytesMax }: Run,
+  to: LogIndex,
   collected: EntryCollector,
 ): Promise<void> {
   const { segment } = place;
-  const chunk = Math.min(CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
+  const last = Math.min(until - 1, to);
+  const chunk = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
   const file = await disk.open(segment.path);
   try {
     const window = new RecordWindow(file, segment.fingerprint, chunk);

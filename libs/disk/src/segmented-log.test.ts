@@ -560,3 +560,25 @@ function expectSame(found: readonly Entry[], expected: readonly Entry[]): void {
   expect(found.map(({ chain }) => chain)).toEqual(expected.map(({ chain }) => chain));
   expect(found.every((entry, i) => equalBytes(entry.body, (expected[i] as Entry).body))).toBe(true);
 }
+
+test('a long read takes each record from the disk once', async () => {
+  const disk = new FaultyDisk(new MemoryDisk());
+  const timers = new ManualTimers();
+  const segmentBytes = 4 << 20;
+  const log = await openSegmentedLog({
+    disk,
+    directory: 'log',
+    label: 'c/g0',
+    timers,
+    segmentBytes,
+  });
+  await log.append(entriesOf(Array.from({ length: 2_000 }, () => 1_000)), none);
+  let readBytes = 0;
+  disk.setHook(({ kind, bytes }) => {
+    if (kind === 'read') readBytes += bytes;
+  });
+  expect(await log.read(logIndex(1), 1_000_000)).toHaveLength(1_001);
+  expect(readBytes).toBeGreaterThan(1_000_000);
+  expect(readBytes).toBeLessThan(1_200_000);
+  await log.close();
+});
