@@ -201,6 +201,7 @@ async function changeMembers(command: MemberCommand): Promise<void> {
       await control(dataDir, { kind: 'node-added', name });
     },
     removeNode: async (name) => (await control(dataDir, { kind: 'remove-node', name })).data,
+    gateways: async () => (await ask(dataDir, { kind: 'status' })).gateways,
     progress: (line) => process.stdout.write(`${line}\n`),
   };
   switch (command.kind) {

@@ -152,7 +152,7 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
   }
   const where = failed.map(([origin, { code }]) => `${origin} (${code})`).join(', ');
   return new CommandError(
-    `no server answers at ${where}: start one with \`kvstore start\`, or name yours with --endpoints or KVSTORE_ENDPOINTS`,
+    `no server answers at ${where}: name a running node with --endpoints or KVSTORE_ENDPOINTS; if you have none, run \`kvstore start\``,
     ExitCode.noServer,
     'UNAVAILABLE',
   );

@@ -44,6 +44,7 @@ class Cluster {
       ),
     nodeAdded: (name: string) => this.#note(`${name} votes`, undefined),
     removeNode: (name: string) => this.#note(`end ${name}`, undefined),
+    gateways: async () => [],
     progress: () => undefined,
   };
 
@@ -100,6 +101,16 @@ test('a member leaves before its processes end; what is no member only ends', as
   await removeMember(cluster.commands, 'node-2');
   await removeMember(cluster.commands, 'node-7');
   expect(cluster.done).toEqual(['remove node-2', 'end node-2', 'end node-7']);
+});
+
+test('the removal of a node with a gateway names the addresses that remain', async () => {
+  const lines: string[] = [];
+  const gateways = [1, 2, 3].map((n) => ({ node: `node-${n}`, http: `http://h:${n}` }));
+  const progress = (line: string): void => void lines.push(line);
+  await removeMember({ ...cluster.commands, gateways: async () => gateways, progress }, 'node-1');
+  expect(lines.at(-1)).toBe(
+    'http://h:1 no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: http://h:2,http://h:3',
+  );
 });
 
 test('a member leaves when the storages of the others have flushed; what does not pass ends the command', async () => {

@@ -12,6 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
 import { type AdminClient, type Member, type Members, Refused } from './admin-client.ts';
 import { CommandError } from '../command-error.ts';
+import type { GatewayEntry } from '../files/cluster-file.ts';
 
 export interface MemberCommands {
   readonly admin: AdminClient;
@@ -28,6 +29,7 @@ export interface MemberCommands {
    * data is.
    */
   removeNode(name: string): Promise<string | undefined>;
+  gateways(): Promise<readonly Pick<GatewayEntry, 'node' | 'http'>[]>;
   /** Prints a progress line. */
   readonly progress: (line: string) => void;
 }
@@ -62,8 +64,15 @@ export async function removeMember(commands: MemberCommands, node: string): Prom
     await retry(() => commands.admin.remove(node));
     commands.progress(`${node} is no member any more`);
   }
+  const gateways = await commands.gateways();
   const data = await commands.removeNode(node);
   commands.progress(`${node} has ended; ${data ?? 'its data is kept below removed/'}`);
+  const gone = gateways.find((each) => each.node === node);
+  if (gone === undefined) return;
+  const others = gateways.filter((each) => each !== gone).map(({ http }) => http);
+  commands.progress(
+    `${gone.http} no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: ${others.join(',')}`,
+  );
 }
 
 export async function replaceMember(commands: MemberCommands, node: string): Promise<void> {
