@@ -95,6 +95,7 @@ export function overview(): string {
   }
   lines.push(
     '',
+    'Commands ask http://127.0.0.1:8080. Name another server with --endpoints, and its token with --token-file.',
     'kvstore COMMAND --help lists its options or subcommands. kvstore --version prints the version.',
   );
   return `${lines.join('\n')}\n`;

@@ -68,7 +68,7 @@ export const clusterOptions = {
   join: optionalRow(
     'join',
     gatewayUrls,
-    'Running nodes, or gateways of their cluster, through which this node joins, comma-separated. With `wait_for_init` it names every node, and is the same on each. Later starts need it only when the other nodes have moved: it is then asked for their addresses. Only `kvstore start` joins a cluster with it.',
+    'HTTP addresses of the cluster to join, comma-separated: of its nodes or gateways. With `wait_for_init`, give every node the same list of all nodes. After the node has joined, it needs them only to find nodes that have moved. Only `kvstore start` joins a cluster with it.',
   ),
   replaceMember: optionalRow(
     'replace_member',

@@ -8,7 +8,12 @@ export const listenerOptions = {
     '127.0.0.1',
     'Address or name that all ports are bound to; `::` and `0.0.0.0` are all of this machine.',
   ),
-  httpPort: row('http_port', port, '8080', 'Port of the REST API; 0 takes a free one.'),
+  httpPort: row(
+    'http_port',
+    port,
+    '8080',
+    'Port of REST, GraphQL and the console; 0 takes a free one.',
+  ),
   corsOrigins: optionalRow(
     'cors_origins',
     origins,
