@@ -160,7 +160,7 @@ function logDecision(
     case 'needs-init':
       log.event('warn', 'waiting for kvstore init: no node has data', {
         remedy:
-          'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back',
+          'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back, or restore a backup (kvstore docs backups)',
       });
       return;
     case 'foreign':

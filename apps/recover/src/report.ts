@@ -47,6 +47,7 @@ export function foundText(options: RecoverOptions, found: Found): string {
   ];
   if (!isConfirmed) {
     lines.push(
+      'Earlier versions may be unable to open the new cluster. Do not recover a copy that is meant for a rollback.',
       'Nothing was changed. Make sure that the other nodes never come back, then make a new cluster of this data:',
       `  ${commandOf(options)} --yes`,
     );

@@ -153,7 +153,7 @@ class StoreWait {
     }
     if (join !== undefined || waitForInit === 'true') {
       const remedy =
-        'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back';
+        'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back, or restore a backup (kvstore docs backups)';
       return { cause: 'it waits for kvstore init', remedy };
     }
     return {

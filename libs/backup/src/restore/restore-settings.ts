@@ -55,7 +55,7 @@ export function accessWarnings(
   }
   if (users === 'none' && isProtected === false) {
     return [
-      `These keys are in a store without users, a token or a required client certificate: ${OPEN}. If they need protection, set auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
+      `These keys are in a store without users, a token or a required client certificate: ${OPEN}. If they need protection, start the nodes with auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
     ];
   }
   return [];
