@@ -45,19 +45,30 @@ const untilReady = (addresses: readonly string[]): Promise<void> =>
     90_000,
   );
 
+/** The first answer that is no outage. On a busy machine, another election can follow the first. */
+async function readAt(address: string): Promise<string> {
+  let text = '';
+  await eventually(`${address} serves a read`, async () => {
+    const answer = await fetch(url(address, KEY));
+    text = await answer.text();
+    return answer.status !== 503 && answer.status !== 504;
+  });
+  return text;
+}
+
 onLinux('three machines serve, and go on when one of them is gone', async () => {
   machines.kvstore('configure', ...machines.portFlags, ...NODES);
   await startAll();
   await untilReady(ADDRESSES);
   expect((await fetch(url(first, KEY), { method: 'PUT', body: 'hello' })).status).toBe(201);
-  expect(await (await fetch(url(third, KEY))).text()).toBe('hello');
+  expect(await readAt(third)).toBe('hello');
 
   await machines.kill(first);
   await eventually('a write on what is left', async () => {
     const put = await fetch(url(second, KEY), { method: 'PUT', body: 'still here' });
     return put.ok;
   });
-  expect(await (await fetch(url(third, KEY))).text()).toBe('still here');
+  expect(await readAt(third)).toBe('still here');
 
   // Only the third machine is left, for ever.
   await machines.kill();
@@ -72,7 +83,7 @@ onLinux('three machines serve, and go on when one of them is gone', async () => 
   await machines.startNats(third);
   machines.startServices(third);
   await untilReady([third]);
-  expect(await (await fetch(url(third, KEY))).text()).toBe('still here');
+  expect(await readAt(third)).toBe('still here');
 
   machines.kvstore('configure', `node-4=${second}`);
   await machines.stop(third, 'nats');
@@ -83,7 +94,7 @@ onLinux('three machines serve, and go on when one of them is gone', async () => 
   const member = ['member', 'add', 'node-4', '--endpoints', url(third, ''), '--timeout', '60s'];
   machines.kvstore(...member);
   await untilReady([second]);
-  expect(await (await fetch(url(second, KEY))).text()).toBe('still here');
+  expect(await readAt(second)).toBe('still here');
 });
 
 onLinux(
@@ -98,7 +109,7 @@ onLinux(
     await machines.stopAll();
     await startAll('nodes');
     await untilReady(ADDRESSES);
-    expect(await (await fetch(url(third, KEY))).text()).toBe('hello');
+    expect(await readAt(third)).toBe('hello');
     const logs = (): readonly string[] =>
       ADDRESSES.map((address) => readFileSync(machines.path(address, 'node.log'), 'utf8'));
     await eventually('a leader has links to both others', () =>
@@ -109,7 +120,7 @@ onLinux(
       const put = await fetch(url(second, KEY), { method: 'PUT', body: 'still here' });
       return put.ok;
     });
-    expect(await (await fetch(url(third, KEY))).text()).toBe('still here');
+    expect(await readAt(third)).toBe('still here');
   },
 );
 
