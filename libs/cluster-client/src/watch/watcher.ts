@@ -58,6 +58,8 @@ export class Watcher implements Watch, Listener {
 
   dismiss(): void {
     if (this.#state !== 'listening') return;
+    // Its client may have been told of the hub's progress already.
+    this.#delivered = this.delivered;
     this.#hasDoubts = true;
     this.#state = 'reading';
     this.#hub.resume(this);
