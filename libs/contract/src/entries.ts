@@ -2,7 +2,7 @@
  * Committed entries on their way to storages.
  *
  *   entry: u64 index · u64 term · u8 kind · u64 chain · u32+body
- *   live:  u64 cluster tag · entry · u16 routes × route [· u64 previous chain]     a route per batch, in order
+ *   live:  u64 cluster tag · entry · u16 routes × route     one per batch of the entry, in order
  *   pull:  u64 from · u32 max bytes              reply: u64 cluster tag · u64 first index · archived
  *   archived: u64 commit index · u16 entries × entry       the body of a message of KV_LOG, too
  *
@@ -53,8 +53,6 @@ export interface Live {
   readonly clusterTag: number;
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];
-  /** The chain that the entry is known to continue. Only for the storage of the sender's process: released ones refuse it. */
-  readonly previousChain?: Chain | undefined;
 }
 
 export const LIVE: BodyFormat<Live> = {
@@ -65,12 +63,11 @@ export const LIVE: BodyFormat<Live> = {
 
 export function encodeLive(live: Live): Uint8Array {
   const writer = ByteWriter.pooled(
-    16 + ENTRY_OVERHEAD_BYTES + live.entry.body.length + 2 + live.routes.length * 98,
+    8 + ENTRY_OVERHEAD_BYTES + live.entry.body.length + 2 + live.routes.length * 98,
   ).u64(live.clusterTag);
   encodeEntry(writer, live.entry);
   writer.u16(live.routes.length);
   for (const route of live.routes) encodeRoute(writer, route);
-  if (live.previousChain !== undefined) writer.u64(live.previousChain);
   return writer.finish();
 }
 
@@ -79,9 +76,8 @@ export function decodeLive(body: Uint8Array): Live {
   const clusterTag = reader.u64();
   const entry = decodeEntry(reader);
   const routes = reader.list(reader.u16(), decodeRoute);
-  const previousChain = reader.remaining === 8 ? chain(reader.u64()) : undefined;
   reader.end();
-  return { clusterTag, entry, routes, previousChain };
+  return { clusterTag, entry, routes };
 }
 
 export interface Pull {

@@ -8,7 +8,7 @@
  *   3. An entry with another chain is not applied: this replica and the log have diverged.
  */
 import { decodeBatch, decodeEntryBody, type LogEntry } from '@kvstore/contract';
-import { type Chain, type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
+import { type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
 import type { AppliedResult, Batch, StateMachine } from '@kvstore/state-machine';
 import type { ReplicaStore } from './replica-store.ts';
 
@@ -52,14 +52,11 @@ export class Applier {
 
   /**
    * Throws `DivergedError`, or `FeatureLevelError` for an entry of a newer build. `content`: of this very entry, if it was
-   * decoded before. `previousChain`: what the consensus of this process has found it to continue, which spares the hash.
+   * decoded before.
    */
-  apply(entry: LogEntry, content?: EntryContent, previousChain?: Chain): Applied {
+  apply(entry: LogEntry, content?: EntryContent): Applied {
     const before = this.#store.applied;
-    const expected =
-      previousChain === before.chain
-        ? entry.chain
-        : nextChain(before.chain, entry.index, entry.term, entry.kind, entry.body);
+    const expected = nextChain(before.chain, entry.index, entry.term, entry.kind, entry.body);
     if (entry.index !== before.index + 1 || entry.chain !== expected) {
       throw new DivergedError(
         `entry ${entry.index} of term ${entry.term} does not continue the chain of applied entry ` +

@@ -14,13 +14,12 @@ import {
 } from '@kvstore/contract';
 import {
   chain,
-  type Chain,
   LOG_START,
   logIndex,
   logTimeMs,
   nextChain,
-  nodeId,
   type NodeId,
+  nodeId,
   term,
 } from '@kvstore/std';
 import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
@@ -93,8 +92,8 @@ afterEach(async () => {
   expect(failures).toEqual([]);
 });
 
-function publish(entry: LogEntry, clusterTag = OURS, previousChain?: Chain): void {
-  const body = encodeLive({ clusterTag, entry, routes: [], previousChain });
+function publish(entry: LogEntry, clusterTag = OURS): void {
+  const body = encodeLive({ clusterTag, entry, routes: [] });
   bus.publish(subjects.live, codec(n1).seal(FrameKind.live, term(1), body));
 }
 
@@ -126,19 +125,6 @@ test('a live entry of another cluster is nothing to this one', async () => {
   for (const entry of log.slice(1, 6)) publish(entry);
   await reached(6);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 0 });
-});
-
-test('an entry that the own consensus has checked is not hashed again', async () => {
-  publish({ ...log[0]!, body: other[0]!.body }, OURS, LOG_START.chain);
-  await reached(1);
-  expect(replica.counters.entriesRefused).toBe(0);
-});
-
-test('an entry that the own consensus has checked against another chain is refused', async () => {
-  publish(log[0]!);
-  publish(other[1]!, OURS, other[0]!.chain);
-  await eventually('it is refused', () => replica.counters.entriesRefused === 1);
-  expect(replica.status().chain).toBe(log[applied() - 1]!.chain);
 });
 
 test('a live entry that does not continue the chain is dropped, with what is held, and pulled', async () => {

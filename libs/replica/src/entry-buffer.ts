@@ -2,14 +2,17 @@
  * Entries that arrived ahead of a gap, by index, until the missing ones have been pulled. Bounded in number and bytes:
  * entries that do not fit are dropped and pulled later.
  */
-import type { Live } from '@kvstore/contract';
+import type { LogEntry, OutcomeRoute } from '@kvstore/contract';
 import { type LogIndex, logIndex } from '@kvstore/std';
 
 const ENTRIES_MAX = 1024;
 const BYTES_MAX = 16 * 1024 * 1024;
 
 /** An entry on its way to be applied; pulled ones have no routes. */
-export type Arrived = Omit<Live, 'clusterTag'>;
+export interface Arrived {
+  readonly entry: LogEntry;
+  readonly routes: readonly OutcomeRoute[];
+}
 
 export class EntryBuffer {
   readonly #entries = new Map<LogIndex, Arrived>();

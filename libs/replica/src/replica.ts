@@ -502,14 +502,12 @@ export class Replica {
   }
 
   /** `node` is set if the entry was pulled from its consensus. Returns undefined if it was not applied. */
-  #apply({ entry, routes, previousChain }: Arrived, node?: NodeId): Applied | undefined {
+  #apply({ entry, routes }: Arrived, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
     const startMs = this.#options.clock.monotonicMs();
     let applied: Applied;
     try {
-      applied = this.#pace.apply(entry, (content) =>
-        this.#applier.apply(entry, content, previousChain),
-      );
+      applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
     } catch (error) {
       if (error instanceof DivergedError) this.#refuse(entry.index, error, node);
       else this.failed(error);

@@ -8,14 +8,14 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/replica/src/replica.ts',
-        find: 'this.#applier.apply(entry, content, previousChain)',
-        replace: 'this.#applier.apply(entry, content, previousChain, this.#options.clock.wallMs())',
+        find: 'this.#applier.apply(entry, content)',
+        replace: 'this.#applier.apply(entry, content, this.#options.clock.wallMs())',
       },
       {
         file: 'libs/replica/src/applier.ts',
-        find: 'apply(entry: LogEntry, content?: EntryContent, previousChain?: Chain): Applied {',
+        find: 'apply(entry: LogEntry, content?: EntryContent): Applied {',
         replace:
-          'apply(entry: LogEntry, content: EntryContent | undefined, previousChain: Chain | undefined, nowMs: number): Applied {',
+          'apply(entry: LogEntry, content: EntryContent | undefined, nowMs: number): Applied {',
       },
       {
         file: 'libs/replica/src/applier.ts',

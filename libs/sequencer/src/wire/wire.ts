@@ -43,7 +43,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
-import { type Chain, isNodeId, type LogPosition, type NodeId, type Term } from '@kvstore/std';
+import { isNodeId, type NodeId, type Term } from '@kvstore/std';
 import { FormerStarts } from '../start/former-starts.ts';
 import { decodeMessage, encodeMessage, type Envelope } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
@@ -99,8 +99,6 @@ export class Wire {
   readonly #formerStarts = new FormerStarts();
   readonly #subscriptions: BusSubscription[] = [];
   #clusterTag = 0;
-  /** The last entry that was sent to the storage of this process. */
-  #lastNear: Pick<LogPosition, 'index' | 'chain'> | undefined;
 
   constructor(options: WireOptions, term: () => Term) {
     this.#options = options;
@@ -167,9 +165,8 @@ export class Wire {
 
   /** Sends a committed entry to the storage of this process, or to those of other processes. */
   live(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
+    const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
-    const previousChain = to === 'near' && storageLanes ? this.#chainBefore(entry) : undefined;
-    const live = { clusterTag: this.#clusterTag, entry, routes, previousChain };
     const bus = storageLanes?.[to] ?? lanes.data;
     bus.publish(this.#subjects.live, this.frames.wrap(LIVE, this.#term(), live));
   }
@@ -192,13 +189,6 @@ export class Wire {
     // Why this name: a process ignores requests under its own name, and no process is called 'sequencer'.
     const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_MS);
     return hello?.member;
-  }
-
-  /** Known if the entry before was the last one sent: both are committed in this log, whose chain has been checked. */
-  #chainBefore({ index, chain }: LogPosition): Chain | undefined {
-    const last = this.#lastNear;
-    this.#lastNear = { index, chain };
-    return last?.index === index - 1 ? last.chain : undefined;
   }
 
   #listen(lane: keyof Lanes, subject: string, handler: (message: BusMessage) => void): void {
