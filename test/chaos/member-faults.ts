@@ -70,6 +70,7 @@ function memberCommands(cluster: ClusterProcess): MemberCommands {
     removeNode: async (name) => {
       await ask(cluster, { kind: 'remove-node', name });
     },
+    gateways: async () => cluster.file.gateways,
     progress: () => undefined,
   };
 }
