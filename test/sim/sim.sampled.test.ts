@@ -56,9 +56,9 @@ test(
 );
 
 test(
-  'seed 39: a member is killed after a synced write, and that record is damaged',
+  'seed 4: a member is killed after a synced write, and that record is damaged',
   async () => {
-    const { status, result } = await simulate('--seed', '39');
+    const { status, result } = await simulate('--last-group', '--seed', '4');
     expect(result.failure?.message).toBeUndefined();
     expect(status).toBe(0);
     // If this fails, the seed no longer reaches that moment: take one of `--last-group` that does.
