@@ -2,7 +2,6 @@
 import { parseSync, type Span } from 'oxc-parser';
 import { directImports } from './direct-imports.ts';
 import { applyEdits, type Edit } from './edits.ts';
-import { HOT_LIBRARIES, privateNamesAsProperties } from './private-names.ts';
 
 /** The `path` of a module is relative to `root`. */
 export function sourceTransform(root: string): (path: string, source: string) => string {
@@ -14,7 +13,6 @@ export function sourceTransform(root: string): (path: string, source: string) =>
     return applyEdits(source, [
       ...parsed.module.staticImports.flatMap(importDirectly),
       ...parsed.module.importMetas.map((meta) => keepModuleUrl(meta, path)),
-      ...(HOT_LIBRARIES.test(path) ? privateNamesAsProperties(parsed.program) : []),
     ]);
   };
 }
