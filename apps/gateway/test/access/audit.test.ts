@@ -186,6 +186,14 @@ describe('at the etcd port', () => {
     ]);
   });
 
+  test('disarming an alarm can be told from listing alarms', async () => {
+    await etcd.post('maintenance/alarm', {}, root);
+    await etcd.post('maintenance/alarm', { action: 'DEACTIVATE' }, root);
+    const [listed, disarmed] = await etcdEntries();
+    expect(listed).not.toHaveProperty('parameters.disarm');
+    expect(disarmed).toMatchObject({ parameters: { disarm: true } });
+  });
+
   test('a lease id that the store has generated is recorded', async () => {
     const { ID } = await etcd.post('lease/grant', { TTL: 60 }, root);
     const { leader } = await etcd.post('election/campaign', { name: btoa('election') }, root);

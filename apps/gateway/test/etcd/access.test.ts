@@ -1,6 +1,8 @@
 /** Tokens, roles and limits at the etcd port. */
 import { once } from 'node:events';
+import { Definitions } from '@kvstore/cluster-client';
 import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
+import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeDocument, readCredentials, type User } from '@kvstore/service';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
@@ -23,6 +25,8 @@ const ROLES = [
     ],
   },
 ];
+const DEACTIVATE = 2;
+const NOSPACE = 1;
 const DENIED = { code: 7, error: 'etcdserver: permission denied' };
 const INVALID = { code: 16, error: 'etcdserver: invalid auth token' };
 
@@ -210,6 +214,25 @@ test('a user without permissions gets the time of a lease, and not its keys', as
 
 test('Compact needs all keys of the namespace', async () => {
   expect(await etcd.call('Compact', { revision: 3 }, ann)).toEqual(DENIED);
+});
+
+test('disarming an alarm needs all keys of the namespace', async () => {
+  const id = quotaId('etcd');
+  const definitions = new Definitions(harness.client, 'test');
+  const disarm = (token: string) => etcd.call('Alarm', { action: DEACTIVATE }, token);
+  const alarms = async (): Promise<unknown> => (await etcd.call('Alarm', {}, ann))['alarms'];
+  await definitions.set(
+    id,
+    encodeQuotaLimits({ keys: undefined, bytes: 10_000 }),
+    undefined,
+    60_000,
+  );
+  await etcd.call('Put', { ...one('own'), value: btoa('v'.repeat(20_000)) }, ann);
+  expect(await disarm(ann)).toEqual(DENIED);
+  expect(await alarms()).toMatchObject([{ alarm: NOSPACE }]);
+  await disarm(root);
+  expect(await alarms()).toBeUndefined();
+  await definitions.delete(id, undefined, 60_000);
 });
 
 test('a lease shows only the keys that may be listed, and is changed only by a writer of all', async () => {

@@ -1,11 +1,13 @@
 /**
- * Status, MemberList, Alarm and Defragment, which need no permission. Every gateway takes every request, so each one
- * presents itself as the only member and its leader, with the client URLs of all gateways.
+ * Status, MemberList, Alarm and Defragment. Only disarming an alarm needs a permission. Every gateway takes every request,
+ * so each one presents itself as the only member and its leader, with the client URLs of all gateways.
  */
 import type { TLSSocket } from 'node:tls';
-import { GrpcStatus, isFailure } from '@kvstore/contract';
-import type { Call, OperationContext } from '@kvstore/service';
+import { type Failure, GrpcStatus, isFailure } from '@kvstore/contract';
+import { type Call, needsOfWrite, type OperationContext } from '@kvstore/service';
+import { revision } from '@kvstore/std';
 import { etcdError, EtcdErrors } from './errors.ts';
+import type { EtcdKeyspace } from './keyspace.ts';
 import { historyOf } from './kv/history.ts';
 import { AlarmAction, AlarmType, type StatusResponse } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
@@ -32,6 +34,8 @@ export function serveCluster(
     if (request.alarm === AlarmType.CORRUPT) return { header };
     if (!(await alarm.isOn(context.timeoutMs))) return { header };
     if (request.action === AlarmAction.DEACTIVATE) {
+      const denied = await disarmRefusal(keyspace, context);
+      if (denied !== undefined) return denied;
       alarm.disarm();
       // This response lists the alarms that were turned off.
       if (await alarm.isOn(context.timeoutMs)) return { header };
@@ -65,6 +69,19 @@ export function serveCluster(
       ...(await figuresFor(context)),
     };
   });
+}
+
+/** The alarm concerns the whole namespace, so disarming it needs the permission of `Compact`. */
+async function disarmRefusal(
+  keyspace: EtcdKeyspace,
+  context: OperationContext,
+): Promise<Failure | undefined> {
+  const needs = needsOfWrite({
+    kind: 'mark-compacted',
+    ...keyspace.writeBy(context),
+    revision: revision(0),
+  });
+  return context.client.refusalOfNeeds(needs, context.timeoutMs);
 }
 
 /** These figures describe the whole store, so only a caller with `cluster:read` gets them. */

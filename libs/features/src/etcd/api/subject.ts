@@ -1,6 +1,7 @@
 /** What the audit log says about a request of etcd's API: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
 import { KEYS_MAX, type Subject, decodeKey } from '@kvstore/service';
+import { AlarmAction } from './messages.ts';
 
 type Message = Readonly<Record<string, unknown>>;
 
@@ -48,6 +49,7 @@ export function etcdSubjectOf(namespace: string, request: object, response: Leas
       shown((request as Message)[field]),
     ]),
     ['lease', shown(response.ID ?? (response.leader ?? response).lease)],
+    ['disarm', (request as Message)['action'] === AlarmAction.DEACTIVATE],
     ['ranges', ranges.length > 0 && ranges.slice(0, KEYS_MAX)],
     ['range_count', ranges.length > KEYS_MAX && ranges.length],
   ].filter(([, value]) => value) as [string, unknown][];
