@@ -346,12 +346,16 @@ longTest()('a restore names the definitions that differ or that the cluster refu
   await setSchema('same/', {});
   await setSchema('same/', { type: 'object', required: ['a'] });
   await setSchema('new/', {});
+  await kv.call('SinkAdd', { name: 'same', destination: 'pull' });
+  await kv.call('SinkAdd', { name: 'shop', destination: 'pull', on_gap: 'resync' });
   expect(backup(old, 'now').status).toBe(0);
   await old.stop();
   const node = await start('new');
   kv = new KvClient(node.rest, { timeout: '60s' });
   for (const name of 'mabcdefg') await kv.call('IndexAdd', { name, fields: ['/x'] });
   await setSchema('u/', {});
+  await kv.call('SinkAdd', { name: 'same', destination: 'pull', snapshot: true });
+  await kv.call('SinkAdd', { name: 'shop', destination: 'pull' });
   await setSchema('same/', { required: ['a'], type: 'object' });
   const { rows, stderr } = backup(node, 'restore');
   expect(rows).toMatchObject([{ settings: { indexes: 'kept', schemas: 'merged' } }]);
@@ -359,7 +363,7 @@ longTest()('a restore names the definitions that differ or that the cluster refu
     'Not restored: the index ninth of the namespace default. The cluster refused: a namespace has at most 8',
   );
   expect(stderr).toContain(
-    `backup's: the index m of the namespace default, the schema for "u/" of the namespace default. To get`,
+    `backup's: the index m of the namespace default, the sink shop, the schema for "u/" of the namespace default. To get`,
   );
   await node.stop();
 });

@@ -42,15 +42,10 @@ interface DefinitionEffects {
 interface RestorePolicy {
   /** Undefined: the definitions stay in force during a restore, and are added unchanged. */
   readonly pause: RestorePause | undefined;
-  /** Undefined: the result of a restore does not mention this kind. */
-  readonly report:
-    | {
-        /** The member of `RestoredSettings`. */
-        readonly setting: string;
-        /** If not, the restore warns that the cluster has kept a different definition. */
-        isEquivalent(inBackup: Uint8Array, inCluster: Uint8Array): boolean;
-      }
-    | undefined;
+  /** Its member of `RestoredSettings`. Undefined: it has none. */
+  readonly setting: string | undefined;
+  /** If not, the restore warns that the cluster has kept a different definition. Undefined: users do not define this kind. */
+  readonly isEquivalent: ((inBackup: Uint8Array, inCluster: Uint8Array) => boolean) | undefined;
   /** Finds out whether a definition of the cluster would refuse a restored key. Undefined: it never does. */
   readonly check:
     | ((

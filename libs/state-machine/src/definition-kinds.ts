@@ -1,7 +1,7 @@
 /** Finds the `DefinitionKind` of a stored definition, including one that no feature of this build declares. */
 import { assert } from '@kvstore/std';
 import type { DefinitionKind } from './definition-kind.ts';
-import { DEFINITIONS_LEVEL } from './definition-table.ts';
+import { type DefinitionId, DEFINITIONS_LEVEL } from './definition-table.ts';
 
 export const AUDIT_ANCHORS_KIND = 'audit-anchors';
 /** Definitions of an undeclared kind with this prefix stay in their region. */
@@ -24,6 +24,12 @@ export class DefinitionKinds {
     const declared = this.all.find((kind) => kind.name === name);
     return declared ?? opaqueKind(name, { isCopied: !name.startsWith(REGIONAL_PREFIX) });
   }
+
+  /** Names a definition for messages, such as "the quota of the namespace shop". No two ids have the same description. */
+  describe(id: DefinitionId): string {
+    const where = id.namespace === '' ? '' : ` of the namespace ${id.namespace}`;
+    return `${this.of(id.kind).describe(id)}${where}`;
+  }
 }
 
 /** A kind for the bookkeeping of gateways: the store keeps and restores its bodies, and never reads them. */
@@ -37,7 +43,13 @@ export function opaqueKind(
     invalidReason: () => undefined,
     describe: (id) => `the ${name} ${id.name}`,
     effects: undefined,
-    restore: { pause: undefined, report: undefined, check: undefined, remedies: {} },
+    restore: {
+      pause: undefined,
+      setting: undefined,
+      isEquivalent: undefined,
+      check: undefined,
+      remedies: {},
+    },
     mirror: {
       isCopied: () => isCopied,
       isWritableWhenDemoted: false,

@@ -14,11 +14,6 @@ import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
 
-/** The kinds that the result of a restore mentions. */
-const REPORTED = DEFINITION_KINDS.all.flatMap(({ name, restore: { report } }) =>
-  report === undefined ? [] : { kind: name, report },
-);
-
 export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'limits' | 'retention'>;
 
 const WRITES_AT_ONCE = 64;
@@ -31,11 +26,12 @@ export async function planDefinitions(
   isWhole: boolean,
 ): Promise<DefinitionOutcomes> {
   const outcomes: Record<string, SettingOutcome> = {};
-  for (const { kind, report } of REPORTED) {
+  for (const { name: kind, restore } of DEFINITION_KINDS.all) {
+    if (restore.setting === undefined) continue;
     const own = byId(await cluster.definitions(kind));
     const old = [...pagesOf(scratch, [kind])].flat();
-    const added = old.filter(({ id }) => !own.has(describe(id)));
-    outcomes[report.setting] = outcomeOf(added.length, own.size, isWhole);
+    const added = old.filter(({ id }) => !own.has(DEFINITION_KINDS.describe(id)));
+    outcomes[restore.setting] = outcomeOf(added.length, own.size, isWhole);
   }
   return outcomes;
 }
@@ -53,17 +49,19 @@ export async function copyDefinitions(
   });
   const outcomes: Record<string, SettingOutcome> = {};
   const differing: FoundDefinition[] = [];
-  for (const { kind, report } of REPORTED) {
+  for (const { name: kind, restore } of DEFINITION_KINDS.all) {
+    if (restore.isEquivalent === undefined) continue;
     const present = byId(await cluster.definitions(kind));
     let same = 0;
     for (const old of [...pagesOf(scratch, [kind])].flat()) {
-      const own = present.get(describe(old.id));
+      const own = present.get(DEFINITION_KINDS.describe(old.id));
       if (own === undefined) continue;
-      if (report.isEquivalent(old.body, own.body)) same += 1;
+      if (restore.isEquivalent(old.body, own.body)) same += 1;
       else differing.push(old);
     }
-    if (same === 0 && refused.some(({ id }) => id.kind === kind)) {
-      outcomes[report.setting] = present.size > 0 ? 'kept' : 'skipped';
+    const isNoneRestored = same === 0 && refused.some(({ id }) => id.kind === kind);
+    if (isNoneRestored && restore.setting !== undefined) {
+      outcomes[restore.setting] = present.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {
@@ -90,17 +88,11 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
 }
 
 function byId(all: readonly FoundDefinition[]): ReadonlyMap<string, FoundDefinition> {
-  return new Map(all.map((each) => [describe(each.id), each]));
-}
-
-/** No two ids have the same description. */
-function describe(id: DefinitionId): string {
-  const where = id.namespace === '' ? '' : ` of the namespace ${id.namespace}`;
-  return `${DEFINITION_KINDS.of(id.kind).describe(id)}${where}`;
+  return new Map(all.map((each) => [DEFINITION_KINDS.describe(each.id), each]));
 }
 
 function listOf(all: readonly { readonly id: DefinitionId }[]): string {
-  const named = all.slice(0, NAMED_MAX).map(({ id }) => describe(id));
+  const named = all.slice(0, NAMED_MAX).map(({ id }) => DEFINITION_KINDS.describe(id));
   const more = all.length > NAMED_MAX ? `, and ${all.length - NAMED_MAX} more` : '';
   return `${named.join(', ')}${more}`;
 }

@@ -35,7 +35,8 @@ export const indexKind: DefinitionKind = {
   },
   restore: {
     pause: undefined,
-    report: { setting: 'indexes', isEquivalent: equalBytes },
+    setting: 'indexes',
+    isEquivalent: equalBytes,
     check: checkIndexable,
     remedies: {
       [RejectCode.uniqueViolation]: RESTORE_REMEDY,

@@ -17,7 +17,8 @@ export const quotaKind: DefinitionKind = {
   },
   restore: {
     pause: undefined,
-    report: { setting: 'quotas', isEquivalent: equalBytes },
+    setting: 'quotas',
+    isEquivalent: equalBytes,
     check: checkRoom,
     remedies: {
       [RejectCode.quotaExceeded]:

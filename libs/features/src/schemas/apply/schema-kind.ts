@@ -15,10 +15,8 @@ export const schemaKind: DefinitionKind = {
   },
   restore: {
     pause: undefined,
-    report: {
-      setting: 'schemas',
-      isEquivalent: (a, b) => isSameJson(enforcedSchema(a), enforcedSchema(b)),
-    },
+    setting: 'schemas',
+    isEquivalent: (a, b) => isSameJson(enforcedSchema(a), enforcedSchema(b)),
     check: undefined,
     remedies: {},
   },

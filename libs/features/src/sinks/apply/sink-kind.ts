@@ -1,7 +1,18 @@
 /** How the store treats the definitions of sinks. */
 import type { DefinitionId, DefinitionKind } from '@kvstore/state-machine';
+import { decodeUtf8 } from '@kvstore/std';
 import { isHoldName } from './hold-name.ts';
-import { invalidSink, restoredSink, SINK_CLAIM_MS, SINK_KIND, SINKS_LEVEL } from './sink-body.ts';
+import {
+  decodeSinkBody,
+  invalidSink,
+  restoredSink,
+  SINK_CLAIM_MS,
+  SINK_KIND,
+  SINKS_LEVEL,
+} from './sink-body.ts';
+
+/** The members of `SinkSettings` that still matter after a restore. The others say where the sink began. */
+const DELIVERY_SETTINGS = ['namespace', 'prefix', 'destination', 'reader', 'onGap'];
 
 export const sinkKind: DefinitionKind = {
   name: SINK_KIND,
@@ -11,7 +22,8 @@ export const sinkKind: DefinitionKind = {
   effects: undefined,
   restore: {
     pause: { pausedBody: restoredSink, claimMs: SINK_CLAIM_MS, warnings: pauseWarnings },
-    report: undefined,
+    setting: undefined,
+    isEquivalent: deliversAlike,
     check: undefined,
     remedies: {},
   },
@@ -26,6 +38,18 @@ export const sinkKind: DefinitionKind = {
   audit: { textFields: ['name', 'prefix', 'destination', 'after', 'on_gap', 'reader'] },
   status: undefined,
 };
+
+function deliversAlike(inBackup: Uint8Array, inCluster: Uint8Array): boolean {
+  const old = settingsOf(inBackup);
+  const own = settingsOf(inCluster);
+  return DELIVERY_SETTINGS.every((name) => old[name] === own[name]);
+}
+
+/** Gateways write this part of the body: see `encodeSink`. */
+function settingsOf(body: Uint8Array): Readonly<Record<string, unknown>> {
+  const json = decodeUtf8(decodeSinkBody(body).rest);
+  return (JSON.parse(json) as { settings: Record<string, unknown> }).settings;
+}
 
 function pauseWarnings(sinks: readonly DefinitionId[]): readonly string[] {
   // The hold of a standby has no receiver.
