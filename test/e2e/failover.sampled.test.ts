@@ -119,7 +119,7 @@ longTest()('the command line follows, and exports what a former primary has', as
   const { stdout, stderr } = await run('mirror', 'export', '--from', String(revision), ...old);
   expect(stdout).toContain('before');
   expect(stdout.split(large)).toHaveLength(3);
-  expect(stderr).toContain('The quota "shop" exists only in the other region.');
+  expect(stderr).toContain('The quota of the namespace shop exists only in the other region.');
 });
 
 const python = pythonWith('json');

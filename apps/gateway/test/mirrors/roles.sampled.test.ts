@@ -135,7 +135,7 @@ test('a mirror of itself, a circle and a target with keys are refused', async ()
 test('a store with definitions of its own follows only if they may be discarded', async () => {
   const standby = await Region.start(await Region.start());
   await standby.call('PUT', 'admin/indexes/own', { fields: ['/a'] });
-  expect(await standby.mirror('follow')).toMatchObject(refused(/index "own".*--discard/));
+  expect(await standby.mirror('follow')).toMatchObject(refused(/index own.*--discard/));
   expect(await standby.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
 });
 

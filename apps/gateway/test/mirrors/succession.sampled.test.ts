@@ -127,8 +127,8 @@ test('a demoted store names the roles and definitions that were not copied', asy
       would_lose: [
         expect.stringMatching(/^Writes from revision/),
         'The role "reader" exists only here.',
-        'The sink "search" exists only here.',
-        'The quota "shop" differs in the other region.',
+        'The sink search exists only here.',
+        'The quota of the namespace shop differs in the other region.',
       ],
     },
   });

@@ -11,6 +11,7 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
+import { DEFINITION_KINDS } from '../../../apply.ts';
 import { REVISIONS_APART } from '../../apply/generations.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
@@ -147,11 +148,11 @@ export async function control(client: Client, action: MirrorAction, timeoutMs: n
 
 /** A standby replaces them with those of its source. */
 async function expectNoDefinitions(client: MirrorClient): Promise<void> {
-  const ids = (await sharedDefinitions(client)).map(({ id }) => id);
-  const [first] = ids;
+  const [first, ...others] = await sharedDefinitions(client);
   if (first === undefined) return;
+  const more = others.length > 0 ? `, and ${others.length} more` : '';
   refuse(
-    `Nothing was changed: the store is not empty. It has ${ids.length} quotas, indexes, schemas or sinks, such as the ${first.kind} ${JSON.stringify(first.name || first.namespace)}. To replace them with those of the source, follow with --discard.`,
+    `Nothing was changed: the store is not empty. It has ${DEFINITION_KINDS.describe(first.id)}${more}. To replace its definitions with those of the source, follow with --discard.`,
   );
 }
 

@@ -4,7 +4,7 @@ import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/service';
 import { decodeMirrorItems, FEATURE_LEVEL, type MirrorItem } from '@kvstore/state-machine';
-import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
+import { DEFINITION_KINDS } from '../../../apply.ts';
 import { isForeign } from '../source/fingerprint.ts';
 import { settingItems } from '../source/settings.ts';
 import type { Peer } from './peer.ts';
@@ -60,8 +60,7 @@ export async function differingSettings(
 
 function settingOf(item: MirrorItem): Setting {
   if (item.kind !== 'definition') return ['rule for history', JSON.stringify(item)];
-  const { kind, namespace, name } = item.id;
-  const path = [namespace, name].filter((part) => part !== '').join('/');
+  const name = DEFINITION_KINDS.describe(item.id).replace(/^the /, '');
   const content = Buffer.from(item.body ?? []).toString('base64');
-  return [`${kind === SINK_KIND ? 'sink' : kind} ${JSON.stringify(path)}`, content];
+  return [name, content];
 }
