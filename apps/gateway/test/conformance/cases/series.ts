@@ -125,7 +125,7 @@ export const seriesDelete: OperationCases = {
       { ask: { name, from: '0' }, reply: { deleted: 2, revision: 3 } },
     ],
     'a range that is missing, empty or in seconds is refused': [
-      { ask: { name }, reply: 'INVALID_ARGUMENT', says: /give one of them/ },
+      { ask: { name }, reply: 'INVALID_ARGUMENT', says: /from or to is required/ },
       { ask: { name, from: `${T}`, to: `${T}` }, reply: 'INVALID_ARGUMENT' },
       { ask: { name, from: `${T}`, to: '' }, reply: 'INVALID_ARGUMENT', says: /is empty/ },
       { ask: { name, from: '2027' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },

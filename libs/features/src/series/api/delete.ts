@@ -74,7 +74,7 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
 /** An unset shell variable, or a year or seconds read as milliseconds, would delete far more than was meant. */
 function checkBounds(request: RangeFields): void {
   if (request.from === undefined && request.to === undefined) {
-    refuseField('from and to are missing: give one of them; from=0 deletes all samples');
+    refuseField('from or to is required: from=0 deletes all samples');
   }
   for (const field of ['from', 'to'] as const) {
     const text = request[field];
