@@ -46,11 +46,12 @@ export class ImportWriter {
     const [failed, ...others] = part.filter((_, i) => results[i]?.status === 'rejected');
     const last = part.at(-1) as Imported;
     const { message, exitCode, code } = writeError(failed as Imported, first.reason);
-    const sentences = [
-      message.replace(/[.]$/, ''),
-      ...(others.length > 0 ? [`Also failed: ${listOf(others)}`] : []),
-      ...(failed === last ? [] : [`The other keys up to ${last.place} were imported`]),
-    ];
+    const sentences = [message.replace(/[.]$/, '')];
+    if (others.length > 0) sentences.push(`Also failed: ${listOf(others)}`);
+    const hasLaterSuccess = results
+      .slice(results.indexOf(first))
+      .some(({ status }) => status === 'fulfilled');
+    if (hasLaterSuccess) sentences.push(`The other keys up to ${last.place} were imported`);
     throw new CommandError(sentences.join('. '), exitCode, code);
   }
 
