@@ -3,7 +3,8 @@
  * is cached: for a password until it changes, for a JWT until it expires.
  *
  * Invariants
- *   1. A refusal is never based on outdated rules: they are read again first.
+ *   1. The rules are read again before a refusal, and the check is repeated if they have changed.
+ *      A refusal is reused for `REFUSAL_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
  *      expires, or its groups give it other roles.
  *   3. At most `ENTRIES_MAX` callers are cached. Evicting one revokes it, which ends its watches.
@@ -26,6 +27,7 @@ const REFUSALS_MAX = 1_000;
 const FRESH_MS = 60_000;
 const REFUSAL_MS = 1_000;
 const CONFIRM_MS = 2_000;
+const CHECKS_MAX = 3;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 const MISSING = failure(
@@ -42,6 +44,10 @@ const NAMELESS = failure(
 );
 const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
+const RULES_KEEP_CHANGING = failure(
+  'UNAVAILABLE',
+  'The users or roles kept changing while the credentials were checked. Retry the request.',
+);
 
 class User implements Caller {
   readonly kind = 'caller';
@@ -124,18 +130,29 @@ export class Identities {
   async #authenticate(credentials: string): Promise<void> {
     const parsed = readCredentials(credentials);
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
-    const { revision } = this.#access;
-    const wasRight = this.#entries.has(credentials);
-    let found = await this.#check(parsed, wasRight);
-    if (isFailure(found) && found.code === 'UNAUTHENTICATED') {
-      const why = await this.#access.confirm(CONFIRM_MS);
-      if (why !== undefined) found = why;
-      else if (this.#access.revision !== revision) found = await this.#check(parsed, wasRight);
-    }
+    const found = await this.#checkWithCurrentRules(parsed, this.#entries.has(credentials));
     if (isFailure(found)) return this.#cacheRefusal(credentials, found);
     // The password may have been changed during the check.
     if (!this.#isStillValid(new User(found.user))) return this.#authenticate(credentials);
     this.#cacheUser(credentials, found, parsed);
+  }
+
+  /** A check of a password is slow, so the user may be created or changed while it runs. */
+  async #checkWithCurrentRules(
+    parsed: ParsedCredentials,
+    wasRight: boolean,
+  ): Promise<Authenticated | Failure> {
+    for (let attempt = 1; attempt <= CHECKS_MAX; attempt++) {
+      const { revision } = this.#access;
+      const found = await this.#check(parsed, wasRight);
+      if (!isFailure(found) || found.code !== 'UNAUTHENTICATED') return found;
+      if (attempt === 1) {
+        const outage = await this.#access.confirm(CONFIRM_MS);
+        if (outage !== undefined) return outage;
+      }
+      if (this.#access.revision === revision) return found;
+    }
+    return RULES_KEEP_CHANGING;
   }
 
   /** Whether the current rules still accept the way in which this user authenticated. */
