@@ -10,7 +10,7 @@ import { Authority, withOpenssl } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
-import { startRegions } from '../support/regions.ts';
+import { type Region, startRegions } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PAGE = 'docs/operate/regions.md';
@@ -34,6 +34,17 @@ afterAll(async () => {
 async function shell(code: string, variables: object = {}): Promise<string> {
   const env = { PATH: `${cwd}/bin:${process.env['PATH']}`, ...variables };
   return (await promisify(execFile)('bash', ['-ec', code], { cwd, env })).stdout;
+}
+
+/** A region polls its peer. Five polls before its user exists block that name for up to a minute. */
+async function follow(region: Region): Promise<object> {
+  let answer: Readonly<Record<string, unknown>> = {};
+  const isChecked = async (): Promise<boolean> => {
+    answer = await region.mirror('follow');
+    return answer['code'] !== 'RATE_LIMITED';
+  };
+  await eventually('the peer checks the password', isChecked, 120_000);
+  return answer;
 }
 
 test('a standby, a switch, a lost primary, its return, and an edge', async () => {
@@ -121,7 +132,7 @@ withOpenssl(
     await east.call('PUT', 'admin/indexes/mail', { fields: ['/mail'], prefix: 'u/', unique: true });
     await east.call('PUT', 'keys/u/1', '{"mail":"secret"}');
     await east.call('PUT', 'admin/schema', { prefix: 'u/', schema: '{"required":["mail"]}' });
-    expect(await west.mirror('follow')).toMatchObject({
+    expect(await follow(west)).toMatchObject({
       detail: expect.stringMatching(/Check the credentials/),
     });
     await shell(codeOf(PAGE, 'Credentials and TLS', 'sh'), {
@@ -130,7 +141,7 @@ withOpenssl(
       KVSTORE_USER: 'ann',
       KVSTORE_PASSWORD: password,
     });
-    expect(await west.mirror('follow')).toMatchObject({ role: 'standby' });
+    expect(await follow(west)).toMatchObject({ role: 'standby' });
     await eventually('the users have come', async () => {
       const answer = await west.call('GET', 'keys/u/1');
       expect(answer).not.toHaveProperty('mail');
@@ -151,5 +162,5 @@ withOpenssl(
     expect(await east.call('GET', 'keys/back')).toEqual({ is: 'here' });
     expect(await east.call('GET', 'admin/encryption')).toMatchObject({ enabled: true });
   },
-  120_000,
+  300_000,
 );
