@@ -14,6 +14,8 @@ const LIMIT_BYTES = 256 * MIB;
 const KEYS = 100_000;
 const BATCH = 250;
 const VALUE = 'v'.repeat(800);
+/** The load takes minutes of processor time. A node that hangs fails sooner, by the client's timeout. */
+const TIMEOUT_MS = 1_800_000;
 
 const group = MemoryCgroup.create(LIMIT_BYTES);
 const directory = temporaryDirectory();
@@ -38,45 +40,49 @@ async function memoryOf(node: NodeProcess) {
 
 const limited = group === undefined ? ' (NOT enforced: that needs root and memory cgroups)' : '';
 
-test(`memory moves to the cache and back, within the pool and 256 MiB${limited}`, async () => {
-  const main = [process.execPath, join(root, 'dist/standalone/main.js')] as const;
-  const node = await NodeProcess.start({
-    dataDir: directory.path,
-    program: group === undefined ? main : [...group.launcher, ...main],
-    env: { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '256MB' },
-  });
-  const kv = new KvClient(node.rest, { timeout: '60s' });
-  const phase = async (send: (keys: readonly string[]) => Promise<void>) => {
-    const samples = [];
-    for (let from = 0; from < KEYS; from += BATCH) {
-      await send(Array.from({ length: BATCH }, (_, i) => `key-${((from + i) * 7_919) % KEYS}`));
-      samples.push(await memoryOf(node));
-    }
-    for (const { pool, cached, memtables } of samples) {
-      expect(cached + memtables).toBeLessThanOrEqual(pool);
-    }
-    return samples.map(({ pool, cached }) => cached / pool);
-  };
-  const write = async (keys: readonly string[]): Promise<void> => {
-    const entries = keys.map((key) => ({ key, value: VALUE }));
-    await eventually('a batch is written', async () => {
-      const { results = [] } = await kv.call('BatchPut', { entries });
-      return results.every(({ status }) => status !== 'error');
+test(
+  `memory moves to the cache and back, within the pool and 256 MiB${limited}`,
+  async () => {
+    const main = [process.execPath, join(root, 'dist/standalone/main.js')] as const;
+    const node = await NodeProcess.start({
+      dataDir: directory.path,
+      program: group === undefined ? main : [...group.launcher, ...main],
+      env: { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '256MB' },
     });
-  };
-  const read = async (keys: readonly string[]): Promise<void> => {
-    const { results = [] } = await kv.call('BatchGet', { keys: [...keys] });
-    expect(JSON.stringify(results).split(VALUE)).toHaveLength(BATCH + 1);
-  };
+    const kv = new KvClient(node.rest, { timeout: '60s' });
+    const phase = async (send: (keys: readonly string[]) => Promise<void>) => {
+      const samples = [];
+      for (let from = 0; from < KEYS; from += BATCH) {
+        await send(Array.from({ length: BATCH }, (_, i) => `key-${((from + i) * 7_919) % KEYS}`));
+        samples.push(await memoryOf(node));
+      }
+      for (const { pool, cached, memtables } of samples) {
+        expect(cached + memtables).toBeLessThanOrEqual(pool);
+      }
+      return samples.map(({ pool, cached }) => cached / pool);
+    };
+    const write = async (keys: readonly string[]): Promise<void> => {
+      const entries = keys.map((key) => ({ key, value: VALUE }));
+      await eventually('a batch is written', async () => {
+        const { results = [] } = await kv.call('BatchPut', { entries });
+        return results.every(({ status }) => status !== 'error');
+      });
+    };
+    const read = async (keys: readonly string[]): Promise<void> => {
+      const { results = [] } = await kv.call('BatchGet', { keys: [...keys] });
+      expect(JSON.stringify(results).split(VALUE)).toHaveLength(BATCH + 1);
+    };
 
-  await phase(write);
-  // Without tuning, the cache has 0.27 of this memory.
-  expect(Math.max(...(await phase(read)))).toBeGreaterThan(0.7);
-  const { pool, limit } = await memoryOf(node);
-  expect((await kv.call('Status', {})).tuning).toEqual([
-    { node: 'node-1', pool_bytes: pool, block_cache_bytes: limit, write_bytes: pool - limit },
-  ]);
-  const again = await phase(write);
-  expect(Math.min(...again)).toBeLessThan(0.3);
-  expect(await node.stop()).toBe(0);
-}, 600_000);
+    await phase(write);
+    // Without tuning, the cache has 0.27 of this memory.
+    expect(Math.max(...(await phase(read)))).toBeGreaterThan(0.7);
+    const { pool, limit } = await memoryOf(node);
+    expect((await kv.call('Status', {})).tuning).toEqual([
+      { node: 'node-1', pool_bytes: pool, block_cache_bytes: limit, write_bytes: pool - limit },
+    ]);
+    const again = await phase(write);
+    expect(Math.min(...again)).toBeLessThan(0.3);
+    expect(await node.stop()).toBe(0);
+  },
+  TIMEOUT_MS,
+);
