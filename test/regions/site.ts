@@ -1,5 +1,7 @@
 /** A store of the model, with the truth about it that the model keeps. */
 import { KvClient } from '@kvstore/client';
+import { QUOTA_KIND } from '@kvstore/features/quotas/apply';
+import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
 import { changesFrom } from '../../apps/cli/src/client/commands/mirror-export.ts';
 import type { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { contentOf, type Shown } from '../../apps/gateway/test/mirrors/receiver.test-support.ts';
@@ -55,9 +57,11 @@ export class Site {
       prefix: [],
       resumeAt: undefined,
     });
-    for (const { id, body } of definitions.filter((each) => /^(quota|schema)/.test(each.id.kind))) {
-      const path = [id.namespace, id.name].filter(Boolean).join('/');
-      rules.set(`${id.kind} ${JSON.stringify(path)}`, Buffer.from(body).toString('hex'));
+    for (const { id, body } of definitions) {
+      const place = `of the namespace ${id.namespace}`;
+      const content = Buffer.from(body).toString('hex');
+      if (id.kind === QUOTA_KIND) rules.set(`quota ${place}`, content);
+      if (id.kind === SCHEMA_KIND) rules.set(`schema for "${id.name}" ${place}`, content);
     }
     return rules;
   }
