@@ -2,7 +2,7 @@
  * A real node as a real process: started from the built files, killed with real signals. Ports are
  * ephemeral and read from what the process prints.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { OFFLINE_AWS } from './offline-aws.ts';
@@ -11,6 +11,7 @@ export const root = join(import.meta.dirname, '..', '..');
 const MAIN = join(root, 'dist/standalone/main.js');
 /** A line that a busy machine alone causes. */
 const STALLED = /^.*"msg":"this process was stalled.*\n/gm;
+const SLOW_START_MS = 55_000;
 
 const running = new Set<ChildProcess>();
 
@@ -53,7 +54,8 @@ export class NodeProcess {
         if (output.text.includes('curl')) resolve();
       });
     });
-    await Promise.race([serving, exited]);
+    const notice = setTimeout(() => reportSlowStart(child, output.text), SLOW_START_MS).unref();
+    await Promise.race([serving, exited]).finally(() => clearTimeout(notice));
     exited.catch(() => undefined);
     return new NodeProcess(child, output);
   }
@@ -136,6 +138,14 @@ function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: Node
   child.stdout.on('data', collect);
   child.stderr.on('data', collect);
   return { child, output };
+}
+
+/** The timeout of a test does not say where a start hangs, and its cleanup then kills the node. */
+function reportSlowStart({ pid }: ChildProcess, output: string): void {
+  const threads = spawnSync('ps', ['-Lo', 'comm,stat,time,wchan:32', '-p', String(pid)]).stdout;
+  process.stderr.write(
+    `The node has not started after ${SLOW_START_MS} ms. Its output and threads:\n${output}\n${String(threads)}\n`,
+  );
 }
 
 function address(text: string, pattern: RegExp): string {
