@@ -100,8 +100,10 @@ export type Handler<Name extends HandlerName> = (
 ) => Promise<OutputOf<Name> | Failure>;
 
 export interface StatusSource {
-  /** Returns its members of the reply to `Status`. */
-  status?(nodes: readonly NodeStatus[], context: OperationContext): ReplyOf<'Status'>;
+  /** Returns its members of the reply to `Status` that follow from the answers of the nodes. */
+  status?(nodes: readonly NodeStatus[]): ReplyOf<'Status'>;
+  /** Reads its other members while the nodes are asked. It has to answer in time, also without a quorum. */
+  readStatus?(context: OperationContext): Promise<ReplyOf<'Status'>>;
 }
 
 export type Endpoint<C extends Call, Answer = void> = (call: C) => Promise<Answer>;

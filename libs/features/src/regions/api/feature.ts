@@ -3,7 +3,8 @@ import type { ApiFeature, ApiHooks } from '@kvstore/service';
 import { expiryLimitOfWatches } from './expiry-limit.ts';
 import { failoverStatus } from './failover-status.ts';
 import { activeHandlers, checkingRetries, mirrorHandlers } from './handlers.ts';
-import { regionOf, RegionWorker } from './region-worker.ts';
+import { regionStatus } from './region-status.ts';
+import { RegionWorker } from './region-worker.ts';
 
 export const regionsApi = {
   handlers: { ...mirrorHandlers, ...activeHandlers, FailoverStatus: failoverStatus },
@@ -16,14 +17,7 @@ export const regionsApi = {
   },
   // Every gateway of the other region asks for it once a second.
   traits: { FailoverStatus: { audit: { isRoutine: true } } },
-  status(_nodes, context) {
-    const { mirror, failover } = regionOf(context);
-    return {
-      mirror: mirror?.follower.document ?? null,
-      failover: failover?.summary ?? null,
-      active: mirror?.follower.active.documents ?? [],
-    };
-  },
+  readStatus: regionStatus,
   open({ workers }): ApiHooks {
     const region = workers.find(RegionWorker);
     if (region === undefined) return {};

@@ -15,14 +15,13 @@ import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
 import { rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
 import { destinationsOf } from '../../sinks/api/sink-worker.ts';
 import { holdName, isHoldName } from '../../sinks/apply/hold-name.ts';
-import { commonRevisionOf } from '../worker/mirror/divergence.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts';
-import { caught, type MirrorClient } from '../worker/mirror/store.ts';
+import { sharedRevision } from '../worker/mirror/shared-revision.ts';
+import { caught } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
-import { heldCursor } from '../worker/source/hold.ts';
 import { readPage } from '../worker/source/read-page.ts';
 import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
@@ -179,12 +178,4 @@ async function answer(found: MirrorState | Failure, context: OperationContext, p
     state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];
   const document = withWarnings(mirrorDocument(shown, clusterOf(gateway.client), shared), warnings);
   return { mirror: { ...document, known_peer: await knownPeer(gateway.client, state), plan } };
-}
-
-async function sharedRevision(
-  client: MirrorClient,
-  state: MirrorState,
-): Promise<number | undefined> {
-  if (state.role === 'demoted') return heldCursor(client);
-  return state.isForced ? commonRevisionOf(client, state) : undefined;
 }

@@ -5,11 +5,12 @@ import type { Handler } from '../operation.ts';
 
 export const status: Handler<'Status'> = async (_request, context) => {
   const { kv, identity, timeoutMs, features } = context;
-  const [nodes, open = [], addresses, duties] = await Promise.all([
+  const [nodes, open = [], addresses, duties, readByFeatures] = await Promise.all([
     kv.status(timeoutMs),
     identity.openGateways?.(timeoutMs),
     identity.addresses?.(),
     identity.backups?.(),
+    Promise.all(features.flatMap((feature) => feature.readStatus?.(context) ?? [])),
   ]);
   if (isFailure(nodes)) return nodes;
   const backups = duties && {
@@ -29,6 +30,7 @@ export const status: Handler<'Status'> = async (_request, context) => {
     ],
     tuning: tuningStatus(nodes),
   };
-  for (const feature of features) Object.assign(reply, feature.status?.(nodes, context));
+  for (const feature of features) Object.assign(reply, feature.status?.(nodes));
+  Object.assign(reply, ...readByFeatures);
   return reply;
 };

@@ -13,7 +13,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/service';
 import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../mirror/link.ts';
-import { refuse } from '../mirror/store.ts';
+import { ask, refuse } from '../mirror/store.ts';
 import type { TurnParts } from '../mirror/turn.ts';
 import { stateOf } from './admin.ts';
 import { change } from './change.ts';
@@ -41,6 +41,7 @@ const RETRY_MS = 500;
 const GATHER_MS = 25;
 const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
+const ALL = { kind: 'active', namespace: '', after: undefined } as const;
 
 export class Exchange {
   readonly skew: ClockSkew;
@@ -70,6 +71,13 @@ export class Exchange {
     return this.#seen.map(({ state }) => activeDocument(state, this.skew.warning));
   }
 
+  /** As they are now. Throws `FailureException`. */
+  async readDocuments(): Promise<readonly Draft<ActiveNamespace>[]> {
+    if (!this.#isSupported) return [];
+    const { states } = await ask(this.#parts.client, ALL);
+    return states.map((state) => activeDocument(state, this.skew.warning));
+  }
+
   /** The ids of the other regions. */
   get peers(): readonly string[] {
     return this.#seen.map(({ state }) => state.peer);
@@ -83,10 +91,9 @@ export class Exchange {
 
   /** Reads the states, and starts the pulls that are due. */
   async poll(isPrimary: boolean): Promise<void> {
-    const { client, link, gateway, log } = this.#parts;
-    if (link.edge !== undefined || (client.featureLevel ?? 0) < ACTIVE_LEVEL) return;
-    const all = { kind: 'active', namespace: '', after: undefined } as const;
-    const found = await client.query(all, EVENTUAL, RETRY_MS);
+    const { client, gateway, log } = this.#parts;
+    if (!this.#isSupported) return;
+    const found = await client.query(ALL, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
     this.#seen = found.result.states.map((state) => this.#see(state));
     for (const { state, stepMs } of isPrimary ? this.#seen : []) {
@@ -108,6 +115,11 @@ export class Exchange {
   /** Resolves when the pulls have ended. Abort the signal first. */
   async stopped(): Promise<void> {
     await Promise.all(this.#pulls.values());
+  }
+
+  get #isSupported(): boolean {
+    const { client, link } = this.#parts;
+    return link.edge === undefined && (client.featureLevel ?? 0) >= ACTIVE_LEVEL;
   }
 
   #see(state: ActiveState): Seen {

@@ -3,7 +3,7 @@
  * the store decides between gateways that claim at once. For any other role it runs the `PeerMonitor`.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Draft, Mirror } from '@kvstore/api';
+import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
 import type { QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
@@ -19,6 +19,7 @@ import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
+import { sharedRevision } from './shared-revision.ts';
 import { ask, caught, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
@@ -106,11 +107,25 @@ export class Follower {
     return this.#state;
   }
 
+  /** As of the last poll. */
   get document(): Draft<Mirror> | undefined {
     const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
     const shared = this.#common?.turn === this.#state.turn ? this.#common.revision : undefined;
     return mirrorDocument(this.withProblem(this.#state), clusterOf(client), shared);
+  }
+
+  /** The role and the active-active namespaces as they are now. It needs a quorum. */
+  readDocuments(): Promise<Pick<ReplyOf<'Status'>, 'mirror' | 'active'> | Failure> {
+    const { client } = this.#parts;
+    return caught(async () => {
+      const [state, active] = await Promise.all([
+        ask(client, { kind: 'mirror' }),
+        this.active.readDocuments(),
+      ]);
+      const shared = await sharedRevision(client, state);
+      return { mirror: mirrorDocument(this.withProblem(state), clusterOf(client), shared), active };
+    });
   }
 
   /** The ids of the store that this one copies or has copied, and of its active-active peer. Undefined: not read yet. */

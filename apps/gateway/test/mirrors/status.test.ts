@@ -1,0 +1,54 @@
+/** The status of the cluster agrees with the command that has just succeeded, and needs no quorum. */
+import { failure } from '@kvstore/contract';
+import { pair, Region, until } from './pair.test-support.ts';
+
+afterEach(() => Region.closeAll());
+
+function statusOf(region: Region) {
+  return region.call('GET', 'admin/status');
+}
+
+test('it shows a new role and a finished copy at once', async () => {
+  const east = await Region.start();
+  const west = await Region.start(east);
+  await west.mirror('follow');
+  expect(await statusOf(west)).toMatchObject({ mirror: { role: 'standby' } });
+  await west.catchUp(east);
+  expect(await statusOf(west)).toMatchObject({ mirror: { is_incomplete: false } });
+  await west.mirror('promote');
+  expect(await statusOf(west)).toMatchObject({ mirror: { role: 'primary' } });
+  expect(await statusOf(east)).toMatchObject({ mirror: { role: 'demoted' } });
+});
+
+test('it names the same lost writes as the status of the mirror', async () => {
+  const [east, west] = await pair();
+  east.cutOff();
+  west.cutOff();
+  await east.call('PUT', 'keys/lost', '1');
+  await west.mirror('promote', { force: true });
+  await east.mirror('demote');
+  for (const region of [east, west]) {
+    const { lost_from: lostFrom } = await region.mirror();
+    expect(lostFrom).toBeGreaterThan(0);
+    expect(await statusOf(region)).toMatchObject({ mirror: { lost_from: lostFrom } });
+  }
+});
+
+test('it shows an added and a removed active-active namespace at once', async () => {
+  const region = await Region.start(await Region.start());
+  await region.call('PUT', 'admin/active/carts', {});
+  expect(await statusOf(region)).toMatchObject({ active: [{ namespace: 'carts' }] });
+  await region.call('DELETE', 'admin/active/carts');
+  expect(await statusOf(region)).toMatchObject({ active: [] });
+});
+
+test.each([
+  ['fail', () => Promise.resolve(failure('UNAVAILABLE', 'no quorum'))],
+  ['hang', () => new Promise<never>(() => undefined)],
+])('it shows the last known role if reads %s', async (_how, query) => {
+  const region = await Region.start();
+  await region.mirror('demote');
+  await until(async () => (await region.readiness()).join(' ').includes('was demoted'));
+  region.client.query = query;
+  expect(await statusOf(region)).toMatchObject({ mirror: { role: 'demoted' } });
+});

@@ -1,0 +1,33 @@
+/**
+ * The region in the reply to `Status`. It is read for each request, so it agrees with a command that has just succeeded.
+ * The status is needed most without a quorum, and then has what this gateway last polled.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ReplyOf } from '@kvstore/api';
+import { isFailure } from '@kvstore/contract';
+import type { OperationContext } from '@kvstore/service';
+import { regionOf } from './region-worker.ts';
+
+const QUORUM_WAIT_MS = 2_000;
+
+export async function regionStatus(context: OperationContext): Promise<ReplyOf<'Status'>> {
+  const { mirror, active } = await documentsOf(context);
+  return {
+    mirror: mirror ?? null,
+    failover: regionOf(context).failover?.summary ?? null,
+    active: active ?? [],
+  };
+}
+
+async function documentsOf(context: OperationContext): Promise<ReplyOf<'Status'>> {
+  const { client, gateway, timeoutMs } = context;
+  const follower = regionOf(context).mirror?.follower;
+  if (follower === undefined) return {};
+  const mayRead = client.refusalOfStatus === undefined && gateway.client.notReady === undefined;
+  if (mayRead) {
+    const timeout = delay(Math.min(timeoutMs, QUORUM_WAIT_MS), undefined, { ref: false });
+    const present = await Promise.race([follower.readDocuments(), timeout]);
+    if (present !== undefined && !isFailure(present)) return present;
+  }
+  return { mirror: follower.document, active: follower.active.documents };
+}
