@@ -55,6 +55,16 @@ test('a free port is none of another plan, though nothing listens there yet', as
   expect(allPorts(plan).filter((port) => others.includes(port))).toEqual([]);
 });
 
+test('a free port is above 10080, which browsers and fetch refuse', async () => {
+  const lowest: number[] = [];
+  await planPorts(bases, (low, high) => {
+    lowest.push(low);
+    return randomInt(low, high);
+  });
+  expect(lowest).not.toEqual([]);
+  expect(Math.min(...lowest)).toBeGreaterThan(10_080);
+});
+
 test('routes exist only between nats-servers, 2000 above their ports', async () => {
   expect((await planPorts({ ...bases, nats: 1 })).nats[0]!.route).toBeUndefined();
   const base = await freeBase();

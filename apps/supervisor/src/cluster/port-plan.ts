@@ -70,6 +70,8 @@ interface Run {
 const LOOPBACK = '127.0.0.1';
 const ROUTE_OFFSET = 2_000;
 const PORT_MAX = 65_535;
+/** Browsers and `fetch` refuse to connect to some ports. The highest of them is 10080. */
+const FREE_PORT_MIN = 10_081;
 const LATER_TRIES_MAX = 100;
 
 /**
@@ -297,7 +299,7 @@ async function fault({ port, process, flag, host }: Use): Promise<string | undef
 
 /** A free port for each number of the runs without a base, outside the runs that have one. */
 async function freePorts(runs: readonly Run[], random: Random): Promise<number[]> {
-  const low = 10_000;
+  const low = FREE_PORT_MIN;
   const high = firstOutgoingPort();
   const count = runs.reduce((sum, run) => sum + (run.base === 0 ? run.offsets.length : 0), 0);
   const asked = (port: number): boolean =>
