@@ -9,7 +9,7 @@ export const ROLLED_BACK =
 /** A gateway that exchanges makes a step about once a second. */
 const SILENT_MS = 10_000;
 const WAITING =
-  'No gateway exchanges it now. If this lasts, check that one has mirror.peer in its configuration.';
+  'No gateway exchanges it now. If this lasts, check that this region has a quorum, and that a gateway has mirror.peer in its configuration.';
 
 /** `warning`: what only this gateway knows. It is shown unless the state has a detail. */
 export function activeDocument(state: ActiveState, warning?: string): Draft<ActiveNamespace> {

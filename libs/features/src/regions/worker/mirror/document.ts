@@ -69,7 +69,7 @@ function ofMirror(state: MirrorState): Status {
   const { namespace, prefix, holder, claimExpiresAt, problem } = state;
   const isClaimed = holder !== '' && claimExpiresAt > Date.now();
   const waiting =
-    'No gateway copies now. If this lasts, check that one has follow or mirror.peer in its configuration.';
+    'No gateway copies now. If this lasts, check that this region has a quorum, and that a gateway has follow or mirror.peer in its configuration.';
   return {
     only_namespace: namespace || undefined,
     prefix: decodeUtf8(prefix) || undefined,
