@@ -45,6 +45,7 @@ import { Values } from '../values/values.ts';
 import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
 import { checkKey, checkNamespace, checkTimeout } from './kv-input.ts';
+import { memberWaitMs } from './member-wait.ts';
 import { keyNotFound, rejection } from './rejection.ts';
 
 /** The outcome of each kind of write. */
@@ -209,7 +210,7 @@ export class KvApi {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
-    return checkTimeout(timeoutMs) ?? (await this.#client.status(timeoutMs));
+    return checkTimeout(timeoutMs) ?? (await this.#client.status(memberWaitMs(timeoutMs)));
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

@@ -32,6 +32,14 @@ test('its timeout reaches the cluster', async () => {
   );
 });
 
+test.each([
+  ['9s', 5_000],
+  ['60s', 30_000],
+])('a frozen member cannot use up a timeout of %s', async (timeout, waitMs) => {
+  await gateway.request(`/api/v1/admin/status?timeout=${timeout}`);
+  expect(gateway.client.lastTimeoutMs).toBe(waitMs);
+});
+
 test('readiness is the cluster’s, liveness is not', async () => {
   expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
   gateway.client.notReady = 'no leader elected yet';
