@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { Authority, withOpenssl } from '../support/certificates.ts';
@@ -26,6 +26,13 @@ const SETTINGS = [
   'spark.log.level=OFF',
   'spark.sql.shuffle.partitions=2',
 ];
+/**
+ * Spark gives its workers a zip of the sources of PySpark, which each of them compiles again. On a busy machine they then miss
+ * Spark's fixed time limit for connecting. Without the zip they import the installed package, which is compiled.
+ */
+const SITE_CUSTOMIZE = `import sys
+sys.path[:] = [path for path in sys.path if not path.endswith('pyspark.zip')]
+`;
 
 const python =
   process.env['PYSPARK_PYTHON'] ?? pythonWith('pyspark.sql.datasource', 'pyarrow') ?? '';
@@ -34,10 +41,11 @@ const sources = join(root, 'clients/python');
 const directory = directoryForEachTest();
 
 function runSpark(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
+  writeFileSync(join(directory.path, 'sitecustomize.py'), SITE_CUSTOMIZE);
   const env = {
     ...process.env,
     ...variables,
-    PYTHONPATH: sources,
+    PYTHONPATH: [sources, directory.path].join(delimiter),
     PYTHONDONTWRITEBYTECODE: '1',
     PYSPARK_PYTHON: python,
     PYSPARK_SUBMIT_ARGS: `${SETTINGS.map((each) => `--conf ${each}`).join(' ')} pyspark-shell`,
