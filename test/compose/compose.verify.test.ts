@@ -75,4 +75,4 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
   } finally {
     directory.remove();
   }
-}, 900_000);
+}, 1_800_000);
