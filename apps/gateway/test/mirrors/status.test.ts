@@ -45,10 +45,15 @@ test('it shows an added and a removed active-active namespace at once', async ()
 test.each([
   ['fail', () => Promise.resolve(failure('UNAVAILABLE', 'no quorum'))],
   ['hang', () => new Promise<never>(() => undefined)],
-])('it shows the last known role if reads %s', async (_how, query) => {
+])('it shows the last known role if reads %s', async (_how, read) => {
   const region = await Region.start();
   await region.mirror('demote');
   await until(async () => (await region.readiness()).join(' ').includes('was demoted'));
-  region.client.query = query;
+  let reads = 0;
+  region.harness.mirror!.follower.readDocuments = () => {
+    reads += 1;
+    return read();
+  };
   expect(await statusOf(region)).toMatchObject({ mirror: { role: 'demoted' } });
+  expect(reads).toBe(1);
 });
