@@ -99,6 +99,8 @@ export async function tryToJoin(
     }),
   );
   endpoints.set(node, await linkEndpoint());
+  // Why again: a restore may have ended while this node asked.
+  refuseOtherData(dataDir);
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
   if (config.clusterSecret === undefined) {
     writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });

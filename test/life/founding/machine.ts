@@ -22,8 +22,8 @@ export class Machine {
   readonly number: number;
   readonly url: string;
   readonly linkPort: number;
+  readonly dataDir: string;
   readonly #metricsPort: number;
-  readonly #dataDir: string;
   #process: ServiceProcess | undefined;
 
   private constructor(folder: string, number: number, ports: readonly number[]) {
@@ -32,7 +32,7 @@ export class Machine {
     this.url = `http://127.0.0.1:${http}`;
     this.linkPort = link;
     this.#metricsPort = metrics;
-    this.#dataDir = join(folder, `machine-${number}`);
+    this.dataDir = join(folder, `machine-${number}`);
   }
 
   static async three(folder: string): Promise<readonly [Machine, Machine, Machine]> {
@@ -53,7 +53,7 @@ export class Machine {
   /** `build`: see `ServiceProcess`. */
   start({ app, env }: Command, build?: string): void {
     const own = {
-      KVSTORE_DATA_DIR: this.#dataDir,
+      KVSTORE_DATA_DIR: this.dataDir,
       KVSTORE_HTTP_PORT: new URL(this.url).port,
       KVSTORE_GRPC_PORT: '0',
       KVSTORE_LINK_PORT: String(this.linkPort),
@@ -69,14 +69,14 @@ export class Machine {
   async loseDisk(): Promise<void> {
     await this.kill();
     rmSync(this.#lostDir, { recursive: true, force: true });
-    renameSync(this.#dataDir, this.#lostDir);
+    renameSync(this.dataDir, this.#lostDir);
   }
 
   /** Whatever was written to the replacement disk is dropped. */
   async putDiskBack(): Promise<void> {
     await this.kill();
-    if (existsSync(this.#dataDir)) rmSync(this.#dataDir, { recursive: true });
-    renameSync(this.#lostDir, this.#dataDir);
+    if (existsSync(this.dataDir)) rmSync(this.dataDir, { recursive: true });
+    renameSync(this.#lostDir, this.dataDir);
   }
 
   /** `path`: below `/api/v1/`. */
@@ -115,7 +115,7 @@ export class Machine {
   }
 
   get #lostDir(): string {
-    return `${this.#dataDir}-lost`;
+    return `${this.dataDir}-lost`;
   }
 }
 

@@ -12,6 +12,14 @@ test('a node without join founds once it has listened, unless a cluster calls', 
   expect(decideInit({ ...ALONE, isListening: true, isCalled: true })).toBe('exists');
 });
 
+test('no node founds beside data that has arrived, at itself or at another node', () => {
+  const lateData = { cause: 'it has data', remedy: 'restart it' };
+  const node = { process: 'other', founding: false, has_data: true };
+  const nodes = [{ address: 'b', kind: 'waiting', node }] as const;
+  expect(decideInit({ ...ALONE, lateData })).toMatchObject({ code: 'CONDITION_FAILED' });
+  expect(decideInit({ ...ALONE, nodes })).toMatchObject({ code: 'CONDITION_FAILED' });
+});
+
 function answerOf(state: State, address: string): Surveyed {
   if (state === 'store') return { address, kind: 'store' };
   if (state === 'down') return { address, kind: 'silent', problem: 'refused' };

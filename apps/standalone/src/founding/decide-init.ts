@@ -2,10 +2,11 @@
  * Decides what `kvstore init` does at a node without a store. Pure.
  *
  * Invariant: of the nodes that share a `join` list, at most one founds. Each marks itself as founding
- * before it asks the others, and founds only if all have answered and none has a store or that mark.
+ * before it asks the others, and founds only if all have answered and none has a store, data or that mark.
  */
 import { failure, type Failure } from '@kvstore/contract';
-import type { Surveyed } from './survey.ts';
+import type { Reason } from './late-data.ts';
+import { holdersOfData, type Surveyed } from './survey.ts';
 
 export interface InitFacts {
   /** See `WaitingNode.process`. */
@@ -15,11 +16,20 @@ export interface InitFacts {
   readonly isCalled: boolean;
   /** It has not listened long enough to have heard them. */
   readonly isListening: boolean;
+  /** Data has arrived in its own directory. */
+  readonly lateData?: Reason | undefined;
 }
 
 export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
-  const { process, nodes, isCalled, isListening } = facts;
+  const { process, nodes, isCalled, isListening, lateData } = facts;
   if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';
+  const data = lateData ?? dataElsewhere(nodes);
+  if (data !== undefined) {
+    return failure(
+      'CONDITION_FAILED',
+      `No store is founded: ${data.cause}. Remedy: ${data.remedy}.`,
+    );
+  }
   const silent = nodes.flatMap((each) =>
     each.kind === 'silent' ? `${each.address} (${each.problem})` : [],
   );
@@ -38,6 +48,16 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
     return later('This node still listens for a cluster that may expect it. Ask again.');
   }
   return 'found';
+}
+
+/** Undefined: none of the nodes waits with data. */
+export function dataElsewhere(nodes: readonly Surveyed[]): Reason | undefined {
+  const holders = holdersOfData(nodes).join(', ');
+  if (holders === '') return undefined;
+  return {
+    cause: `${holders} has received data, and does not serve it yet`,
+    remedy: `restart ${holders} once the restore or the copy is complete; its log has the details`,
+  };
 }
 
 function later(detail: string): Failure {

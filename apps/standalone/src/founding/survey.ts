@@ -9,6 +9,8 @@ export type WaitingNode = {
   readonly process: string;
   /** It is carrying out `kvstore init`. */
   readonly founding: boolean;
+  /** Data has arrived in its directory, or is arriving. */
+  readonly has_data?: boolean;
 };
 
 export type Surveyed = { readonly address: string } &
@@ -40,6 +42,13 @@ async function ask(config: Config, address: string): Promise<Surveyed> {
 export function hasSeveralStores(nodes: readonly Surveyed[]): boolean {
   const ids = nodes.flatMap((each) => (each.kind === 'store' ? (each.clusterId ?? []) : []));
   return new Set(ids).size > 1;
+}
+
+/** The addresses of the nodes that wait with data, which they serve after a restart. */
+export function holdersOfData(nodes: readonly Surveyed[]): readonly string[] {
+  return nodes.flatMap((each) =>
+    each.kind === 'waiting' && each.node.has_data ? each.address : [],
+  );
 }
 
 interface Fields {

@@ -2,8 +2,11 @@
  * A node with an empty data directory that may not found a store by itself. It waits, without a time
  * limit, until it has joined a cluster or `kvstore init` lets it found one. Meanwhile it answers every
  * request with the reason.
+ *
+ * Invariant: it neither founds nor joins a store once data has arrived in its directory.
  */
 import { randomUUID } from 'node:crypto';
+import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { InitResult } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
@@ -14,16 +17,12 @@ import { hostPort } from '@kvstore/std';
 import { tryToJoin } from '../accept-invitation.ts';
 import { ownEndpoint } from '../own-endpoint.ts';
 import { type ClusterCalls, describeCall } from './cluster-calls.ts';
-import { decideInit } from './decide-init.ts';
+import { dataElsewhere, decideInit } from './decide-init.ts';
+import { LateData, type Reason } from './late-data.ts';
 import { hasSeveralStores, survey, type Surveyed, type WaitingNode } from './survey.ts';
 
 /** Call it when the new store is durable. It answers `kvstore init`, and frees the HTTP port. */
 export type OnFounded = () => Promise<void>;
-
-interface Reason {
-  readonly cause: string;
-  readonly remedy: string;
-}
 
 const PAUSE_MS = 500;
 
@@ -38,6 +37,7 @@ export function waitForStore(
 class StoreWait {
   readonly #start: ServiceStart;
   readonly #calls: ClusterCalls | undefined;
+  readonly #lateData: LateData;
   readonly #process = randomUUID();
   readonly #mayFound = Promise.withResolvers<true>();
   readonly #founded = Promise.withResolvers<InitResult>();
@@ -51,6 +51,7 @@ class StoreWait {
   constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
     this.#start = start;
     this.#calls = calls;
+    this.#lateData = new LateData(resolve(start.config.dataDir));
   }
 
   async run(): Promise<OnFounded | undefined> {
@@ -65,7 +66,7 @@ class StoreWait {
         return undefined;
       }
       if (await Promise.race([this.#mayFound.promise, pause(PAUSE_MS, false)])) break;
-      const { cause, remedy } = this.#reason();
+      const { cause, remedy } = this.#reason(this.#lateData.check());
       // Why not the cause: it names whichever member has called last.
       if (remedy !== logged) {
         this.#start.log.event('warn', 'this node has no store, and serves nothing', {
@@ -85,7 +86,7 @@ class StoreWait {
     const { config } = this.#start;
     const linkEndpoint = async () => this.#calls?.endpoint ?? ownEndpoint(config);
     this.#nodes = await survey(config);
-    if (hasSeveralStores(this.#nodes)) return false;
+    if (hasSeveralStores(this.#nodes) || this.#lateData.check() !== undefined) return false;
     for (const { kind, address } of this.#nodes) {
       if (kind !== 'store' || this.#init !== undefined) continue;
       const notYet = await tryToJoin(this.#start, address, linkEndpoint);
@@ -116,6 +117,7 @@ class StoreWait {
         nodes,
         isCalled: this.#calls?.recent !== undefined,
         isListening: (this.#calls?.listenMs ?? 0) > 0,
+        lateData: this.#lateData.check(),
       });
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
@@ -124,19 +126,35 @@ class StoreWait {
   }
 
   #refusal(): Failure {
-    const { cause, remedy } = this.#reason();
-    const node: WaitingNode = { process: this.#process, founding: this.#init !== undefined };
+    const founding = this.#init !== undefined;
+    // Why not while it founds: the files of the new store are its own.
+    const lateData = founding ? undefined : this.#lateData.check();
+    const { cause, remedy } = this.#reason(lateData);
+    const node: WaitingNode = {
+      process: this.#process,
+      founding,
+      has_data: lateData !== undefined,
+    };
     const detail = `This node has no store: ${cause}. Remedy: ${remedy}.`;
     return failure('UNAVAILABLE', detail, { extra: { waiting_node: node } });
   }
 
-  #reason(): Reason {
+  #reason(lateData: Reason | undefined): Reason {
     const { join, waitForInit } = this.#start.config;
+    const hasStore = this.#nodes.some(({ kind }) => kind === 'store');
+    if (lateData !== undefined && hasStore) {
+      return {
+        cause: `${lateData.cause}, and the nodes of join may have another store`,
+        remedy:
+          'if the data is that of a member, restart this node; otherwise keep the data of both, and stop the store that was started by mistake',
+      };
+    }
+    if (lateData !== undefined) return lateData;
     if (hasSeveralStores(this.#nodes)) {
       const remedy = 'keep the data of both, and stop the store that was started by mistake';
       return { cause: 'the nodes of join belong to different stores', remedy };
     }
-    if (this.#nodes.some(({ kind }) => kind === 'store')) {
+    if (hasStore) {
       const cause = this.#joinProblem ?? 'it is joining the cluster';
       const remedy =
         'none while a majority of the members runs; otherwise start them, or run kvstore recover on a node with data if the disks of the majority are lost';
@@ -145,6 +163,8 @@ class StoreWait {
     const call = this.#calls?.recent;
     if (call !== undefined)
       return { cause: describeCall(call), remedy: this.#howToRejoin(call.to) };
+    const elsewhere = dataElsewhere(this.#nodes);
+    if (elsewhere !== undefined) return elsewhere;
     const silent = this.#nodes.filter(({ kind }) => kind === 'silent');
     if (silent.length > 0) {
       const addresses = silent.map(({ address }) => address).join(', ');

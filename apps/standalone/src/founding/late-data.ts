@@ -1,0 +1,65 @@
+/**
+ * Notices data that arrives in the directory of a node while it waits for a store: by `kvstore restore`, or as a copy.
+ *
+ * The node does not open such data by itself, because it cannot know when a copy is complete.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
+import { shellWord } from '@kvstore/std';
+
+export interface Reason {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+/** Any of these shows that a folder is that of a node. */
+const OF_A_NODE = ['identity.json', 'peers.json', 'consensus', 'storage'];
+
+export class LateData {
+  readonly #dataDir: string;
+  /** The start has seen these, and has decided to wait beside them. */
+  readonly #known: ReadonlySet<string>;
+
+  /** `dataDir` is absolute. */
+  constructor(dataDir: string) {
+    this.#dataDir = dataDir;
+    this.#known = new Set(nodeFilesIn(dataDir));
+  }
+
+  /** Why the node may neither found nor join a store. Undefined: no data has arrived. */
+  check(): Reason | undefined {
+    const dataDir = this.#dataDir;
+    const unfinished = join(dataDir, RESTORING);
+    // Why before the files: a restore removes this folder after it has put them in place.
+    if (existsSync(unfinished) && !existsSync(join(dataDir, STANDALONE))) {
+      return {
+        cause: `a restore into ${dataDir} is running, or was interrupted`,
+        remedy: `wait for it, or run kvstore restore again; to go on without its data, remove ${shellWord(unfinished)}`,
+      };
+    }
+    if (existsSync(join(dataDir, RECOVERED))) {
+      return {
+        cause: `a recovery of ${dataDir} is running, or was interrupted`,
+        remedy: `finish it with kvstore recover --data-dir ${shellWord(dataDir)} --yes, and restart this node`,
+      };
+    }
+    if (nodeFilesIn(dataDir).every((path) => this.#known.has(path))) return undefined;
+    return {
+      cause: `${dataDir} has received data since this node started`,
+      remedy: 'restart this node once the restore or the copy is complete',
+    };
+  }
+}
+
+/** A directory that cannot be read is reported when the node opens it. */
+function nodeFilesIn(dataDir: string): readonly string[] {
+  try {
+    return readdirSync(dataDir)
+      .filter((folder) => folder !== RESTORING)
+      .flatMap((folder) => OF_A_NODE.map((name) => join(dataDir, folder, name)))
+      .filter((path) => existsSync(path));
+  } catch {
+    return [];
+  }
+}
