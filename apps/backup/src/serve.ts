@@ -9,6 +9,6 @@ import { runService } from '@kvstore/process';
 import { serveInThread } from './serve-in-thread.ts';
 import { startBackup } from './start-backup.ts';
 
-if (isMainThread) await runService('node apps/backup/dist/main.js', [], startBackup);
+if (isMainThread) await runService('backup', [], startBackup);
 else await runMain(serveInThread);
 flushCompileCache();

@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module';
 import { runService } from '@kvstore/process';
 import { startConsensus } from './start-consensus.ts';
 
-await runService('node apps/consensus/dist/main.js', ['consensus'], async (context) => {
+await runService('consensus', ['consensus'], async (context) => {
   await startConsensus(context);
   flushCompileCache();
 });

@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module';
 import { runService } from '@kvstore/process';
 import { startGateway } from './start-gateway.ts';
 
-await runService('node apps/gateway/dist/main.js', ['gateway'], async (context) => {
+await runService('gateway', ['gateway'], async (context) => {
   await startGateway(context);
   flushCompileCache();
 });

@@ -7,7 +7,7 @@ import { startNode } from './start-node.ts';
 /** `program`: the entry point for further threads. */
 export function serve(program: URL): Promise<void> {
   const parts = ['gateway', 'consensus', 'storage'] as const;
-  return runService('node apps/node/dist/main.js', parts, async (start) => {
+  return runService('node', parts, async (start) => {
     const addresses = await startNode(start, program);
     if (isStarted(process.env)) process.stdout.write(startBanner(addresses, start.config));
     flushCompileCache();

@@ -13,7 +13,7 @@ const flags = describeConfig().map(({ flag }) => flag);
 const kept = keptByNpm(process.env, 'npm start', flags);
 if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
-await runService('npm start --', ['gateway', 'consensus', 'storage'], async (given) => {
+await runService('start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);
   const alone = await runMember(start);
   refuseClusterFlags(process.argv);

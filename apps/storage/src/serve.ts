@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module';
 import { runService } from '@kvstore/process';
 import { startStorage } from './start-storage.ts';
 
-await runService('node apps/storage/dist/main.js', ['storage'], async (context) => {
+await runService('storage', ['storage'], async (context) => {
   await startStorage(context);
   flushCompileCache();
 });

@@ -1,33 +1,22 @@
 /** The text of `--help`: the common options, those of one topic, or all. */
+import { COMMON_FLAGS, type ServiceProgram } from './common-flags.ts';
 import { describeConfig, type OptionDescription } from './config-table.ts';
 import { type ConfigTopic, configTopics } from './config-topics.ts';
+import { wrapText } from './wrap-text.ts';
 
 const PREAMBLE = `Options: flags > environment > kvstore.yaml (or --config FILE, KVSTORE_CONFIG) > defaults.
 kvstore.yaml is looked for in the working directory, then in /etc/kvstore.
 A secret is given as a file: --cluster-secret-file, KVSTORE_CLUSTER_SECRET_FILE, or the variable itself.`;
 
-const COMMON_FLAGS = [
-  '--data-dir',
-  '--host',
-  '--http-port',
-  '--grpc-port',
-  '--etcd-port',
-  '--cors-origins',
-  '--auth-token-file',
-  '--tls-cert-file',
-  '--tls-key-file',
-  '--join',
-  '--wait-for-init',
-  '--backup-folder',
-  '--backup-bucket',
-  '--memory-limit',
-  '--log-level',
-];
 const ALL = 'all';
 const TOPIC_WIDTH = 12;
 
-/** The word after `--help` in `argv` names the topic. */
-export function configHelp(command: string, argv: readonly string[]): string {
+/** `command`: how the user starts the program. The word after `--help` in `argv` names the topic. */
+export function configHelp(
+  program: ServiceProgram,
+  command: string,
+  argv: readonly string[],
+): string {
   const topics = configTopics();
   const wanted = topicIn(argv);
   const shown = topics.filter(({ name }) => wanted === name || wanted === ALL);
@@ -35,7 +24,7 @@ export function configHelp(command: string, argv: readonly string[]): string {
   if (shown.length > 0) {
     sections.push(...shown.map(({ title, options }) => optionList(title, options)));
   } else if (wanted === undefined) {
-    sections.push(optionList('Common options', commonOptions()), topicList(topics));
+    sections.push(optionList('Common options', commonOptions(program)), topicList(topics));
   } else {
     sections.push(`There is no topic ${JSON.stringify(wanted)}.`, topicList(topics));
   }
@@ -47,16 +36,17 @@ function topicIn(argv: readonly string[]): string | undefined {
   return next?.startsWith('-') ? undefined : next;
 }
 
-function commonOptions(): readonly OptionDescription[] {
+function commonOptions(program: ServiceProgram): readonly OptionDescription[] {
   const all = describeConfig();
-  return COMMON_FLAGS.flatMap((common) => all.filter(({ flag }) => flag === common));
+  return COMMON_FLAGS[program].flatMap((common) => all.filter(({ flag }) => flag === common));
 }
 
 function optionList(title: string, options: readonly OptionDescription[]): string {
   const lines = options.map((option) => {
     const usage = `${option.flag} <${option.type}>`;
     const fallback = option.default === undefined ? '' : ` (default ${option.default})`;
-    return `  ${usage.padEnd(50)} ${option.variable}\n      ${option.doc}${fallback}`;
+    const doc = wrapText(option.doc).join('\n      ');
+    return `  ${usage.padEnd(50)} ${option.variable}\n      ${doc}${fallback}`;
   });
   return [title, ...lines].join('\n');
 }

@@ -1,4 +1,5 @@
 import { Invalid } from '@kvstore/options';
+import { COMMON_FLAGS } from './common-flags.ts';
 import { configHelp } from './config-help.ts';
 import { configTable, describeConfig } from './config-table.ts';
 
@@ -17,7 +18,7 @@ test('no two options share a flag, a variable or a path', () => {
 });
 
 const flagsIn = (...argv: string[]): readonly string[] =>
-  configHelp('kvstore', argv).match(/(?<=^ {2})--\S+/gm) ?? [];
+  configHelp('start', 'kvstore', argv).match(/(?<=^ {2})--\S+/gm) ?? [];
 
 test('each option is in exactly one topic', () => {
   const flags = describeConfig().map(({ flag }) => flag);
@@ -27,11 +28,25 @@ test('each option is in exactly one topic', () => {
 test('help shows the common options, those of a topic, or that there is no such topic', () => {
   expect(flagsIn('--help', '--http-port', '0')).toHaveLength(15);
   expect(flagsIn('-h', 'sinks')).toEqual(['--sink-destinations']);
-  expect(configHelp('kvstore', ['--help', 'ssl'])).toMatch(/no topic "ssl"[^]*^ {2}tls /m);
+  expect(configHelp('start', 'kvstore', ['--help', 'ssl'])).toMatch(/no topic "ssl"[^]*^ {2}tls /m);
+});
+
+test('the common options of each program exist, and are at most fifteen', () => {
+  const flags = describeConfig().map(({ flag }) => flag);
+  for (const common of Object.values(COMMON_FLAGS)) {
+    expect(flags).toEqual(expect.arrayContaining([...common]));
+    expect(common.length).toBeLessThanOrEqual(15);
+  }
+  expect(configHelp('consensus', 'kvstore', ['--help'])).not.toContain('--cors-origins');
+});
+
+test('no line of the common options is wider than 120 columns', () => {
+  const lines = configHelp('start', 'kvstore', ['--help']).split('\n');
+  expect(lines.filter(({ length }) => length > 120)).toEqual([]);
 });
 
 test('--help all names every flag, its variable and its default', () => {
-  const help = configHelp('kvstore', ['--help', 'all']);
+  const help = configHelp('start', 'kvstore', ['--help', 'all']);
   for (const option of describeConfig()) {
     expect(help).toContain(option.flag);
     expect(help).toContain(option.variable);

@@ -9,7 +9,9 @@ export {
 } from './arguments.ts';
 export type { Arguments, Option, Options } from './arguments.ts';
 export type { GrowthPlan } from './capacity-plan.ts';
+export type { ServiceProgram } from './common-flags.ts';
 export { configHelp } from './config-help.ts';
+export { wrapText } from './wrap-text.ts';
 export { type ConfigTopic, configTopics } from './config-topics.ts';
 export { loadConfig, processSources } from './config-loader.ts';
 export type { ConfigOutcome } from './config-loader.ts';

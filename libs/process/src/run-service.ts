@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import {
   configHelp,
+  type ServiceProgram,
   loadConfig,
   processSources,
   type Config,
@@ -48,12 +49,11 @@ export interface ServiceStart {
 }
 
 /**
- * `command`: how it is started, for the help text, unless the installed package names its own.
  * `parts`: the services in this process. `start` resolves when it serves; an exception from it ends
  * the process.
  */
 export function runService(
-  command: string,
+  program: ServiceProgram,
   parts: readonly ServicePart[],
   start: (context: ServiceStart) => Promise<void>,
 ): Promise<void> {
@@ -62,8 +62,7 @@ export function runService(
   return runMain(async () => {
     const outcome = await loadConfig(processSources());
     if (outcome.kind === 'help') {
-      const [, program = '', ...argv] = process.argv;
-      process.stdout.write(configHelp(program.startsWith('kvstore ') ? program : command, argv));
+      process.stdout.write(configHelp(program, commandOf(program), process.argv.slice(2)));
       return;
     }
     if (outcome.kind === 'version') {
@@ -128,4 +127,11 @@ function memoryOf(
       ...(set.has('numCompactors') && { compactors: config.numCompactors }),
     },
   });
+}
+
+/** How the user has started the program. The installed package puts that into `argv`. */
+function commandOf(program: ServiceProgram): string {
+  const [, named = ''] = process.argv;
+  if (named.startsWith('kvstore ')) return named;
+  return program === 'start' ? 'npm start --' : `node apps/${program}/dist/main.js`;
 }

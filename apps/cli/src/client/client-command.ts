@@ -7,6 +7,7 @@ import {
   type Options,
   readArguments,
   UsageError,
+  wrapText,
 } from '@kvstore/config';
 import { warnOfInvalidVariables } from '../invalid-utf8.ts';
 import { securityOf, webSocketWith } from './security.ts';
@@ -74,26 +75,12 @@ export function helpOf(command: ClientCommand): string {
       ' [options] -- $1',
     ),
     '',
-    ...wrapped(comment),
-    ...(details === undefined ? [] : ['', ...wrapped(details)]),
+    ...wrapText(comment),
+    ...(details === undefined ? [] : ['', ...wrapText(details)]),
     '',
     ...rows.map(([names, text]) => `  ${names.padEnd(width)}${text}`),
     '',
   ].join('\n');
-}
-
-const LINE = 100;
-
-function wrapped(text: string): readonly string[] {
-  return text.split('\n').flatMap((part) => {
-    const lines = [''];
-    for (const word of part.split(' ')) {
-      const line = lines.at(-1) as string;
-      if (line !== '' && line.length + word.length >= LINE) lines.push(word);
-      else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;
-    }
-    return lines;
-  });
 }
 
 export async function runClientCommand(
