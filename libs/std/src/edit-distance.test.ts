@@ -19,6 +19,10 @@ test('a name that has the given one as a word is nearer than a short one', () =>
   expect(nearestName('ttl', ['ttl', 'ttl_seconds'])).toBe('ttl');
 });
 
+test('two swapped letters count as one mistake', () => {
+  expect(nearestName('stauts', ['start', 'status'])).toBe('status');
+});
+
 test('nothing is near when nothing is known', () => {
   expect(nearestName('x', [])).toBeUndefined();
 });

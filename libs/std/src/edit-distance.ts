@@ -25,14 +25,16 @@ const COMPARED_LENGTH_MAX = 64;
 
 /**
  * The most similar name; the first one if there are several. A name that is one word of a known
- * name counts as similar, like `ttl` for `ttl_seconds`. Undefined only if `known` is empty.
+ * name counts as similar, like `ttl` for `ttl_seconds`. So does one with swapped letters.
+ * Undefined only if `known` is empty.
  */
 export function nearestName(name: string, known: Iterable<string>): string | undefined {
   const compared = name.slice(0, COMPARED_LENGTH_MAX);
   let nearest: string | undefined;
   let nearestDistance = Infinity;
   for (const candidate of known) {
-    const distance = isWordOf(compared, candidate) ? 1 : editDistance(compared, candidate);
+    const isOneSlip = isWordOf(compared, candidate) || hasSwappedPair(compared, candidate);
+    const distance = isOneSlip ? 1 : editDistance(compared, candidate);
     if (distance < nearestDistance) {
       nearest = candidate;
       nearestDistance = distance;
@@ -43,6 +45,12 @@ export function nearestName(name: string, known: Iterable<string>): string | und
 
 function isWordOf(name: string, longer: string): boolean {
   return longer.toLowerCase().split(WORD_ENDS).includes(name.toLowerCase());
+}
+
+function hasSwappedPair(name: string, other: string): boolean {
+  const at = name.split('').findIndex((letter, index) => letter !== other[index]);
+  if (at === -1) return false;
+  return name.slice(0, at) + name.charAt(at + 1) + name.charAt(at) + name.slice(at + 2) === other;
 }
 
 const WORD_ENDS = /[._-]+/;
