@@ -61,6 +61,8 @@ export interface ClusterOptions {
   readonly hasEtcdClientUrls?: boolean;
   readonly metricsPort: number;
   readonly natsPort: number;
+  /** Whether a destination for backups is configured. */
+  readonly hasBackupDestination?: boolean;
   /** Whether the backup service runs as a process of its own. */
   readonly backups?: boolean;
   /** Set by the flag. Absolute. */

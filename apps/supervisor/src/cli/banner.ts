@@ -5,9 +5,12 @@ import { App, type GatewayEntry } from '../files/cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
 import type { ClusterPlan } from '../cluster/topology.ts';
 
+const NO_BACKUPS =
+  '  backups    none: set KVSTORE_BACKUP_FOLDER or KVSTORE_BACKUP_BUCKET at every start';
+
 export function banner(
   plan: ClusterPlan,
-  { cluster, layout }: ClusterOptions,
+  { cluster, layout, hasBackupDestination }: ClusterOptions,
   seconds: number,
 ): string {
   const { processes, gateways, nats, dataDir } = plan;
@@ -26,6 +29,7 @@ export function banner(
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
     `  console    ${first?.http}/`,
     `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(first?.ca_file ?? first?.cert_file)}${clientOption(first?.client)}${tokenOption(first?.auth_token_file)}${shellWord(`${first?.http}/api/v1/keys/greeting`)}`,
+    ...(hasBackupDestination ? [] : [NO_BACKUPS]),
     `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, ${addGateway}replace NODE, transfer NODE, priority NODE N)`,
     '  stop       Ctrl-C',
     '',

@@ -45,6 +45,14 @@ test.each([
   expect(options).toMatchObject(expected);
 });
 
+test('the options say whether the file or a variable names a destination for backups', async () => {
+  const hasDestination = async (file: string, variables = {}) =>
+    (await outcomeOf(file, '--layout nodes', variables)).options.hasBackupDestination;
+  expect(await hasDestination('')).toBe(false);
+  expect(await hasDestination('', { KVSTORE_BACKUP_FOLDER: '/backups' })).toBe(true);
+  expect(await hasDestination('backup: { storage: { folder: /backups } }')).toBe(true);
+});
+
 test('a master key that no process could use is refused at once', async () => {
   const flag = '--encryption-key-file /dev/null';
   await expect(outcomeOf('', flag)).rejects.toThrow('/dev/null, which is empty');

@@ -66,6 +66,7 @@ export async function withConfigFile(
         ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
         isSecure,
+        hasBackupDestination: backups,
         // Nodes that are joined directly run the service in one of them.
         backups: backups && options.nats > 0,
         ...(!environment['KVSTORE_HOST'] && { host }),
