@@ -80,7 +80,7 @@ function startLines(dataDir: string, { cluster, node }: RecoveryNote): readonly 
   return [
     `  start it        ${['kvstore start', at, ...names].join(' ')}`,
     `  or let it grow  ${programLine(process.env, 'cluster', 'adopt', at)}`,
-    '  before that     remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
+    '  before that     unless it has wait_for_init, remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
   ];
 }
 

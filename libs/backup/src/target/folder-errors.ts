@@ -6,7 +6,7 @@ type Meaning = readonly [code: BackupErrorCode, remedy: string];
 
 const MISSING: Meaning = [
   'TARGET_INVALID',
-  'Create the folder, or mount the file system that it is on.',
+  'Create the folder, or mount the file system that it is on. For a restore, name the folder that has the backups.',
 ];
 const FULL: Meaning = ['TARGET_FULL', 'Make space there, or keep fewer backups.'];
 const DENIED: Meaning = [

@@ -118,7 +118,7 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
 function calledHere({ from, to }: LinkCall): Explained {
   return {
     cause: `${from} expects ${to} at the address of this process`,
-    remedy: `if ${to} has lost its disk, run kvstore member remove ${to}; otherwise ${EXPLAINED.name.remedy}`,
+    remedy: `if ${to} has lost its disk, run kvstore member remove ${to}, or let replace_member do that; otherwise ${EXPLAINED.name.remedy}`,
   };
 }
 
