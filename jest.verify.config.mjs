@@ -2,15 +2,14 @@
  * The long evidence, `npm run verify`: the suites that the quick run leaves out, and all cases of those that it
  * samples.
  */
-import { availableParallelism } from 'node:os';
 import quick from './jest.config.mjs';
 
 process.env['EVIDENCE'] = 'long';
 
 export default {
   ...quick,
-  // Most of them run clusters of their own. One more worker uses the time that they wait for timeouts and leases.
-  maxWorkers: availableParallelism() + 1,
+  // Most of them run clusters of their own.
+  maxWorkers: '100%',
   testMatch: ['**/*.{verify,sampled}.test.ts'],
   testPathIgnorePatterns: ['/node_modules/'],
 };
