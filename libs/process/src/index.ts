@@ -56,3 +56,4 @@ export { monitorFrames } from './monitoring/frame-monitor.ts';
 export { OtherStoreAlarm } from './monitoring/other-store-alarm.ts';
 export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';
+export { unfinishedWorkIn } from './files/unfinished-work.ts';

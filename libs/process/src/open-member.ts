@@ -3,16 +3,16 @@
  * the process's `NodeContext` together. The one place where a service meets the machine's clock,
  * timers and randomness.
  */
-import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
-import { type Disk, type NodeId, shellWord } from '@kvstore/std';
-import { type Config, dataBeside, RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
+import type { Disk, NodeId } from '@kvstore/std';
+import { type Config, dataBeside } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
+import { unfinishedWorkIn } from './files/unfinished-work.ts';
 import type { NodeContext } from './node-context.ts';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { stopOn } from './stop-on.ts';
@@ -38,8 +38,8 @@ export interface MemberOptions {
 /** Throws `StartError`. Releasing the lock is registered with `shutdown`. */
 export async function openMember(options: MemberOptions): Promise<NodeContext> {
   const { config, log, shutdown } = options;
-  refuseHalfRecovered(resolve(config.dataDir));
-  refuseHalfRestored(resolve(config.dataDir));
+  const unfinished = unfinishedWorkIn(resolve(config.dataDir));
+  if (unfinished !== undefined) throw unfinished;
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
   lockDirectory(partPath, shutdown);
@@ -70,29 +70,6 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     random: systemRandom(),
     onFatal: stopOn(log),
   };
-}
-
-/**
- * Why: the old data may be gone from its place already, and the new data not be there yet. A start
- * would begin empty.
- */
-function refuseHalfRecovered(dataDir: string): void {
-  if (!existsSync(join(dataDir, RECOVERED))) return;
-  throw new StartError(
-    'DATA_DIR_DAMAGED',
-    `a recovery of ${dataDir} was interrupted`,
-    `Finish it: kvstore recover --data-dir ${shellWord(dataDir)} --yes.`,
-  );
-}
-
-function refuseHalfRestored(dataDir: string): void {
-  const unfinished = join(dataDir, RESTORING);
-  if (!existsSync(unfinished) || existsSync(join(dataDir, STANDALONE))) return;
-  throw new StartError(
-    'DATA_DIR_DAMAGED',
-    `a restore into ${dataDir} is running, or was interrupted`,
-    `Wait for it, or run kvstore restore again. To start without data, remove ${shellWord(unfinished)}.`,
-  );
 }
 
 function lockDirectory(path: string, shutdown: Shutdown): void {

@@ -5,8 +5,8 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
-import { shellWord } from '@kvstore/std';
+import { RESTORING } from '@kvstore/config';
+import { unfinishedWorkIn } from '@kvstore/process';
 
 export interface Reason {
   readonly cause: string;
@@ -30,19 +30,10 @@ export class LateData {
   /** Why the node may neither found nor join a store. Undefined: no data has arrived. */
   check(): Reason | undefined {
     const dataDir = this.#dataDir;
-    const unfinished = join(dataDir, RESTORING);
-    // Why before the files: a restore removes this folder after it has put them in place.
-    if (existsSync(unfinished) && !existsSync(join(dataDir, STANDALONE))) {
-      return {
-        cause: `a restore into ${dataDir} is running, or was interrupted`,
-        remedy: `wait for it, or run kvstore restore again; to go on without its data, remove ${shellWord(unfinished)}`,
-      };
-    }
-    if (existsSync(join(dataDir, RECOVERED))) {
-      return {
-        cause: `a recovery of ${dataDir} is running, or was interrupted`,
-        remedy: `finish it with kvstore recover --data-dir ${shellWord(dataDir)} --yes, and restart this node`,
-      };
+    // Why before the files: a restore counts as unfinished until it has put them in place.
+    const unfinished = unfinishedWorkIn(dataDir);
+    if (unfinished !== undefined) {
+      return { cause: unfinished.message, remedy: unfinished.remedy.replace(/\.$/, '') };
     }
     if (nodeFilesIn(dataDir).every((path) => this.#known.has(path))) return undefined;
     return {
