@@ -5,7 +5,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTORING } from '@kvstore/config';
+import { RESTORING, STANDALONE } from '@kvstore/config';
 import { unfinishedWorkIn } from '@kvstore/process';
 
 export interface Reason {
@@ -24,7 +24,9 @@ export class LateData {
   /** `dataDir` is absolute. */
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
-    this.#known = new Set(nodeFilesIn(dataDir));
+    // Why not a single node's store: the start found none, so a restore has ended since it looked.
+    const store = join(dataDir, STANDALONE, 'identity.json');
+    this.#known = new Set(nodeFilesIn(dataDir).filter((path) => path !== store));
   }
 
   /** Why the node may neither found nor join a store. Undefined: no data has arrived. */
