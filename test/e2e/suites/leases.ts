@@ -26,6 +26,19 @@ export function testLeases(store: Store): void {
     return { status: answer.status, ...((await answer.json()) as object) };
   }
 
+  /**
+   * Waits for a lock that stays held, and expects to be told so. The timeout also covers the first
+   * attempt to take the lock, which can use all of it on a busy machine: then it tries a longer one.
+   */
+  async function waitInVain(name: string, lease: unknown): Promise<void> {
+    let answer;
+    for (const timeout of ['1s', '4s', '16s']) {
+      answer = await call('POST', `/locks/${name}?timeout=${timeout}`, { lease, wait: true });
+      if (answer['code'] !== 'DEADLINE_EXCEEDED') break;
+    }
+    expect(answer).toMatchObject({ status: 409, code: 'CONDITION_FAILED' });
+  }
+
   test('keys end with their client', () => {
     const answers = execFileSync(
       'sh',
@@ -102,11 +115,7 @@ export function testLeases(store: Store): void {
     const leases = await Promise.all([0, 1, 2].map(() => call('POST', '/leases', { ttl: '1h' })));
     const [holder, ...others] = leases.map((each) => each['lease']);
     await call('POST', '/locks/wanted', { lease: holder });
-    const late = await call('POST', '/locks/wanted?timeout=200ms', {
-      lease: others[0],
-      wait: true,
-    });
-    expect(late).toMatchObject({ status: 409, code: 'CONDITION_FAILED' });
+    await waitInVain('wanted', others[0]);
     const waiting = others.map((lease) =>
       call('POST', '/locks/wanted?timeout=60s', { lease, wait: true }).then(async (taken) => {
         await call('DELETE', `/locks/wanted?lease=${String(lease)}`);
@@ -144,16 +153,12 @@ export function testLeases(store: Store): void {
           }),
     );
     // What was asked for before is waiting when this one has waited in vain.
-    const waitInVain = async (): Promise<void> => {
-      const late = await call('POST', '/locks/left?timeout=1s', { lease: vain, wait: true });
-      expect(late).toMatchObject({ status: 409 });
-    };
-    await waitInVain();
+    await waitInVain('left', vain);
     gone.abort();
     const ends = await Promise.allSettled(left);
     expect(ends.map(({ status }) => status)).toEqual(others.map(() => 'rejected'));
-    const taken = call('POST', '/locks/left', { lease: last, wait: true });
-    await waitInVain();
+    const taken = call('POST', '/locks/left?timeout=60s', { lease: last, wait: true });
+    await waitInVain('left', vain);
     await call('DELETE', `/locks/left?lease=${String(holder)}`);
     expect(await taken).toMatchObject({ status: 200 });
   });
