@@ -107,7 +107,7 @@ test('a point after the backup equals its restore through the log, also on nodes
     ),
   ]);
   const flags = `--data-dir=${path('files', 'data')} --backup-folder=${path('backups')}`;
-  expect(output).toContain(`kvstore start ${flags}\n`);
+  expect(output).toContain(`kvstore start ${flags}\nA backup has no token, TLS or cluster options`);
   expect((await restore('files')).output).toContain('(NOT_EMPTY)');
   const onFile = await kvstore('', 'restore', '--data-dir', import.meta.filename, ...destination());
   expect(onFile.output).toContain('is a file');

@@ -17,7 +17,9 @@ export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]
     leasedKeys > 0 && `Left out ${keysOf(leasedKeys)}: they expire with leases of the old cluster.`,
     named('restored') && `Restored from the backup: ${named('restored')}.`,
     named('none') && `Not set in the backup: ${named('none')}.`,
-    `The store is at revision ${newRevision}. Start it with the same configuration: ${start}`,
+    `The store is at revision ${newRevision}. Start it with these options: ${start}`,
+    'A backup has no token, TLS or cluster options, so add those that the node should have.',
+    'If a node is already waiting on this directory, restart that node instead.',
     'To serve it with `kvstore cluster` or `kvstore node`, run `kvstore cluster adopt` first.',
   ];
   return `${lines.filter(Boolean).join('\n')}\n`;
