@@ -147,6 +147,18 @@ test.each<[string, readonly (readonly string[] | undefined)[], readonly string[]
   expect(found(nodes)).toMatchObject(expected);
 });
 
+test('the finding about a second store marks a founder that has been removed', () => {
+  const consensus = { foundsWith: ['node-1', 'node-2', 'node-3'] };
+  const nodes = [
+    { node: 'node-2', consensus },
+    { node: 'node-3', consensus },
+    { node: 'node-4', consensus: {} },
+  ] as unknown as NodeStatus[];
+  const evidence =
+    'a second, empty store could be founded if the removed node-1, node-2, node-3 started without data while node-4 could not be reached';
+  expect(found(nodes)).toMatchObject([{ evidence }, { evidence }]);
+});
+
 test('a node that hears another store is the first finding', () => {
   const hearing = { node: 'node-2', consensus: { otherStore: 'node-1 calls' } } as NodeStatus;
   expect(found([node({ syncP99Us: 500_000 }), hearing])).toMatchObject([

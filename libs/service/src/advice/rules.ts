@@ -110,11 +110,14 @@ function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
     const founders = consensus?.foundsWith;
     if (founders === undefined) return [];
-    const others = nodes.map((each) => each.node).filter((name) => !founders.includes(name));
+    const members = nodes.map((each) => each.node);
+    const others = members.filter((name) => !founders.includes(name));
     if (others.length === 0) return [];
+    // Founding takes every founder that the options name, also one that has been removed since.
+    const named = founders.map((name) => (members.includes(name) ? name : `the removed ${name}`));
     return {
       node,
-      evidence: `if ${founders.join(', ')} started with an empty data directory while ${others.join(', ')} could not be reached, it would serve a second, empty store`,
+      evidence: `a second, empty store could be founded if ${named.join(', ')} started without data while ${others.join(', ')} could not be reached`,
       option: 'wait_for_init',
       value: 'true',
       remedy:
