@@ -21,6 +21,15 @@ test('the status names what is wrong with each member, in the order of their nam
   });
 });
 
+test.each([
+  [{ running: true, node: 'node-1', standby: ['node-2'] }, /^made by node-1; on standby: node-2$/],
+  [{ running: false, standby: ['node-2'] }, /^none until a node takes over .*standby: node-2$/],
+  [{ running: false }, /^none: no backup service runs$/],
+])('the status says who makes backups: %j', (backups, line) => {
+  const reply = { groups: [{ members: [] }], backups };
+  expect(statusRow(reply)).toMatchObject({ backups: expect.stringMatching(line) });
+});
+
 test('a member whose storage is down is not listed as healthy', () => {
   const up = { node: 'node-1', healthy: true };
   const down = { node: 'node-2', healthy: true };

@@ -150,8 +150,10 @@ function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>)
 }
 
 function backupsOf({ running, node, standby = [] }: NonNullable<Status['backups']>): string {
-  const now = running ? `made by ${node || 'a node'}` : 'none: no backup service runs';
-  return standby.length === 0 ? now : `${now}; on standby: ${standby.join(', ')}`;
+  const waiting = standby.length === 0 ? '' : `; on standby: ${standby.join(', ')}`;
+  if (running) return `made by ${node || 'a node'}${waiting}`;
+  if (waiting === '') return 'none: no backup service runs';
+  return `none until a node takes over (if none does within a minute, read their logs)${waiting}`;
 }
 
 function healthOf({ raft_state: state, healthy = false, storage }: Member): string {
