@@ -4,3 +4,8 @@ import { KvError } from '@kvstore/client';
 export function lacksField(error: unknown, field: string): boolean {
   return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes(`"${field}"`);
 }
+
+/** Whether the gateway has refused a merge patch because its PATCH only sets a time to live. */
+export function lacksMergePatch(error: unknown): boolean {
+  return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes('ttl is missing');
+}

@@ -8,6 +8,7 @@ import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { durationOf } from '../session.ts';
 import { jsonIn, plainParts, readValue, VALUE_HELP } from '../values.ts';
+import { lacksMergePatch } from './earlier-release.ts';
 
 const VERSION_CONDITIONS: Options = {
   'if-revision': { value: 'N', text: 'only if the key was last written at this revision' },
@@ -215,17 +216,25 @@ const patch: ClientCommand = {
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;
     const [ifRevision, ifVersion] = [given.number('if-revision', 1), given.number('if-version')];
-    const { version, revision } = await kv.call('Patch', {
+    const request = {
       key,
       patch: jsonIn(await readValue(word, 'the patch'), 'the patch'),
       conditions: {
         ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
         ...(ifVersion !== undefined && { version: ifVersion }),
       },
-    });
+    };
+    const { version, revision } = await kv.call('Patch', request).catch(explainOldGateway);
     await output.rows([{ key, version, revision }]);
   },
 };
+
+function explainOldGateway(error: unknown): never {
+  if (!lacksMergePatch(error)) throw error;
+  throw new CommandError(
+    'nothing was changed: this gateway is too old for merge patches. Upgrade the whole cluster first',
+  );
+}
 
 const del: ClientCommand = {
   name: 'del',
