@@ -275,6 +275,18 @@ test.each(['--help', 'put --help', 'member --help', 'completion bash', 'configur
   },
 );
 
+test('the help of a group shows its usage and its subcommands', async () => {
+  const { seen, ended } = started(['member', '--help']);
+  expect(await ended).toBe(0);
+  expect(seen.out).toMatch(/^Usage: kvstore member SUBCOMMAND.*kvstore member remove NODE/s);
+});
+
+test('member replace, which is no command, points to the guide', async () => {
+  const { seen, ended } = started(['member', 'replace', 'node-1']);
+  expect(await ended).toBe(2);
+  expect(seen.notices).toContain('To replace a node, see kvstore docs recovery.');
+});
+
 test('a program runs for each change, once and in order, also when it is slower', async () => {
   const script = 'echo "$KVSTORE_TYPE $KVSTORE_KEY $KVSTORE_VALUE $(cat)" >> changes';
   const watch = started(['watch', 'tests/', '--', 'sh', '-c', script]);

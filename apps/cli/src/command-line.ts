@@ -79,6 +79,11 @@ function otherCommands(services: readonly Command[]): readonly Command[] {
   ];
 }
 
+/** Tasks that people look for in a group, and that are not one of its subcommands. */
+const SEE_ALSO: Readonly<Record<string, string>> = {
+  member: 'To replace a node, see kvstore docs recovery.\n',
+};
+
 function showGroup(
   group: string,
   commands: readonly ClientCommand[],
@@ -89,11 +94,16 @@ function showGroup(
     const usage = `${command.name} ${command.usage}`;
     return `  kvstore ${usage.padEnd(width)}${summaryOf(command)}\n`;
   });
-  if (verb === '--help' || verb === '-h') return void process.stdout.write(lines.join(''));
+  const list = lines.join('') + (group in SEE_ALSO ? `\n${SEE_ALSO[group]}` : '');
+  if (verb === '--help' || verb === '-h') {
+    const usage = `Usage: kvstore ${group} SUBCOMMAND [options]`;
+    const more = `kvstore ${group} SUBCOMMAND --help lists its options.`;
+    return void process.stdout.write(`${usage}\n\n${list}\n${more}\n`);
+  }
   const cause =
     verb === undefined ? `${group} needs a subcommand` : `there is no command ${group} ${verb}`;
   notice(`${cause}. Choose one of these:`);
-  process.stderr.write(lines.join(''));
+  process.stderr.write(list);
   process.exitCode = ExitCode.usage;
 }
 
