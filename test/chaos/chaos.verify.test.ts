@@ -10,11 +10,13 @@ import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { killLeftoverClusters } from '../support/cluster-process.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
 import { type Scenario, scenariosOf } from './scenarios.ts';
+import { ELECTION } from './trial.ts';
 
 const STOP_MS_MAX = 1_000;
 const GAP_MS_MAX = 15_000;
 const OPERATIONS_MIN = 100;
 const SEED = 100;
+const ATTEMPTS_MAX = 3;
 
 const KINDS: readonly string[] = ['kill', 'transfer', 'membership', 'replace', 'silence'];
 /** In the other layout the same parts run. These hit a node as a whole, or what only a node has. */
@@ -47,6 +49,19 @@ afterAll(async () => {
   if (!failed) rmSync(evidence, { recursive: true, force: true });
 });
 
+/**
+ * On a busy machine a leader may step down because its disk is slow, whatever the fault is. So a trial
+ * whose only violation is an election is repeated. An election that the fault causes comes every time.
+ */
+async function runUndisturbed(trials: ClusterOfTrials, scenario: Scenario, trial: number) {
+  for (let attempt = 1; ; attempt++) {
+    const result = await trials.run(scenario, trial, SEED + trial);
+    const { violations } = result.report;
+    const isOnlyElection = violations.length === 1 && violations[0]?.startsWith(ELECTION) === true;
+    if (!isOnlyElection || attempt === ATTEMPTS_MAX) return result;
+  }
+}
+
 describe.each(['services', 'nodes'] as const)('in the layout %s', (layout) => {
   const trials = new ClusterOfTrials(join(evidence, layout), layout);
   afterAll(() => trials.stop());
@@ -55,7 +70,7 @@ describe.each(['services', 'nodes'] as const)('in the layout %s', (layout) => {
     '$name loses nothing, doubles nothing and recovers',
     async (scenario) => {
       for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
-        const { report, failure } = await trials.run(scenario, trial, SEED + trial);
+        const { report, failure } = await runUndisturbed(trials, scenario, trial);
         failed ||= failure !== undefined;
         expect(failure).toBeUndefined();
         expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);

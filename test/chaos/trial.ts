@@ -41,6 +41,9 @@ export interface TrialReport {
 /** What is left of it once the evidence is kept. */
 export type TrialResult = Omit<TrialReport, 'history'>;
 
+/** How the violation of `keepsTerm` begins. */
+export const ELECTION = 'there was an election';
+
 /** The moment of the fault varies against heartbeats and ticks. */
 const BEFORE_MS_MIN = 300;
 const BEFORE_MS_SPREAD = 300;
@@ -87,7 +90,7 @@ export async function runTrial({
   violations.push(...(await stateViolations(cluster)));
   const after = await termOf(cluster);
   if (scenario.keepsTerm === true && after !== before) {
-    violations.push(`there was an election: term ${before} became ${after}`);
+    violations.push(`${ELECTION}: term ${before} became ${after}`);
   }
   return {
     scenario: scenario.name,
