@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Config } from '@kvstore/config';
+import type { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { acceptInvitation } from './accept-invitation.ts';
 
@@ -14,9 +15,13 @@ const log = { event: () => undefined } as unknown as KvLogger;
 
 let dataDir: string;
 let shown: (string | undefined)[];
+/** The status of the next answer. 0 closes the connection without one. */
+let answer: () => number;
 const inviter = createServer((request, response) => {
   shown.push(request.headers.authorization);
-  response.writeHead(401, { connection: 'close' }).end();
+  const status = answer();
+  if (status === 0) response.destroy();
+  else response.writeHead(status, { connection: 'close' }).end();
 });
 
 beforeAll(() => once(inviter.listen(0, '127.0.0.1'), 'listening'));
@@ -24,6 +29,7 @@ afterAll(() => once(inviter.close(), 'close'));
 beforeEach(() => {
   dataDir = mkdtempSync(join(tmpdir(), 'kvstore-invitation-'));
   shown = [];
+  answer = () => 401;
 });
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
@@ -49,4 +55,26 @@ test.each([
 ])('the token file %j is named as the cause, and nothing is sent', async (tokens, cause) => {
   await expect(joinWith(tokens)).rejects.toThrow(new RegExp(`^auth_token_file: .*${cause}`));
   expect(shown).toEqual([]);
+});
+
+const ATTEMPT_S = 25;
+const REQUESTS_OF_AN_ATTEMPT = 2;
+
+test.each<[string, (seconds: number) => number, RegExp, number]>([
+  ['never answers', () => 0, /Name a node that runs/, 75],
+  ['is never ready', () => 503, /HTTP 503.*Start this node again/s, 225],
+  [
+    'restarts late, and then waits for a former session to expire',
+    (seconds) => [0, 0, 503, 0, 503, 503, 503][Math.ceil(seconds / ATTEMPT_S)] ?? 401,
+    /HTTP 401/,
+    175,
+  ],
+])('how long a node asks a gateway that %s', async (_, statusAt, end, endsAt) => {
+  let seconds = 0;
+  const clock = jest.spyOn(performance, 'now').mockImplementation(() => seconds * 1_000);
+  answer = () => statusAt((seconds += ATTEMPT_S / REQUESTS_OF_AN_ATTEMPT));
+  const error = (await joinWith(FIRST).catch((thrown: unknown) => thrown)) as StartError;
+  clock.mockRestore();
+  expect(`${error.message} ${error.remedy}`).toMatch(end);
+  expect(seconds).toBe(endsAt);
 });

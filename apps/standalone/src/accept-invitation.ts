@@ -26,14 +26,20 @@ export type Joining = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
 
 const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
-/** Long enough for a standalone node to restart as a member. */
-const JOIN_TIMEOUT_MS = 60_000;
+const FIRST_ANSWER_MS = 60_000;
+/**
+ * Counts from the first answer. A standalone node first restarts as a member, and a session that it
+ * has left open then holds back the feature level for another minute.
+ */
+const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
 /** No answer, unavailable, timed out. */
 const RETRIED = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
 const QUIET_MS = 3_000;
 const NAME_A_NODE = 'Name a node that runs, or a gateway of its cluster, by --join.';
+const START_AGAIN =
+  'Start this node again when `kvstore status` shows that the cluster is healthy.';
 const NAME_THE_TOKEN = 'Name the file with the token of the cluster by --auth-token-file.';
 
 /** Why a gateway has not let this node in yet. */
@@ -50,19 +56,25 @@ export async function acceptInvitation(
   const { config, log } = start;
   log.event('info', `asks ${addresses.join(', ')} to let this node in`);
   const beganMs = performance.now();
+  let answeredMs: number | undefined;
   const logged = new Set<string>();
   for (;;) {
     for (const address of addresses) {
       const notYet = await tryToJoin(start, address, () => ownEndpoint(config));
       if (notYet === undefined) return;
-      const waitedMs = performance.now() - beganMs;
-      if (notYet.isSilent && waitedMs > QUIET_MS && !logged.has(address)) {
+      const nowMs = performance.now();
+      if (!notYet.isSilent) answeredMs ??= nowMs;
+      if (notYet.isSilent && nowMs - beganMs > QUIET_MS && !logged.has(address)) {
         logged.add(address);
         log.event('warn', `no answer from ${address} yet: ${notYet.problem}`, {
           remedy: 'start that node, with --host and an address that this machine reaches',
         });
       }
-      if (waitedMs > JOIN_TIMEOUT_MS) throw refused(address, notYet.problem);
+      const untilMs =
+        answeredMs === undefined ? beganMs + FIRST_ANSWER_MS : answeredMs + INVITATION_MS;
+      if (nowMs > untilMs) {
+        throw refused(address, notYet.problem, notYet.isSilent ? NAME_A_NODE : START_AGAIN);
+      }
     }
     await pause(PAUSE_MS);
   }
