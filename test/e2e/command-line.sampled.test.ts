@@ -275,16 +275,10 @@ test.each(['--help', 'put --help', 'member --help', 'completion bash', 'configur
   },
 );
 
-test('the help of a group shows its usage and its subcommands', async () => {
-  const { seen, ended } = started(['member', '--help']);
-  expect(await ended).toBe(0);
-  expect(seen.out).toMatch(/^Usage: kvstore member SUBCOMMAND.*kvstore member remove NODE/s);
-});
-
-test('member replace, which is no command, points to the guide', async () => {
-  const { seen, ended } = started(['member', 'replace', 'node-1']);
-  expect(await ended).toBe(2);
-  expect(seen.notices).toContain('To replace a node, see kvstore docs recovery.');
+test('the help of a group shows its usage and its subcommands', () => {
+  const { code, out } = kvstore('member --help');
+  expect(code).toBe(0);
+  expect(out).toMatch(/^Usage: kvstore member SUBCOMMAND.*kvstore member remove NODE/s);
 });
 
 test('a program runs for each change, once and in order, also when it is slower', async () => {
@@ -523,6 +517,7 @@ test('a key with a line break is one key with -0, and a warning without', async 
 test.each([
   ['-n shop certificates ann', '-n is not an option of certificates'],
   ['member ad node-4', 'there is no command member ad'],
+  ['member replace node-1', 'To replace a node, see kvstore docs recovery.'],
   ['completion bash zsh', 'unexpected argument "zsh"'],
 ])('%s is refused', (line, cause) => {
   expect(kvstore(line)).toMatchObject({
