@@ -155,7 +155,7 @@ test('the finding about a second store marks a founder that has been removed', (
     { node: 'node-4', consensus: {} },
   ] as unknown as NodeStatus[];
   const evidence =
-    'a second, empty store could be founded if the removed node-1, node-2, node-3 started without data while node-4 could not be reached';
+    'a second, empty store could be founded if node-1 (removed), node-2, node-3 started without data while node-4 could not be reached';
   expect(found(nodes)).toMatchObject([{ evidence }, { evidence }]);
 });
 

@@ -114,7 +114,7 @@ function secondStore({ nodes }: Observed): readonly Advice[] {
     const others = members.filter((name) => !founders.includes(name));
     if (others.length === 0) return [];
     // Founding takes every founder that the options name, also one that has been removed since.
-    const named = founders.map((name) => (members.includes(name) ? name : `the removed ${name}`));
+    const named = founders.map((name) => (members.includes(name) ? name : `${name} (removed)`));
     return {
       node,
       evidence: `a second, empty store could be founded if ${named.join(', ')} started without data while ${others.join(', ')} could not be reached`,
