@@ -1,7 +1,7 @@
 /**
  * The short version of `npm run chaos`: every fault that takes less than a few seconds, once or twice.
- * What must not happen is checked as strictly as in the long one; times only against bounds that a
- * slow machine keeps too.
+ * What must not happen is checked as strictly as in the long one, except for elections. Times are
+ * checked only against bounds that a slow machine keeps too.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -51,7 +51,8 @@ afterAll(async () => {
 
 /**
  * On a busy machine a leader may step down because its disk is slow, whatever the fault is. So a trial
- * whose only violation is an election is repeated. An election that the fault causes comes every time.
+ * whose only violation is an election is repeated. This can hide a fault that causes an election only
+ * now and then: `npm run chaos` finds those, because it repeats no trial that has failed.
  */
 async function runUndisturbed(trials: ClusterOfTrials, scenario: Scenario, trial: number) {
   for (let attempt = 1; ; attempt++) {
