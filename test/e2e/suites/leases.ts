@@ -1,5 +1,7 @@
 /** Leases and locks, as their manual has them. */
 import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { request } from 'node:http';
 import { eventually } from '@kvstore/testing';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
@@ -24,6 +26,13 @@ export function testLeases(store: Store): void {
     const init = { method, ...(body && { body: JSON.stringify(body) }) };
     const answer = await fetch(`${store.rest}/api/v1${path}`, init);
     return { status: answer.status, ...((await answer.json()) as object) };
+  }
+
+  /** `fetch` may reuse a connection that the hot edge has already handed over to node:http. */
+  function postOnNewConnection(path: string, body: object, signal: AbortSignal): Promise<unknown> {
+    const headers = { 'content-type': 'application/json', connection: 'keep-alive' };
+    const sent = request(store.rest + path, { method: 'POST', headers, agent: false, signal });
+    return once(sent.end(JSON.stringify(body)), 'response');
   }
 
   /**
@@ -140,17 +149,8 @@ export function testLeases(store: Store): void {
       `mutation { lockAcquire(input: {name: "left", lease: ${String(lease)}, wait: true}) { revision } }`;
     const left = others.map((lease, i) =>
       i % 2 === 0
-        ? fetch(`${store.rest}/api/v1/locks/left?timeout=60s`, {
-            method: 'POST',
-            body: JSON.stringify({ lease, wait: true }),
-            signal,
-          })
-        : fetch(`${store.rest}/graphql?timeout=60s`, {
-            method: 'POST',
-            headers: { 'content-type': 'application/json' },
-            body: JSON.stringify({ query: mutation(lease) }),
-            signal,
-          }),
+        ? postOnNewConnection('/api/v1/locks/left?timeout=60s', { lease, wait: true }, signal)
+        : postOnNewConnection('/graphql?timeout=60s', { query: mutation(lease) }, signal),
     );
     // What was asked for before is waiting when this one has waited in vain.
     await waitInVain('left', vain);

@@ -169,8 +169,9 @@ export class HotExchange implements KeyExchange {
     return this.#forwarded?.address;
   }
 
+  /** Unlike node:http, the hot edge keeps a socket that its client has closed until it has answered. */
   hasLeft(): boolean {
-    return this.socket.destroyed;
+    return this.socket.destroyed || this.socket.readableEnded;
   }
 
   get retryAge(): string | undefined {
