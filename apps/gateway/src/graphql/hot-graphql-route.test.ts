@@ -1,5 +1,6 @@
 import 'reflect-metadata';
-import { connect } from 'node:net';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { eventually } from '@kvstore/testing';
 import { GatewayHarness, parseAnswer } from '../../test-support/gateway-harness.ts';
@@ -16,8 +17,7 @@ async function grantLease(): Promise<number> {
   return answer.json<{ lease: number }>().lease;
 }
 
-/** Sends a document and half-closes the connection. The gateway cannot tell that from a close. */
-async function sendAndEnd(query: string): Promise<unknown> {
+function sendDocument(query: string): Socket {
   const body = JSON.stringify({ query });
   const head = [
     'POST /graphql?timeout=60s HTTP/1.1',
@@ -26,22 +26,29 @@ async function sendAndEnd(query: string): Promise<unknown> {
     `content-length: ${Buffer.byteLength(body)}`,
   ];
   const socket = connect(gateway.gateway.httpPort, '127.0.0.1');
-  socket.end(`${head.join('\r\n')}\r\n\r\n${body}`);
-  return parseAnswer(await buffer(socket)).json();
+  socket.write(`${head.join('\r\n')}\r\n\r\n${body}`);
+  return socket;
 }
 
-test('a client that has ended its connection does not get the lock that it waited for', async () => {
+test('a client that disconnects gets neither the lock that it waits for nor a later one', async () => {
   const [holder, waiter] = [await grantLease(), await grantLease()];
-  const lock = '/api/v1/locks/report';
-  await gateway.request(lock, { method: 'POST', body: JSON.stringify({ lease: holder }) });
+  const body = JSON.stringify({ lease: holder });
+  await gateway.request('/api/v1/locks/held', { method: 'POST', body });
   const watch = jest.spyOn(gateway.client, 'watch');
-  const answer = sendAndEnd(
-    `mutation { lockAcquire(input: {name: "report", lease: ${waiter}, wait: true}) { revision } }`,
-  );
+  const socket = sendDocument(`mutation {
+    held: lockAcquire(input: {name: "held", lease: ${waiter}, wait: true}) { revision }
+    free: lockAcquire(input: {name: "free", lease: ${waiter}}) { revision }
+  }`);
   await eventually('the client waits', () => watch.mock.calls.length > 0);
 
-  await gateway.request(`${lock}?lease=${holder}`, { method: 'DELETE' });
+  // The gateway cannot tell a half-close from a close, and the test can still read the answer.
+  await once(socket.end(), 'finish');
+  await gateway.request(`/api/v1/locks/held?lease=${holder}`, { method: 'DELETE' });
 
-  expect(await answer).toMatchObject({ errors: [{ message: 'The client has gone.' }] });
-  expect((await gateway.request(lock)).json()).toMatchObject({ detail: 'The lock is free.' });
+  const gone = { message: 'The client has gone.' };
+  expect(parseAnswer(await buffer(socket)).json()).toMatchObject({ errors: [gone, gone] });
+  for (const name of ['held', 'free']) {
+    const lock = await gateway.request(`/api/v1/locks/${name}`);
+    expect(lock.json()).toMatchObject({ detail: 'The lock is free.' });
+  }
 });

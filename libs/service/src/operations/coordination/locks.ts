@@ -24,6 +24,9 @@ export const lockHandlers = {
     const time = new TimeLeft(context.timeoutMs);
     const reservedMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
     for (;;) {
+      // A client that has disconnected must not get the lock: it would hold it without knowing, for
+      // as long as it keeps its lease alive.
+      if (context.call.hasLeft()) return failure('DEADLINE_EXCEEDED', 'The client has gone.');
       const found = await takeLock({ ...context, time }, lock, { lease, value });
       if (isFailure(found)) return found;
       if (found.isDone) return { name, revision: found.revision };
@@ -42,9 +45,6 @@ export const lockHandlers = {
         return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
       }
       if (freed !== 'changed') return freed;
-      // A client that has disconnected must not get the lock: it would hold it without knowing, for
-      // as long as it keeps its lease alive.
-      if (context.call.hasLeft()) return failure('DEADLINE_EXCEEDED', 'The client has gone.');
     }
   },
   LockGet: async (request, { kv, timeoutMs }) => {
