@@ -295,3 +295,15 @@ test('a member id, with which clients label a request, is ignored', async () => 
   for (const answer of [posted, got])
     expect(answer.json()['data']).toEqual({ __typename: 'Query' });
 });
+
+test('a WebSocket with a parameter is told to leave it out', async () => {
+  const headers = {
+    connection: 'upgrade',
+    upgrade: 'websocket',
+    'sec-websocket-key': Buffer.alloc(16).toString('base64'),
+    'sec-websocket-version': '13',
+  };
+  const answer = await gateway.request('/graphql?timeout=60s', { headers });
+  expect(answer.status).toBe(400);
+  expect(answer.text).toContain('A WebSocket connects to /graphql without parameters.');
+});

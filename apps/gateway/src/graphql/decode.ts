@@ -72,7 +72,7 @@ function decodeGet({ target }: KeyExchange): GraphqlRequest {
   if (body.query === undefined && body.extensions === undefined) {
     return refuse(
       `A query is sent as POST with a JSON body such as ${EXAMPLE}, or as GET with ?query=. ` +
-        'A browser that opens this address gets a page.',
+        'A WebSocket connects to /graphql without parameters. A browser that opens this address gets a page.',
     );
   }
   return { body, timeoutMs: timeoutOf(query), mayWrite: false };
