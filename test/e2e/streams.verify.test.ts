@@ -3,9 +3,10 @@
  * reader that is slow; one that goes away ends the reading.
  */
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { manyKey, putMany } from '../support/many-keys.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -13,13 +14,17 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const KEYS = 1_000_000;
 /** The lines alone have 300 MB; the caches of a storage may take 192 MiB. */
 const GROWTH_MAX = { gateway: 200 * 2 ** 20, storage: 256 * 2 ** 20 };
-/** Parts of a listing that may be on their way to a client that takes none. */
-const PARTS_AHEAD_MAX = 50;
+/** The share of a listing that may be on its way to a client that takes nothing. */
+const SHARE_AHEAD_MAX = 0.05;
+/** The storage sends at least this much for the whole listing. */
+const LISTING_BYTES_MIN = 100 * KEYS;
+const SAMPLE_MS = 10;
 
 const directory = temporaryDirectory();
 let cluster: ClusterProcess;
 
 beforeAll(async () => {
+  needsLinux();
   const args = ['--no-restart', '--nodes', '1'];
   cluster = await ClusterProcess.start({ dataDir: directory.path, args });
   await putMany(cluster.http[0] as string, 'key/', KEYS);
@@ -47,8 +52,19 @@ async function open(): Promise<IncomingMessage> {
 
 const parts = (): Promise<number> => cluster.metric('storage-1', 'kvstore_storage_reads_total');
 
-/** Parts that were read since `before`, when no further one is. */
-async function partsSince(before: number): Promise<number> {
+/** Asks the kernel, because a request for metrics would add to the bytes that the gateway reads. */
+function processFigure(name: string, file: 'io' | 'status', field: string): number {
+  const text = readFileSync(`/proc/${cluster.member(name).pid}/${file}`, 'utf8');
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(text)?.[1]);
+}
+
+const resident = (name: string): number => processFigure(name, 'status', 'VmRSS') * 1024;
+
+/** Parts are no measure of size: each has a time limit, so a busy machine makes more and smaller ones. */
+const bytesReadByGateway = (): number => processFigure('gateway-1', 'io', 'rchar');
+
+/** The bytes that the gateway has read since `before`, once the storage sends no more. */
+async function bytesSince(before: number): Promise<number> {
   let [last, same] = [Number.NaN, 0];
   await eventually('the storage has stopped reading', async () => {
     const now = await parts();
@@ -56,27 +72,18 @@ async function partsSince(before: number): Promise<number> {
     last = now;
     return same === 100;
   });
-  return last - before;
+  return bytesReadByGateway() - before;
 }
-
-const resident = async (name: string): Promise<number> =>
-  cluster.metric(name, 'process_resident_memory_bytes');
 
 /** Calls `work`, during which neither process may grow by more than it may. */
 async function inBoundedMemory(work: () => Promise<void>): Promise<void> {
-  const before = { gateway: await resident('gateway-1'), storage: await resident('storage-1') };
+  const before = { gateway: resident('gateway-1'), storage: resident('storage-1') };
   const most = { ...before };
-  let isOver = false;
-  const watching = (async () => {
-    while (!isOver) {
-      most.gateway = Math.max(most.gateway, await resident('gateway-1'));
-      most.storage = Math.max(most.storage, await resident('storage-1'));
-    }
-  })();
-  await work().finally(() => {
-    isOver = true;
-  });
-  await watching;
+  const sampling = setInterval(() => {
+    most.gateway = Math.max(most.gateway, resident('gateway-1'));
+    most.storage = Math.max(most.storage, resident('storage-1'));
+  }, SAMPLE_MS);
+  await work().finally(() => clearInterval(sampling));
   expect(most.gateway - before.gateway).toBeLessThan(GROWTH_MAX.gateway);
   expect(most.storage - before.storage).toBeLessThan(GROWTH_MAX.storage);
 }
@@ -97,21 +104,24 @@ test('a million keys are streamed in bounded memory, each once and in order', as
 
 test('a reader that takes nothing holds back the storage, and gets the rest later', async () => {
   await inBoundedMemory(async () => {
-    const before = await parts();
+    const before = bytesReadByGateway();
     const stream = await open();
-    expect(await partsSince(before)).toBeLessThan(PARTS_AHEAD_MAX);
+    const ahead = await bytesSince(before);
     await expectAll(stream);
+    const whole = bytesReadByGateway() - before;
+    expect(whole).toBeGreaterThan(LISTING_BYTES_MIN);
+    expect(ahead / whole).toBeLessThan(SHARE_AHEAD_MAX);
   });
 }, 600_000);
 
 test('a reader that goes away in the middle ends the reading', async () => {
-  const before = await parts();
+  const before = bytesReadByGateway();
   const stream = await open();
   for (let taken = 0; taken < 10 * 2 ** 20;) {
     const [chunk] = (await once(stream, 'data')) as [Buffer];
     taken += chunk.length;
   }
   stream.destroy();
-  expect(await partsSince(before)).toBeLessThan(KEYS / 1_000 / 2);
+  expect(await bytesSince(before)).toBeLessThan(LISTING_BYTES_MIN / 2);
   expect(await cluster.metric('gateway-1', 'kvstore_gateway_waiting_reads')).toBe(0);
 }, 600_000);
