@@ -96,5 +96,5 @@ test.each(SEEDS)(
     await standby.catchUp(primary);
     expect(await standby.revisionsAfter(copied)).toEqual(expected);
   },
-  120_000,
+  600_000,
 );

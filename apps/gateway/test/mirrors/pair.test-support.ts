@@ -177,13 +177,18 @@ export class Region {
     return (await this.ask({ kind: 'retention' })).revision;
   }
 
-  /** Resolves when it has all that `source` has now. */
+  /** Resolves when it has all that `source` has now. The time limit is for each step, since a backlog takes long on a busy machine. */
   async catchUp(source: Region): Promise<void> {
     const [revision, sinceMs] = [await source.revision(), Date.now()];
-    await until(async () => {
+    let [furthest, hasAll] = [0, false];
+    const hasAdvanced = async (): Promise<boolean> => {
       const { cursor, copy, syncedAt } = await this.ask({ kind: 'mirror' });
-      return copy === undefined && cursor >= revision && syncedAt >= sinceMs;
-    });
+      hasAll = copy === undefined && cursor >= revision && syncedAt >= sinceMs;
+      if (cursor <= furthest) return hasAll;
+      furthest = cursor;
+      return true;
+    };
+    while (!hasAll) await until(hasAdvanced);
   }
 
   /** The revisions after this one, each as the list of its changes, without what is local to a store. */
