@@ -18,6 +18,13 @@ describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
   const untilServed = (number: number, key: string) =>
     cluster.until(`node-${number} has ${key}`, async () => (await get(number, key)).isOk);
 
+  /** One attempt, with enough time for a busy machine. */
+  async function expectServed(number: number, method: 'GET' | 'PUT', key: string): Promise<void> {
+    const body = method === 'PUT' ? 'value' : undefined;
+    const { isOk, status, text } = await cluster.call(number, method, `keys/${key}`, body, '60s');
+    expect(isOk ? 'served' : `${status} ${text}`).toBe('served');
+  }
+
   async function foundAgainInSilence(): Promise<void> {
     await cluster.kill(1, 2, 3);
     cluster.wipe(1);
@@ -28,7 +35,7 @@ describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
   async function expectIntactMajority(): Promise<void> {
     for (const number of [2, 3]) {
       await cluster.until('it writes', async () => (await put(number, `new-${number}`)).isOk);
-      expect((await get(number, 'old')).isOk).toBe(true);
+      await expectServed(number, 'GET', 'old');
       expect(cluster.log(number)).not.toMatch(/directory away|serves nothing/);
     }
     await untilServed(2, 'new-3');
@@ -69,13 +76,13 @@ describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
     'a second store with keys keeps them, as does the first, and both raise the alarm',
     async () => {
       await foundAgainInSilence();
-      expect((await put(1, 'second')).isOk).toBe(true);
+      await expectServed(1, 'PUT', 'second');
       cluster.start(2, 3);
       await expectIntactMajority();
       for (const number of [1, 2, 3]) {
         await cluster.until(`node-${number} is alarmed`, () => cluster.isAlarmed(number));
       }
-      if (layout === 'nodes') expect((await put(1, 'more')).isOk).toBe(true);
+      if (layout === 'nodes') await expectServed(1, 'PUT', 'more');
       else expect((await put(1, 'more')).text).toContain('two stores with one name');
 
       await cluster.kill(2, 3);

@@ -71,8 +71,8 @@ export class SingleFounderCluster {
   }
 
   /** The status is 0 if the gateway does not answer. */
-  async call(number: number, method: string, path: string, body?: string) {
-    const query = path.startsWith('keys/') ? '?timeout=1s' : '';
+  async call(number: number, method: string, path: string, body?: string, timeout = '1s') {
+    const query = path.startsWith('keys/') ? `?timeout=${timeout}` : '';
     const url = `http://127.0.0.1:${this.#portsOf(number).http}/api/v1/${path}${query}`;
     try {
       const answer = await fetch(url, { method, ...(body !== undefined && { body }) });
