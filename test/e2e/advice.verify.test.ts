@@ -29,6 +29,20 @@ async function readAll(node: NodeProcess): Promise<number> {
   return (await kv.call('Metrics', {})).nodes?.[0]?.cache_hit_percent ?? 0;
 }
 
+/** The rule counts the misses of the last minute, so the reads go on while the command starts. */
+async function adviseUnderLoad(node: NodeProcess): Promise<string> {
+  let hasEnded = false;
+  const advising = kvstore(node.rest, 'advise', '--timeout', '60s').finally(
+    () => (hasEnded = true),
+  );
+  const keepReading = async (): Promise<void> => {
+    while (!hasEnded) await readAll(node);
+  };
+  const [{ stdout, stderr }] = await Promise.all([advising, keepReading()]);
+  expect(stderr).not.toContain('not checked');
+  return stdout;
+}
+
 test('the advised size of the cache ends the misses, and the finding', async () => {
   const start = (size: string): Promise<NodeProcess> =>
     NodeProcess.start({
@@ -42,12 +56,12 @@ test('the advised size of the cache ends the misses, and the finding', async () 
   await node.stop();
   node = await start('0');
   expect(await readAll(node)).toBe(0);
-  const { stdout } = await kvstore(node.rest, 'advise');
+  const stdout = await adviseUnderLoad(node);
   expect(stdout).toMatch(/^cache-misses on node-1: \d+ lookups/m);
   await node.stop();
   node = await start(String(/^ {2}block_cache_size: (\S+)$/m.exec(stdout)?.[1]));
   expect(await readAll(node)).toBeGreaterThan(90);
-  expect((await kvstore(node.rest, 'advise')).stdout).not.toContain('cache-misses');
+  expect(await adviseUnderLoad(node)).not.toContain('cache-misses');
   for (const age of ['86400s', 'none']) await kvstore(node.rest, 'retention', 'set', age, '250000');
   await node.stop();
 });
