@@ -296,7 +296,7 @@ test('a member id, with which clients label a request, is ignored', async () => 
     expect(answer.json()['data']).toEqual({ __typename: 'Query' });
 });
 
-test('a WebSocket with a parameter is told to leave it out', async () => {
+test('a WebSocket upgrade with a query parameter is rejected with the cause', async () => {
   const headers = {
     connection: 'upgrade',
     upgrade: 'websocket',
