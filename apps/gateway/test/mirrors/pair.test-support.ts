@@ -184,7 +184,7 @@ export class Region {
     const hasAdvanced = async (): Promise<boolean> => {
       const { cursor, copy, syncedAt } = await this.ask({ kind: 'mirror' });
       hasAll = copy === undefined && cursor >= revision && syncedAt >= sinceMs;
-      if (cursor <= furthest) return hasAll;
+      if (cursor <= furthest || furthest >= revision) return hasAll;
       furthest = cursor;
       return true;
     };
