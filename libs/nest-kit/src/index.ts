@@ -6,6 +6,7 @@ export { HealthModule } from './health/health.module.ts';
 export { HttpApp } from './http/http-app.ts';
 export type { HttpAppOptions } from './http/http-app.ts';
 export { httpLimits } from './http/http-limits.ts';
+export { excludingBackpressure } from './http/backpressure-time.ts';
 export { lastAnswer } from './http/client-error.ts';
 export type { HttpLimits } from './http/http-limits.ts';
 export type { HttpReply, HttpRequest } from './http/http-types.ts';

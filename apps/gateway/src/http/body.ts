@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import { excludingBackpressure } from '@kvstore/nest-kit';
 import { type IncomingValue, valueTooLarge } from '@kvstore/service';
 import { verifiedByTrailers } from './digests.ts';
 
@@ -23,7 +24,7 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   const bytes = announced === undefined ? undefined : Number(announced);
   if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
-  const parts = partsOf(request);
+  const parts = excludingBackpressure(request, partsOf(request));
   return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }
 

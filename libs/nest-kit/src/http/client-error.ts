@@ -8,6 +8,7 @@ import { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { failure, type Failure } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
+import { extendTimeLimit } from './backpressure-time.ts';
 import { problemAnswer } from './problem.ts';
 import { newRequestId } from './request-id.ts';
 
@@ -23,6 +24,13 @@ const refused = new WeakSet<Duplex>();
 
 /** For Node's `clientError` event. */
 export function answerClientError(error: Error, socket: Duplex): void {
+  const request = answerUnderWay(socket)?.req;
+  if (errorCode(error) === 'ERR_HTTP_REQUEST_TIMEOUT' && request?.complete === false) {
+    extendTimeLimit(request, () => refuseOnce(error, socket));
+  } else refuseOnce(error, socket);
+}
+
+function refuseOnce(error: Error, socket: Duplex): void {
   if (errorCode(error) === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
     return;

@@ -10,7 +10,7 @@ export interface HttpLimits {
   readonly bodiesBytesMax: number;
   /** From the first byte of a request to the end of its headers. */
   readonly headersTimeoutMs: number;
-  /** From the first byte of a request to the end of its body. */
+  /** From the first byte of a request to the end of its body. `excludingBackpressure` extends it. */
   readonly requestTimeoutMs: number;
   /** How long a connection may idle between requests. */
   readonly keepAliveTimeoutMs: number;

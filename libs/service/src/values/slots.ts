@@ -125,6 +125,6 @@ const WIDTH_STEP = 0.25;
 const ALIGNMENT_MS_MAX = 25;
 /**
  * An upload has its turn at least this often. 64 chunks, as many as a value can have, are then
- * sent within the five minutes that the body of a request may take.
+ * sent within five minutes, if the store is fast enough.
  */
 const TURN_MS = 3_500;

@@ -1,0 +1,52 @@
+/**
+ * Extends the time limit of a request by the time for which its handler has not read the body.
+ * Node counts that time against the client. Uploads that share a slow store would then all reach
+ * the limit together, and none would be stored.
+ *
+ * Invariant: the time that the server waits for the client stays limited.
+ */
+import type { IncomingMessage } from 'node:http';
+
+/** A request with little time left is checked at most this often. */
+const CHECK_MS_MIN = 100;
+
+/** For each request that is read in parts: how long its handler has held it back so far. */
+const heldBack = new WeakMap<IncomingMessage, () => number>();
+
+/** Yields the parts of a body. The caller has to limit the time that it spends on each. */
+export async function* excludingBackpressure<Part>(
+  request: IncomingMessage,
+  parts: AsyncIterable<Part>,
+): AsyncGenerator<Part> {
+  let totalMs = 0;
+  let sinceMs: number | undefined;
+  const heldBackMs = (): number =>
+    sinceMs === undefined ? totalMs : totalMs + performance.now() - sinceMs;
+  heldBack.set(request, heldBackMs);
+  for await (const part of parts) {
+    sinceMs = performance.now();
+    try {
+      yield part;
+    } finally {
+      totalMs = heldBackMs();
+      sinceMs = undefined;
+    }
+  }
+}
+
+/**
+ * For a request that has reached Node's time limit, which Node reports only once. Calls `expire`
+ * when the added time is over too, unless the body has arrived by then.
+ */
+export function extendTimeLimit(request: IncomingMessage, expire: () => void): void {
+  const reachedMs = performance.now();
+  let timer: NodeJS.Timeout | undefined;
+  const check = (): void => {
+    if (request.complete) return;
+    const leftMs = reachedMs + (heldBack.get(request)?.() ?? 0) - performance.now();
+    if (leftMs > 0) timer = setTimeout(check, Math.max(leftMs, CHECK_MS_MIN)).unref();
+    else expire();
+  };
+  request.once('close', () => clearTimeout(timer));
+  check();
+}
