@@ -76,6 +76,11 @@ async function startWitness(authority: Authority): Promise<Record<string, string
   };
 }
 
+/** The source first hashes the password, which can exceed the default timeout on a busy machine. */
+function follow(region: Region, request: object = {}): Promise<Record<string, unknown>> {
+  return region.call('POST', 'admin/mirror/follow?timeout=60s', request);
+}
+
 async function untilShown(region: Region, wanted: Record<string, unknown>): Promise<void> {
   let shown: Record<string, unknown> = {};
   await eventually(
@@ -123,7 +128,7 @@ withOpenssl(
     ]);
     const failover = await startWitness(ofWitness);
     await createUsers(east, authority);
-    expect(await west.mirror('follow')).toMatchObject({ role: 'standby' });
+    expect(await follow(west)).toMatchObject({ role: 'standby' });
     east.headers = west.headers = ANN;
     await west.catchUp();
     for (const region of [west, east]) {
@@ -154,7 +159,7 @@ withOpenssl(
 
     await east.start(failover);
     await untilShown(east, { role: 'demoted', serving: false });
-    expect(await east.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
+    expect(await follow(east, { discard: true })).toMatchObject({ role: 'standby' });
     await untilShown(east, { role: 'standby', peer: 'ok', witness: 'ok' });
   },
   170_000,
