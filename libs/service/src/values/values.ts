@@ -70,8 +70,8 @@ export class Values {
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
+    const rest = parts[Symbol.asyncIterator]();
     try {
-      const rest = parts[Symbol.asyncIterator]();
       const first: Uint8Array[] = [];
       // A value that is announced as large is not read ahead, so the store can refuse it first.
       const isLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
@@ -84,6 +84,9 @@ export class Values {
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;
+    } finally {
+      // An upload that is refused at its start never reads on, and would leave the source open.
+      await rest.return?.();
     }
   }
 

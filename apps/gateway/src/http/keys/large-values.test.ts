@@ -97,6 +97,15 @@ test('conditions hold as for a small value, and are found before the upload', as
   expect(read.status).toBe(304);
 });
 
+test('the rest of a refused body of unknown length is dropped, and the next request is served', async () => {
+  await gateway.put(`${KEYS}a`, 'v');
+  const head = `PUT ${KEYS}a HTTP/1.1\r\nhost: test\r\nif-none-match: *\r\ntransfer-encoding: chunked\r\n\r\n`;
+  const body = `${MIB.toString(16)}\r\n${'x'.repeat(MIB)}\r\n0\r\n\r\n`;
+  const next = `GET ${KEYS}a HTTP/1.1\r\nhost: test\r\nconnection: close\r\n\r\n`;
+  const answers = await gateway.exchange(head + body + next);
+  expect(answers.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 412', 'HTTP/1.1 200']);
+});
+
 test('a request with an idempotency key is applied once, and another one is refused', async () => {
   const headers = { 'idempotency-key': 'k', 'if-none-match': '*' };
   const first = await gateway.put(`${KEYS}a`, bytesOf(MIB), headers);
