@@ -76,6 +76,13 @@ export class Site {
     return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
   }
 
+  async startWithoutBackups(folder: string): Promise<Node> {
+    const { KVSTORE_BACKUP_KEY_FILE: _, ...keys } = this.#keyVariables;
+    const env = { ...keys, KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile };
+    const process = await NodeProcess.start({ dataDir: folder, env });
+    return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
+  }
+
   /** A new node that only restored users protect. */
   async startOpen(folder = this.newFolder(), ...args: readonly string[]): Promise<Node> {
     const env = { ...this.#keyVariables, KVSTORE_BACKUP_FOLDER: this.#place };

@@ -15,17 +15,25 @@ import type {
   FoundingStatus,
   StartMark,
 } from '@kvstore/contract';
-import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
+import {
+  openBackupHold,
+  openHardState,
+  openSegmentedLog,
+  openStarts,
+  type SegmentedLog,
+} from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import {
   DataEncryption,
+  hasBackups,
   type MemoryBudget,
   type NodeContext,
   type OtherStoreAlarm,
 } from '@kvstore/process';
 import {
   answerStart,
+  type BackupHoldStore,
   type HardStateStore,
   LogError,
   Sequencer,
@@ -41,6 +49,7 @@ interface Stores {
   readonly log: SegmentedLog;
   readonly hardStates: HardStateStore;
   readonly starts: StartStore;
+  readonly backupHold: BackupHoldStore;
 }
 
 const TOKEN_BYTES = 8;
@@ -123,13 +132,14 @@ export class Consensus {
    */
   begin(): Sequencer {
     assert(this.#sequencer === undefined, 'a member begins once');
-    const { log, hardStates } = this.#stores;
+    const { log, hardStates, backupHold } = this.#stores;
     this.#sequencer = new Sequencer({
       ...this.#context,
       config: this.#config,
       voters: foundersOf(this.#context),
       log,
       hardStates,
+      backupHold,
       onNotice: (notice) => this.#logNotice(notice),
       onOtherStore: (sender) => this.onOtherStore?.(sender),
       onFatal: (error) => void this.#stop(error),
@@ -210,6 +220,7 @@ export function sequencerConfig(
     logReserveBytes: config.logReserve,
     logLagBytesMax: config.logLagLimit,
     logBytesMax: config.logLimit,
+    expectsBackups: hasBackups(config),
   };
 }
 
@@ -246,7 +257,7 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
         remedy: 'none; when it happens again, look at the disk',
       });
     }
-    return { log, hardStates, starts };
+    return { log, hardStates, starts, backupHold: await openBackupHold(disk, directory) };
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
     throw new StartError('DATA_DIR_DAMAGED', error.message, remedyOf(error, isAlone), error);

@@ -35,6 +35,9 @@ const ENCRYPTION_LEVEL = 9;
 const POLL_MS = 500;
 const ANSWER_MS = 1_000;
 const RESEAL_MS_MAX = 120_000;
+const NOT_ARCHIVED =
+  'the backup service has not archived the old log: check it with `kvstore backup list`. ' +
+  'If backups were turned off, retry when the members have run for an hour without them';
 
 export interface EncryptedArchive {
   readonly keys: Pick<ArchiveKeys, 'inUse' | 'usage' | 'deleteStale'>;
@@ -147,6 +150,7 @@ export class LogEncryption implements SealedData {
     if (leader === undefined) return 'the cluster has no leader';
     await this.#ask(SenderRole.consensus, leader, { flushTo: staleUpTo });
     if (reader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
+    if (reader.kind === 'backup') return ofArchive ?? NOT_ARCHIVED;
     const who = reader.node === undefined ? reader.kind : `${reader.kind} of ${reader.node}`;
     return ofArchive ?? `the ${who} still needs entry ${reader.needs}`;
   }

@@ -3,6 +3,7 @@
  * ports of the sequencer over the `Disk` port, and `NodeDisk` implements that one over node:fs.
  * This lib knows nothing of elections, commands or storage.
  */
+export { openBackupHold } from './backup-hold-file.ts';
 export { openHardState } from './hard-state-file.ts';
 export type { HardStateFile, HardStateOptions } from './hard-state-file.ts';
 export { clearMember, moveMember, prepareMember } from './member-folders.ts';

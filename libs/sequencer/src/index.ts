@@ -3,6 +3,7 @@
  * over the `Bus`, the `LogStore` and the `HardStateStore`; it owns those two ports.
  */
 export type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
+export type { BackupHoldStore } from './log/backup-needs.ts';
 export { ClusterClock } from './clock/cluster-clock.ts';
 export { answerStart } from './start/disk-starts.ts';
 export type { StartStore } from './start/disk-starts.ts';

@@ -7,6 +7,7 @@ import {
   type StorageLanes,
 } from '@kvstore/contract';
 import type { Clock, NodeId, Random, Timers } from '@kvstore/std';
+import type { BackupHoldStore } from './log/backup-needs.ts';
 import type { HardStateStore, LogStore } from './log/log-store.ts';
 import type { SequencerNotice } from './sequencer-report.ts';
 
@@ -23,6 +24,8 @@ export interface SequencerOptions {
   readonly lanes: Lanes;
   readonly log: LogStore;
   readonly hardStates: HardStateStore;
+  /** Without it, a restart ends the hold of a backup service on the log. */
+  readonly backupHold?: BackupHoldStore;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -67,6 +70,8 @@ export interface SequencerConfig {
    * is sent the base of the log, a storage takes a snapshot, and an archive begins a new epoch.
    */
   readonly logLagBytesMax: number;
+  /** The log is held for a backup service from the start, also if no hold is stored: earlier versions stored none. */
+  readonly expectsBackups: boolean;
   /** Bytes of all log files. Above it proposals are refused: a majority of storages prevents a cut. */
   readonly logBytesMax: number;
   /** Interval of checks whether the log can be cut. */
@@ -92,6 +97,7 @@ export const defaultSequencerConfig: SequencerConfig = {
   pullBytesMax: Limits.entryBytesMax,
   logReserveBytes: 256 * 1024 * 1024,
   logLagBytesMax: 1024 * 1024 * 1024,
+  expectsBackups: false,
   logBytesMax: 8 * 1024 * 1024 * 1024,
   cutPeriodMs: 1_000,
 };

@@ -350,17 +350,21 @@ export class Sequencer {
   }
 
   #newCutter(): LogCutter {
-    const { node, log, onNotice } = this.#options;
-    return new LogCutter({
-      node,
-      raft: this.#raft,
-      log,
-      storages: this.#storages,
-      config: this.#config,
-      counters: this.counters,
-      onNotice: (notice) => onNotice?.(notice),
-      onError: (error) => this.#readFailed(error),
-    });
+    const { node, log, backupHold, clock, onNotice } = this.#options;
+    return new LogCutter(
+      {
+        node,
+        raft: this.#raft,
+        log,
+        backupHold,
+        storages: this.#storages,
+        config: this.#config,
+        counters: this.counters,
+        onNotice: (notice) => onNotice?.(notice),
+        onError: (error) => this.#readFailed(error),
+      },
+      clock.monotonicMs(),
+    );
   }
 
   #newSilenceMonitor(): SilenceMonitor {

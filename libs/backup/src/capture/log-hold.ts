@@ -4,7 +4,7 @@
  * where it stopped.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
-import type { LogIndex, Timer, Timers } from '@kvstore/std';
+import { logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
 
 const RENEW_MS = 5_000;
 
@@ -22,10 +22,16 @@ export class LogHold {
 
   /** The first entry that is needed. */
   from(needs: LogIndex): void {
+    const wasKnown = (this.#needs ?? 0) > 0;
     this.#needs = needs;
-    if (this.#timer !== undefined || this.#isStopped) return;
-    this.#timer = this.#timers.every(RENEW_MS, () => this.#renew());
+    if (wasKnown || this.#isStopped) return;
+    this.#timer ??= this.#timers.every(RENEW_MS, () => this.#renew());
     this.#renew();
+  }
+
+  /** Holds the log even if the position is unknown, which is sent as index 0. */
+  keep(): void {
+    this.from(this.#needs ?? logIndex(0));
   }
 
   stop(): void {

@@ -140,6 +140,17 @@ test('the cluster keeps the log from where it is not archived yet', async () => 
   await eventually('it need not keep that', () => held.at(-1) === 4);
 });
 
+test('a service that starts during an outage of its target keeps renewing the hold', async () => {
+  target.onChange = () => {
+    throw DENIED;
+  };
+  begin();
+  await eventually('it is renewed', () => held.length > 1);
+  expect(held.slice(0, 2)).toEqual([0, 0]);
+  target.onChange = () => {};
+  await eventually('it names its position', () => held.at(-1) === 1);
+});
+
 test('a backup that is found to be wrong is reported, replaced three times, and expires no other', async () => {
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({

@@ -58,6 +58,7 @@ export class ContinuousArchive {
           error instanceof LogGapError ||
           error instanceof LogChainError;
         if (!isExpected) throw error;
+        this.#hold.keep();
         const againInMs = backoffMs(JOB_RETRY, this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);

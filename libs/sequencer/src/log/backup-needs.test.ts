@@ -28,3 +28,25 @@ test('of many services, those heard last are kept', () => {
   needs.hear('c', logIndex(99), 1);
   expect(needs.lowest(1)).toBe(10);
 });
+
+test('after a restart everything is needed, for an hour or until a service reports', () => {
+  const needs = new BackupNeeds();
+  needs.holdEverything(0);
+  expect(needs.lowest(HOUR)).toBe('everything');
+  expect(needs.lowest(HOUR + 1)).toBeUndefined();
+  needs.holdEverything(2 * HOUR);
+  needs.hear('a', logIndex(5), 2 * HOUR);
+  expect(needs.lowest(2 * HOUR)).toBe(5);
+});
+
+test('a service that does not know its position needs the last known one, or everything', () => {
+  const needs = new BackupNeeds();
+  needs.hear('a', logIndex(0), 0);
+  expect(needs.lowest(0)).toBe('everything');
+  needs.hear('a', logIndex(0), HOUR);
+  expect(needs.lowest(2 * HOUR)).toBe('everything');
+  needs.hear('a', logIndex(5), 2 * HOUR);
+  needs.hear('a', logIndex(0), 3 * HOUR);
+  expect(needs.lowest(4 * HOUR)).toBe(5);
+  expect(needs.lowest(4 * HOUR + 1)).toBeUndefined();
+});

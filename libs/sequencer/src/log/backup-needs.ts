@@ -1,8 +1,19 @@
 /**
  * The first entry that backup services still need. Each reports it to every member every few
  * seconds, and is dropped after an hour of silence.
+ *
+ * Invariant: a restart does not end a hold. Only its existence is stored, so the whole log is needed
+ * until a service reports its position, and the hour begins again.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
+
+/** Stores whether a backup service holds the log of this member. */
+export interface BackupHoldStore {
+  /** At the start of the process. */
+  readonly wasHeld: boolean;
+  /** Does nothing if that is stored already, or while another call is under way. Rejects with `DiskError`. */
+  save(isHeld: boolean): Promise<void>;
+}
 
 const SILENT_MS = 3_600_000;
 /** Above this, only the most recently heard services count. */
@@ -11,16 +22,30 @@ const SERVICES_MAX = 16;
 export class BackupNeeds {
   /** Least recently heard first. */
   readonly #heard = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
+  #everythingUntilMs = -Infinity;
 
+  /** There is a service whose position is unknown. */
+  holdEverything(nowMs: number): void {
+    this.#everythingUntilMs = nowMs + SILENT_MS;
+  }
+
+  /** `needs` is 0 if the service cannot read its position from its destination. The last known one then counts. */
   hear(service: string, needs: LogIndex, nowMs: number): void {
+    const known = needs > 0 ? needs : this.#heard.get(service)?.needs;
+    if (known === undefined) {
+      this.holdEverything(nowMs);
+      return;
+    }
+    this.#everythingUntilMs = -Infinity;
     this.#heard.delete(service);
-    this.#heard.set(service, { needs, atMs: nowMs });
+    this.#heard.set(service, { needs: known, atMs: nowMs });
     const [oldest = service] = this.#heard.keys();
     if (this.#heard.size > SERVICES_MAX) this.#heard.delete(oldest);
   }
 
   /** Undefined while there is no backup service. */
-  lowest(nowMs: number): LogIndex | undefined {
+  lowest(nowMs: number): LogIndex | 'everything' | undefined {
+    if (nowMs <= this.#everythingUntilMs) return 'everything';
     for (const [service, { atMs }] of this.#heard) {
       if (nowMs - atMs > SILENT_MS) this.#heard.delete(service);
     }

@@ -14,7 +14,7 @@
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import { logIndex, type LogIndex, type NodeId } from '@kvstore/std';
-import { BackupNeeds } from './backup-needs.ts';
+import { type BackupHoldStore, BackupNeeds } from './backup-needs.ts';
 import { encodeBaseNote } from '../wire/log-base-codec.ts';
 import type { LogStore } from './log-store.ts';
 import type { SequencerConfig } from '../sequencer-options.ts';
@@ -32,6 +32,7 @@ export interface LogCutterOptions {
   readonly node: NodeId;
   readonly raft: RaftNode;
   readonly log: LogStore;
+  readonly backupHold: BackupHoldStore | undefined;
   readonly storages: Storages;
   readonly config: SequencerConfig;
   readonly counters: SequencerCounters;
@@ -51,8 +52,10 @@ export class LogCutter {
   #isCutting = false;
   #nextAtMs = 0;
 
-  constructor(options: LogCutterOptions) {
+  constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
+    const { backupHold, config } = options;
+    if (config.expectsBackups || backupHold?.wasHeld === true) this.#backups.holdEverything(nowMs);
   }
 
   /** The first entry that the archive of the log needs, as far as is known here. 0: there is no archive. */
@@ -67,6 +70,7 @@ export class LogCutter {
   /** A backup service has archived everything below `from`. */
   backedUp(service: string, from: LogIndex, nowMs: number): void {
     this.#backups.hear(service, from, nowMs);
+    this.#saveBackupHold(nowMs);
   }
 
   /** Entries up to `index` go as soon as 1 and 2 allow it. Returns a reader that still needs one of them. */
@@ -88,6 +92,7 @@ export class LogCutter {
     if (this.#isCutting || nowMs < this.#nextAtMs) return;
     const { config, log, raft } = this.#options;
     this.#nextAtMs = nowMs + config.cutPeriodMs;
+    this.#saveBackupHold(nowMs);
     const readers = this.#readers(nowMs);
     const limit = this.#limit(commitIndex);
     const index = cutIndex(log, config, limit, readers) ?? this.#placeInReserve(limit, readers);
@@ -101,6 +106,12 @@ export class LogCutter {
       .finally(() => {
         this.#isCutting = false;
       });
+  }
+
+  /** Each tick calls it, so a save that a full disk has refused is retried. */
+  #saveBackupHold(nowMs: number): void {
+    const { backupHold, onError } = this.#options;
+    backupHold?.save(this.#backups.lowest(nowMs) !== undefined).catch(onError);
   }
 
   #placeInReserve(limit: LogIndex, readers: readonly LogReader[]): LogIndex | undefined {
@@ -127,7 +138,10 @@ export class LogCutter {
       readers.push({ kind: 'archive', node: undefined, needs: this.#archiveFrom });
     }
     const backup = this.#backups.lowest(nowMs);
-    if (backup !== undefined) readers.push({ kind: 'backup', node: undefined, needs: backup });
+    if (backup !== undefined) {
+      const needs = backup === 'everything' ? everything : backup;
+      readers.push({ kind: 'backup', node: undefined, needs });
+    }
     for (const { node: follower, matchIndex } of progress) {
       const needs = matchIndex === 0 ? everything : logIndex(matchIndex + 1);
       if (follower !== node) readers.push({ kind: 'consensus', node: follower, needs });

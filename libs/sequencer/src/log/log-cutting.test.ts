@@ -150,6 +150,17 @@ test('what a backup service has not archived yet stays on every replica, within 
   );
 });
 
+test('a replica that expects a backup service keeps its log until the service reports', async () => {
+  await started({ expectsBackups: true, logReserveBytes: 0 });
+  await group.commitTo(20);
+  for (const node of nodes) group.tell(node, 20);
+  await group.commitTo(30);
+  const reader = group.of(n2).sequencer.cutWithoutReserve(logIndex(15));
+  expect(reader).toMatchObject({ kind: 'backup', needs: 1 });
+  for (const node of nodes) await group.hold(node, 6);
+  await expectFirstIndex(6);
+});
+
 test('tells where the newest bytes of the log begin, and where the log does when it has no more', async () => {
   await started();
   await group.commitTo(40);
