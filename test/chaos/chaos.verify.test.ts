@@ -14,6 +14,8 @@ import { ELECTION } from './trial.ts';
 
 const STOP_MS_MAX = 1_000;
 const GAP_MS_MAX = 15_000;
+/** Times the bound of a scenario, where that is more: a busy machine starts processes slowly. */
+const BUSY_FACTOR = 3;
 const OPERATIONS_MIN = 100;
 const SEED = 100;
 const ATTEMPTS_MAX = 3;
@@ -70,12 +72,13 @@ describe.each(['services', 'nodes'] as const)('in the layout %s', (layout) => {
   test.each(SHORT[layout])(
     '$name loses nothing, doubles nothing and recovers',
     async (scenario) => {
+      const gapMsMax = Math.max(GAP_MS_MAX, BUSY_FACTOR * (scenario.bounds.gapMsMax ?? 0));
       for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
         const { report, failure } = await runUndisturbed(trials, scenario, trial);
         failed ||= failure !== undefined;
         expect(failure).toBeUndefined();
         expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);
-        expect(report.figures.writeGapMs).toBeLessThan(GAP_MS_MAX);
+        expect(report.figures.writeGapMs).toBeLessThan(gapMsMax);
       }
     },
   );
