@@ -107,6 +107,12 @@ export class WitnessedRegions {
   }
 }
 
-export function failoverOf(region: Region): Promise<Record<string, unknown>> {
-  return region.call('GET', 'admin/failover');
+/** Retries a timeout: the read has only a fraction of the promise, which is short in tests. */
+export async function failoverOf(region: Region): Promise<Record<string, unknown>> {
+  let status: Record<string, unknown> = {};
+  await eventually('the failover status is read in time', async () => {
+    status = await region.call('GET', 'admin/failover');
+    return status['code'] !== 'DEADLINE_EXCEEDED';
+  });
+  return status;
 }
