@@ -14,7 +14,7 @@ export async function changeMasterKey(life: Life): Promise<void> {
   site.masterKeys = [key, ...site.masterKeys];
   await restart(life);
   await life.write();
-  expect(await reseal(life)).toBe(true);
+  expect((await reseal(life)).complete).toBe(true);
   site.masterKeys = [key];
   await restart(life);
 }
@@ -28,17 +28,21 @@ export async function overwriteMasterKey(life: Life): Promise<void> {
   copyFileSync(key, saved);
   copyFileSync(site.newKey(), key);
   await life.write();
-  if (!(await reseal(life))) copyFileSync(saved, key);
+  if ((await reseal(life)).complete !== true) copyFileSync(saved, key);
   await restart(life);
 }
 
-/** Returns whether it reports success. */
-async function reseal({ api }: Life): Promise<boolean> {
-  if (!(await api.send('POST', 'admin/encryption/reseal', {})).ok) return false;
+/** Returns the status at its end, which is empty if it was refused. */
+export async function reseal({ api }: Life, timeoutMs?: number): Promise<Encryption> {
+  if (!(await api.send('POST', 'admin/encryption/reseal', {})).ok) return {};
   let status: Encryption = {};
-  await eventually('the reseal ends', async () => {
-    status = await api.json<Encryption>('GET', 'admin/encryption');
-    return status.processes?.every(({ resealing }) => !resealing) === true;
-  });
-  return status.complete === true;
+  await eventually(
+    'the reseal ends',
+    async () => {
+      status = await api.json<Encryption>('GET', 'admin/encryption');
+      return status.processes?.every(({ resealing }) => !resealing) === true;
+    },
+    timeoutMs,
+  );
+  return status;
 }

@@ -2,11 +2,9 @@
 import { renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { SeededRandom } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
-import type { Encryption } from '../support/encrypted-data.ts';
 import { killLeftovers } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { changeMasterKey } from './key-steps.ts';
+import { changeMasterKey, reseal } from './key-steps.ts';
 import { Life } from './life.ts';
 import { restoreElsewhere } from './restore-steps.ts';
 import { Site } from './site.ts';
@@ -46,13 +44,7 @@ test(
     life.nodes = [await site.startWithoutBackups(life.node.folder)];
     await life.write();
 
-    await life.api.json('POST', 'admin/encryption/reseal', {});
-    let status: Encryption = {};
-    const hasEnded = async () => {
-      status = await life.api.json<Encryption>('GET', 'admin/encryption');
-      return status.processes?.every(({ resealing }) => !resealing) === true;
-    };
-    await eventually('the reseal ends', hasEnded, RESEAL_MS_MAX);
+    const status = await reseal(life, RESEAL_MS_MAX);
     expect(JSON.stringify(status)).toContain('the backup service has not archived');
 
     await life.node.process.kill();
