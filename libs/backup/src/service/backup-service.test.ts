@@ -151,6 +151,16 @@ test('a service that starts during an outage of its target keeps renewing the ho
   await eventually('it names its position', () => held.at(-1) === 1);
 });
 
+test('a service whose target hangs from the start holds the log', async () => {
+  const answer = Promise.withResolvers<void>();
+  const put = target.put.bind(target);
+  target.put = (path, parts) => answer.promise.then(() => put(path, parts));
+  begin();
+  await eventually('it holds the log', () => held.length > 0).finally(answer.resolve);
+  expect(held[0]).toBe(0);
+  await eventually('it names its position', () => held.at(-1) === 1);
+});
+
 test('a backup that is found to be wrong is reported, replaced three times, and expires no other', async () => {
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({

@@ -30,12 +30,16 @@ interface Monitor {
 }
 
 const CHECK_MS = 5_000;
+/** Why not at once: a released member logs a false gap for a hold without a position. */
+const SLOW_START_MS = 20_000;
 
 export class ContinuousArchive {
   readonly #options: ContinuousArchiveOptions;
   readonly #hold: LogHold;
   #tail: LogTail | undefined;
   #checks: Timer | undefined;
+  /** Holds the log if the target neither answers nor fails. */
+  #slowStart: Timer | undefined;
   /** The last entry that could not be read from the cluster, and whether a backup has it. */
   #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
@@ -49,6 +53,8 @@ export class ContinuousArchive {
 
   /** Ends after `stop`, when everything that was read is in the target. Rejects for bugs only. */
   async run(): Promise<void> {
+    if (this.#isStopped) return;
+    this.#slowStart = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
     while (!this.#isStopped) {
       try {
         await this.#archive();
@@ -70,6 +76,7 @@ export class ContinuousArchive {
   stop(): void {
     this.#isStopped = true;
     this.#hold.stop();
+    this.#slowStart?.cancel();
     this.#checks?.cancel();
     this.#tail?.stop();
     this.#endPause();
