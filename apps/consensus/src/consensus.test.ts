@@ -1,7 +1,7 @@
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { NodeContext } from '@kvstore/process';
-import { nodeId } from '@kvstore/std';
-import { ManualTimers, MemoryDisk } from '@kvstore/testing';
+import { LOG_START, logIndex, nodeId } from '@kvstore/std';
+import { makeEntries, ManualTimers, MemoryDisk } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
 
 const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
@@ -9,7 +9,7 @@ const HARD_STATE = 'consensus/g0/hard-state';
 
 function open(
   disk: MemoryDisk,
-  context: Partial<Pick<NodeContext, 'nodes' | 'cluster' | 'established'>> = {},
+  context: Partial<Pick<NodeContext, 'nodes' | 'cluster' | 'established' | 'hasNats'>> = {},
 ): Promise<Consensus> {
   const fixed = { disk, group: 'g0', node: n1, timers: new ManualTimers() };
   const whole = {
@@ -61,4 +61,16 @@ test('files of another cluster are not damage to be mended', async () => {
     message: expect.stringContaining('another cluster'),
     remedy: expect.stringContaining('its own data directory'),
   });
+});
+
+test('without a stored hold, only a log that other processes could read may be held', async () => {
+  const disk = await written();
+  const { log, backupHold } = (await open(disk)).stores;
+  expect(backupHold.wasHeld).toBe(false);
+  await log.append(makeEntries(LOG_START, 1, [Uint8Array.of(1)]), logIndex(0));
+  const wasHeld = async (context: Parameters<typeof open>[1]) =>
+    (await open(disk.killImage(), context)).stores.backupHold.wasHeld;
+  expect(await wasHeld({ nodes: [n1, n2] })).toBeUndefined();
+  expect(await wasHeld({ nodes: [n1], hasNats: true })).toBeUndefined();
+  expect(await wasHeld({ nodes: [n1] })).toBe(false);
 });

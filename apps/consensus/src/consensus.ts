@@ -257,7 +257,11 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
         remedy: 'none; when it happens again, look at the disk',
       });
     }
-    return { log, hardStates, starts, backupHold: await openBackupHold(disk, directory) };
+    const hold = await openBackupHold(disk, directory);
+    // Only a service in another process can have held the log without this one's options saying so.
+    const mayBeHeld = log.recovered.last.index > 0 && (!isAlone || context.hasNats === true);
+    const backupHold = mayBeHeld ? hold : { ...hold, wasHeld: hold.wasHeld ?? false };
+    return { log, hardStates, starts, backupHold };
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
     throw new StartError('DATA_DIR_DAMAGED', error.message, remedyOf(error, isAlone), error);

@@ -16,8 +16,8 @@ function openAfterPowerCut(): ReturnType<typeof openBackupHold> {
 
 test('a hold and its end survive a power cut', async () => {
   let hold = await openAfterPowerCut();
-  expect(hold.wasHeld).toBe(false);
-  for (const isHeld of [true, true, false, false, true]) {
+  expect(hold.wasHeld).toBeUndefined();
+  for (const isHeld of [false, true, true, false, false, true]) {
     await Promise.all([hold.save(isHeld), hold.save(isHeld)]);
     hold = await openAfterPowerCut();
     expect(hold.wasHeld).toBe(isHeld);

@@ -1,26 +1,33 @@
-/** The empty file `backup-hold` exists while a backup service holds the log. */
+/**
+ * An empty file says by its name whether a backup service holds the log. A rename changes it.
+ * The directories of 0.2.0 and earlier have no such file.
+ */
 import type { BackupHoldStore } from '@kvstore/sequencer';
 import type { Disk } from '@kvstore/std';
 
-const NAME = 'backup-hold';
+const nameOf = (isHeld: boolean): string => (isHeld ? 'backup-hold' : 'no-backup-hold');
 
 /** `directory` has to exist. */
 export async function openBackupHold(disk: Disk, directory: string): Promise<BackupHoldStore> {
-  const path = `${directory}/${NAME}`;
-  const exists = async (): Promise<boolean> => (await disk.list(directory)).includes(NAME);
-  const wasHeld = await exists();
-  /** Undefined after a failure, which may have changed the file. */
-  let stored: boolean | undefined = wasHeld;
+  const pathOf = (isHeld: boolean): string => `${directory}/${nameOf(isHeld)}`;
+  const wasHeld = await read();
+  /** Also undefined after a failure, which may have changed the file. */
+  let stored = wasHeld;
   let isSaving = false;
+
+  async function read(): Promise<boolean | undefined> {
+    const names = await disk.list(directory);
+    return [true, false].find((isHeld) => names.includes(nameOf(isHeld)));
+  }
 
   async function save(isHeld: boolean): Promise<void> {
     if (isSaving || isHeld === stored) return;
     isSaving = true;
     stored = undefined;
     try {
-      const isThere = await exists();
-      if (isHeld && !isThere) await (await disk.create(path)).close();
-      if (!isHeld && isThere) await disk.unlink(path);
+      const found = await read();
+      if (found === undefined) await (await disk.create(pathOf(isHeld))).close();
+      else if (found !== isHeld) await disk.rename(pathOf(found), pathOf(isHeld));
       await disk.syncDirectory(directory);
       stored = isHeld;
     } finally {

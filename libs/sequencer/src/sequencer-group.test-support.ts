@@ -17,7 +17,7 @@ import {
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
 import { eventually, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
 import type { Sequencer } from './sequencer.ts';
-import type { SequencerConfig } from './sequencer-options.ts';
+import type { SequencerConfig, SequencerOptions } from './sequencer-options.ts';
 import type { SequencerNotice } from './sequencer-report.ts';
 import {
   CLUSTER,
@@ -46,9 +46,11 @@ export class Group {
   readonly failures: unknown[] = [];
   readonly #running = new Map<NodeId, Running>();
   readonly #config: Partial<SequencerConfig>;
+  readonly #options: Partial<SequencerOptions>;
   #starts = 0;
 
-  constructor(config: Partial<SequencerConfig> = {}) {
+  constructor(config: Partial<SequencerConfig> = {}, options: Partial<SequencerOptions> = {}) {
+    this.#options = options;
     this.#config = {
       tickMs: 10,
       cutPeriodMs: 10,
@@ -75,6 +77,7 @@ export class Group {
       config: this.#config,
       onFatal: (error) => this.failures.push(error),
       onNotice: (notice) => this.notices.push(notice),
+      ...this.#options,
     });
     this.#running.set(node, { sequencer, log, hardStates });
     await sequencer.start(CLUSTER);

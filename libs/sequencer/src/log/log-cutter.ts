@@ -10,6 +10,8 @@
  *      decides for itself, with what it knows. The leader knows its followers and the archiver,
  *      whose position it publishes in its marks. All replicas know the storages from their beacons.
  *   4. The reserve is given up only for entries up to the index of `cutWithoutReserve`.
+ *   5. While it is unknown whether there is a backup service, the reserve is as large as its hold could be,
+ *      unless the log nears `logBytesMax`.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -40,6 +42,8 @@ export interface LogCutterOptions {
   readonly onError: (error: unknown) => void;
 }
 
+const NEARLY_FULL = 0.75;
+
 export class LogCutter {
   readonly #options: LogCutterOptions;
   readonly #backups = new BackupNeeds();
@@ -55,7 +59,9 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    if (config.expectsBackups || backupHold?.wasHeld === true) this.#backups.holdEverything(nowMs);
+    const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
+    if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
+    else if (wasHeld === undefined) this.#backups.beginUnknown(nowMs);
   }
 
   /** The first entry that the archive of the log needs, as far as is known here. 0: there is no archive. */
@@ -95,7 +101,9 @@ export class LogCutter {
     this.#saveBackupHold(nowMs);
     const readers = this.#readers(nowMs);
     const limit = this.#limit(commitIndex);
-    const index = cutIndex(log, config, limit, readers) ?? this.#placeInReserve(limit, readers);
+    const index =
+      cutIndex(log, this.#sizes(nowMs), limit, readers) ??
+      this.#placeInReserve(limit, readers, nowMs);
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
     for (const reader of readers) this.#judge(reader, beginsAt);
     this.#checkSize(index !== undefined);
@@ -110,12 +118,26 @@ export class LogCutter {
 
   /** Each tick calls it, so a save that a full disk has refused is retried. */
   #saveBackupHold(nowMs: number): void {
+    if (this.#backups.isUnknown(nowMs)) return;
     const { backupHold, onError } = this.#options;
     backupHold?.save(this.#backups.lowest(nowMs) !== undefined).catch(onError);
   }
 
-  #placeInReserve(limit: LogIndex, readers: readonly LogReader[]): LogIndex | undefined {
-    if (this.#withoutReserveTo === 0) return undefined;
+  #sizes(nowMs: number): SequencerConfig {
+    const { config, log } = this.#options;
+    // Writes are not refused for a service that may not exist.
+    const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL;
+    if (!this.#backups.isUnknown(nowMs) || isNearlyFull) return config;
+    return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
+  }
+
+  #placeInReserve(
+    limit: LogIndex,
+    readers: readonly LogReader[],
+    nowMs: number,
+  ): LogIndex | undefined {
+    // Why not the whole hour: a store without backups may need a reseal at once, to outlive a lost master key.
+    if (this.#withoutReserveTo === 0 || this.#backups.awaitsFirstReport(nowMs)) return undefined;
     const unneeded = Math.min(
       limit,
       this.#withoutReserveTo,

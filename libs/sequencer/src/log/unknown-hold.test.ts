@@ -1,0 +1,82 @@
+/** Members whose directories do not say whether a backup service holds the log, as after an upgrade from 0.2.0. */
+import { logIndex } from '@kvstore/std';
+import { eventually } from '@kvstore/testing';
+import { ENTRY_BYTES, Group, nodes } from '../sequencer-group.test-support.ts';
+import type { SequencerConfig } from '../sequencer-options.ts';
+import { steadyTime } from '../sequencer.test-support.ts';
+
+const MINUTE = 60_000;
+/** In steady time, which load does not shorten. */
+const MANY_CUT_PERIODS_MS = 200;
+
+let group: Group;
+let saved: boolean | undefined;
+let skippedMs: number;
+
+/** Without a hold, the first 20 entries would be removed. */
+async function started(config: Partial<SequencerConfig> = {}): Promise<void> {
+  saved = undefined;
+  skippedMs = 0;
+  const clock = {
+    monotonicMs: () => steadyTime.monotonicMs() + skippedMs,
+    wallMs: () => steadyTime.wallMs() + skippedMs,
+  };
+  const save = (isHeld: boolean): Promise<void> => {
+    saved = isHeld;
+    return Promise.resolve();
+  };
+  group = new Group(config, { clock, backupHold: { wasHeld: undefined, save } });
+  await group.startAll();
+  await group.commitTo(20);
+  for (const node of nodes) group.tell(node, 20);
+  await group.commitTo(30);
+}
+
+async function expectWholeLog(): Promise<void> {
+  await steadyTime.pass(MANY_CUT_PERIODS_MS);
+  expect(group.firstIndexes()).toEqual([1, 1, 1]);
+  // So a restart does not end the wait.
+  expect(saved).toBeUndefined();
+}
+
+async function expectFirstIndex(first: number): Promise<void> {
+  await eventually(`all logs begin at ${first}`, () =>
+    group.firstIndexes().every((index) => index === first),
+  );
+}
+
+afterEach(() => group.stopAll());
+
+test('the log stays until a service reports, and its hold is then stored', async () => {
+  await started();
+  await expectWholeLog();
+  for (const node of nodes) await group.hold(node, 6);
+  await expectFirstIndex(6);
+  expect(saved).toBe(true);
+});
+
+test('after an hour without a report, members store that there is no hold', async () => {
+  await started();
+  skippedMs = 59 * MINUTE;
+  await expectWholeLog();
+  skippedMs = 60 * MINUTE;
+  await expectFirstIndex(21);
+  expect(saved).toBe(false);
+});
+
+test('a reseal waits a minute for a report', async () => {
+  await started();
+  for (const node of nodes) group.of(node).sequencer.cutWithoutReserve(logIndex(15));
+  await expectWholeLog();
+  skippedMs = MINUTE;
+  await expectFirstIndex(16);
+});
+
+test.each([{ logLagBytesMax: 10 * ENTRY_BYTES }, { logBytesMax: 38 * ENTRY_BYTES }])(
+  'the log stays within %j, and no gap is reported',
+  async (limit) => {
+    await started(limit);
+    await expectFirstIndex(21);
+    expect(group.notices.filter(({ kind }) => kind === 'overtaken')).toEqual([]);
+  },
+);
