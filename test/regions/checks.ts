@@ -73,9 +73,13 @@ export async function checkNamedRules(demoted: Site, primary: Site): Promise<voi
   const lost = [...(await demoted.rules())].filter(([name, rule]) => theirs.get(name) !== rule);
   if (lost.length === 0) return;
   const sentences = lost.map(([name]): unknown => expect.stringContaining(name));
-  expect(await demoted.region.mirror('follow', { dry_run: true })).toMatchObject({
-    plan: { would_lose: expect.arrayContaining(sentences) },
+  let answer: Record<string, unknown> = {};
+  // The primary has five seconds to answer, which a busy machine may exceed.
+  await until(async () => {
+    answer = await demoted.region.mirror('follow', { dry_run: true });
+    return !String(answer['detail']).includes('no answer within');
   });
+  expect(answer).toMatchObject({ plan: { would_lose: expect.arrayContaining(sentences) } });
 }
 
 export async function checkUnique(primary: Site): Promise<void> {
