@@ -133,6 +133,12 @@ export class Group {
     return [...this.#running.values()].map(({ sequencer }) => sequencer.status().logFirstIndex);
   }
 
+  async expectFirstIndex(first: number): Promise<void> {
+    await eventually(`all logs begin at ${first}`, () =>
+      this.firstIndexes().every((index) => index === first),
+    );
+  }
+
   pull(node: NodeId, from: number): Promise<PullReply> {
     return this.#pullAs(SenderRole.storage, node, from, 100_000);
   }

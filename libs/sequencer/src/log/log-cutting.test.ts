@@ -14,12 +14,6 @@ async function started(config: Partial<SequencerConfig> = {}): Promise<void> {
   await group.startAll();
 }
 
-async function expectFirstIndex(first: number): Promise<void> {
-  await eventually(`all logs begin at ${first}`, () =>
-    group.firstIndexes().every((index) => index === first),
-  );
-}
-
 afterEach(async () => {
   await group.stopAll();
 });
@@ -31,11 +25,11 @@ test('every replica cuts its log where no storage needs it, and keeps the reserv
   await group.commitTo(40);
   for (const node of nodes) group.tell(node, 40);
   await group.commitTo(41);
-  await expectFirstIndex(36 + 1);
+  await group.expectFirstIndex(36 + 1);
   expect(await group.of(n2).log.read(logIndex(36), 0)).toEqual([]);
   // Nothing more is cut while nothing more is durable in the storages.
   await group.commitTo(60);
-  await expectFirstIndex(41);
+  await group.expectFirstIndex(41);
 });
 
 test('a replica gives up its reserve on request, but nothing that a reader needs', async () => {
@@ -64,10 +58,10 @@ test('what the storage of a minority lacks stays, until too much is kept for it'
   group.tell(n1, 20);
   group.tell(n2, 20);
   group.tell(n3, 7);
-  await expectFirstIndex(8);
+  await group.expectFirstIndex(8);
   expect(overtaken()).toEqual([]);
   await group.commitTo(50);
-  await expectFirstIndex(21);
+  await group.expectFirstIndex(21);
   expect(overtaken()).toContainEqual({
     kind: 'overtaken',
     reader: 'storage',
@@ -84,7 +78,7 @@ test('nothing is cut that a majority of storages lacks, however large the log is
   group.tell(n1, 30);
   group.tell(n2, 4);
   group.tell(n3, 2);
-  await expectFirstIndex(5);
+  await group.expectFirstIndex(5);
   // Each of these takes a turn of the cutters.
   await group.commitTo(60);
   expect(group.firstIndexes()).toEqual([5, 5, 5]);
@@ -97,11 +91,11 @@ test('the log is held for a storage that receives a snapshot', async () => {
   group.tell(n1, 30);
   group.tell(n2, 30);
   await group.commitTo(31);
-  await expectFirstIndex(9);
+  await group.expectFirstIndex(9);
   expect(overtaken()).toEqual([]);
   group.tell(n3, 0, { healthy: false });
   await group.commitTo(32);
-  await expectFirstIndex(31);
+  await group.expectFirstIndex(31);
 });
 
 test('not above what is kept for lagging readers: a snapshot that takes too long is overtaken', async () => {
@@ -123,7 +117,7 @@ test('what is not archived yet stays on every replica, and the archive can be ov
   await group.commitTo(22);
   for (const node of nodes) group.tell(node, 20);
   await group.commitTo(30);
-  await expectFirstIndex(6);
+  await group.expectFirstIndex(6);
   for (const node of nodes) group.tell(node, 60);
   await group.commitTo(60);
   await eventually('the archive is overtaken', () =>
@@ -138,11 +132,11 @@ test('what a backup service has not archived yet stays on every replica, within 
   for (const node of nodes) await group.hold(node, 6);
   for (const node of nodes) group.tell(node, 20);
   await group.commitTo(30);
-  await expectFirstIndex(6);
+  await group.expectFirstIndex(6);
   expect(overtaken()).toEqual([]);
   for (const node of nodes) await group.hold(node, 15);
   await group.commitTo(31);
-  await expectFirstIndex(15);
+  await group.expectFirstIndex(15);
   for (const node of nodes) group.tell(node, 70);
   await group.commitTo(70);
   await eventually('the backup service is overtaken', () =>
@@ -158,7 +152,7 @@ test('a replica that expects a backup service keeps its log until the service re
   const reader = group.of(n2).sequencer.cutWithoutReserve(logIndex(15));
   expect(reader).toMatchObject({ kind: 'backup', needs: 1 });
   for (const node of nodes) await group.hold(node, 6);
-  await expectFirstIndex(6);
+  await group.expectFirstIndex(6);
 });
 
 test('tells where the newest bytes of the log begin, and where the log does when it has no more', async () => {
@@ -169,7 +163,7 @@ test('tells where the newest bytes of the log begin, and where the log does when
   expect(beginningOf(1_000)).toBe(1);
   for (const node of nodes) group.tell(node, 40);
   await group.commitTo(41);
-  await expectFirstIndex(37);
+  await group.expectFirstIndex(37);
   expect(beginningOf(2)).toBe(40);
   expect(beginningOf(1_000)).toBe(37);
 });
@@ -179,7 +173,7 @@ test('a pull below the log is told where it begins', async () => {
   await group.commitTo(40);
   for (const node of nodes) group.tell(node, 40);
   await group.commitTo(41);
-  await expectFirstIndex(37);
+  await group.expectFirstIndex(37);
   expect(await group.pull(n2, 10)).toMatchObject({ firstIndex: 37, entries: [] });
   const { firstIndex, entries } = await group.pull(n2, 37);
   expect(firstIndex).toBe(37);
@@ -191,7 +185,7 @@ test('a replica whose log was cut starts again from its base, with its stamps an
   await group.commitTo(40);
   for (const node of nodes) group.tell(node, 40);
   await group.commitTo(41);
-  await expectFirstIndex(37);
+  await group.expectFirstIndex(37);
   const epoch = group.leader?.archive.state?.epoch ?? 0;
   expect(epoch).toBeGreaterThan(30);
   const left = new Map<NodeId, [MemoryLogStore, MemoryHardState]>();

@@ -1,6 +1,5 @@
 /** Members whose directories do not say whether a backup service holds the log, as after an upgrade from 0.2.0. */
 import { logIndex } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
 import { ENTRY_BYTES, Group, nodes } from '../sequencer-group.test-support.ts';
 import type { SequencerConfig } from '../sequencer-options.ts';
 import { steadyTime } from '../sequencer.test-support.ts';
@@ -39,19 +38,13 @@ async function expectWholeLog(): Promise<void> {
   expect(saved).toBeUndefined();
 }
 
-async function expectFirstIndex(first: number): Promise<void> {
-  await eventually(`all logs begin at ${first}`, () =>
-    group.firstIndexes().every((index) => index === first),
-  );
-}
-
 afterEach(() => group.stopAll());
 
 test('the log stays until a service reports, and its hold is then stored', async () => {
   await started();
   await expectWholeLog();
   for (const node of nodes) await group.hold(node, 6);
-  await expectFirstIndex(6);
+  await group.expectFirstIndex(6);
   expect(saved).toBe(true);
 });
 
@@ -60,7 +53,7 @@ test('after an hour without a report, members store that there is no hold', asyn
   skippedMs = 59 * MINUTE;
   await expectWholeLog();
   skippedMs = 60 * MINUTE;
-  await expectFirstIndex(21);
+  await group.expectFirstIndex(21);
   expect(saved).toBe(false);
 });
 
@@ -69,14 +62,14 @@ test('a reseal waits a minute for a report', async () => {
   for (const node of nodes) group.of(node).sequencer.cutWithoutReserve(logIndex(15));
   await expectWholeLog();
   skippedMs = MINUTE;
-  await expectFirstIndex(16);
+  await group.expectFirstIndex(16);
 });
 
 test.each([{ logLagBytesMax: 10 * ENTRY_BYTES }, { logBytesMax: 38 * ENTRY_BYTES }])(
   'the log stays within %j, and no gap is reported',
   async (limit) => {
     await started(limit);
-    await expectFirstIndex(21);
+    await group.expectFirstIndex(21);
     expect(group.notices.filter(({ kind }) => kind === 'overtaken')).toEqual([]);
   },
 );
