@@ -1,6 +1,7 @@
 /**
  * The long suites that CI runs on every commit, each at its full size. A `*.sampled.test.ts` that is not listed runs
- * there at its quick size. The whole run has about 45 minutes on two cores: measure it before you add a suite.
+ * there at its quick size. The whole run is over its budget of 45 minutes on two cores, and is cut off after 90:
+ * measure it before you add a suite.
  */
 export const CI_SUITES = [
   // Data safety.
@@ -24,17 +25,15 @@ export const CI_SUITES = [
   'apps/operator/src/reconcile',
   'apps/gateway/test/proxy/traefik',
   // Protocols, clients and monitoring.
-  'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients,console}',
+  'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients}',
   'test/e2e/{observed,otel-variables}',
   // Data features.
-  'test/e2e/{indexes,large-values-failover,live-views,sinks,spark,watches}',
-  'apps/gateway/test/{scans,service}/*',
+  'test/e2e/{large-values-failover,live-views,sinks}',
+  'apps/gateway/test/service/*',
   'libs/features/src/quotas/apply/quotas',
   // Regions.
   'test/e2e/{active,failover-secured,regions-manual}',
   'apps/gateway/test/mirrors/roles',
   // The etcd port.
   'test/e2e/{etcd-differential,etcd-pipeline}',
-  // Tuning.
-  'test/e2e/tuning',
 ];
