@@ -2,4 +2,4 @@ apiVersion: v2
 name: kvstore
 description: KVStore, a distributed, strictly serializable key-value store
 type: application
-version: 0.3.0
+version: 0.4.0
