@@ -6,6 +6,7 @@
 export const CI_SUITES = [
   // Data safety.
   'test/sim/sim',
+  'test/chaos/short',
   'libs/raft/src/cluster',
   'libs/disk/src/log-crash',
   'libs/sqlite/src/{kill,level-crash,snapshot}',

@@ -1,0 +1,71 @@
+/**
+ * Scenarios of `npm run chaos` as tests, with one or two trials each. Everything but elections is
+ * checked as strictly as there. Times are checked only against bounds that a slow machine keeps too.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
+import { killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterOfTrials } from './cluster-of-trials.ts';
+import { type Scenario, scenariosOf } from './scenarios.ts';
+import { ELECTION } from './trial.ts';
+
+const GAP_MS_MAX = 15_000;
+/** Multiplies the bound of a scenario, where that gives more: a busy machine starts processes slowly. */
+const BUSY_FACTOR = 3;
+const OPERATIONS_MIN = 100;
+const SEED = 100;
+const ATTEMPTS_MAX = 3;
+
+/** Defines a test for each named scenario. Neighbours that need the same kind of cluster share one. */
+export function testScenarios(layout: Layout, names: readonly string[]): void {
+  const scenarios = names.map((name) => scenarioNamed(layout, name));
+
+  describe(`in the layout ${layout}`, () => {
+    let evidence: string;
+    let trials: ClusterOfTrials;
+    let hasFailed = false;
+
+    beforeAll(() => {
+      evidence = mkdtempSync(join(tmpdir(), 'kvstore-chaos-report-'));
+      trials = new ClusterOfTrials(evidence, layout);
+    });
+    afterAll(async () => {
+      await trials.stop();
+      await killLeftoverClusters();
+      if (!hasFailed) rmSync(evidence, { recursive: true, force: true });
+    });
+
+    test.each(scenarios)('$name loses nothing, doubles nothing and recovers', async (scenario) => {
+      const gapMsMax = Math.max(GAP_MS_MAX, BUSY_FACTOR * scenario.bounds.gapMsMax);
+      for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
+        const { report, failure } = await runUndisturbed(trials, scenario, trial);
+        hasFailed ||= failure !== undefined;
+        expect(failure).toBeUndefined();
+        expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);
+        expect(report.figures.writeGapMs).toBeLessThan(gapMsMax);
+      }
+    });
+  });
+}
+
+function scenarioNamed(layout: Layout, name: string): Scenario {
+  const scenario = scenariosOf(layout).find((each) => each.name === name);
+  if (scenario === undefined) throw new Error(`the layout ${layout} has no scenario ${name}`);
+  return scenario;
+}
+
+/**
+ * On a busy machine a leader may step down because its disk is slow, whatever the fault is. So a trial
+ * whose only violation is an election is repeated. This can hide a fault that causes an election only
+ * now and then: `npm run chaos` finds those, because it repeats no trial that has failed.
+ */
+async function runUndisturbed(trials: ClusterOfTrials, scenario: Scenario, trial: number) {
+  for (let attempt = 1; ; attempt++) {
+    const result = await trials.run(scenario, trial, SEED + trial);
+    const { violations } = result.report;
+    const isOnlyElection = violations.length === 1 && violations[0]?.startsWith(ELECTION) === true;
+    if (!isOnlyElection || attempt === ATTEMPTS_MAX) return result;
+  }
+}
