@@ -1,9 +1,25 @@
-/** The remedy for a node whose name belongs to a disk that it does not have. */
-import { isStarted, type NodeId } from '@kvstore/std';
+/** The remedies for a node that cannot take part under its name. */
+import { isInCompose, isStarted, type NodeId } from '@kvstore/std';
 
-export function howToReplace(node: NodeId): string {
-  const otherwise = isStarted(process.env)
+/** The name belongs to a disk that the node does not have. */
+export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
+  const otherwise = isStarted(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
     : `start it under a name that was never used: kvstore node with --replace-member ${node} then takes the place of this one; for separate services, add the new member and remove this one`;
-  return `give the member its own data directory back, or ${otherwise}`;
+  return `give the member its own data directory back, or ${renameInCompose(node, env) ?? otherwise}`;
+}
+
+/** The name was removed from the cluster. */
+export function howToReturn(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
+  return (
+    renameInCompose(node, env) ?? 'start it under a name that was never used, and add that one'
+  );
+}
+
+/** The names that docker-compose.yml allows for one node are node-2, node-2b, node-2c and node-2d. */
+function renameInCompose(node: NodeId, env: NodeJS.ProcessEnv): string | undefined {
+  const [, number, letter] = /^node-([1-3])([bc]?)$/.exec(node) ?? [];
+  if (!isInCompose(env) || letter === undefined) return undefined;
+  const next = { '': 'b', b: 'c', c: 'd' }[letter];
+  return `set KVSTORE_NODE_${number}=node-${number}${next} in .env, and run docker compose up --detach --wait`;
 }

@@ -54,7 +54,9 @@ export { SeededRandom } from './random.ts';
 export type { Random } from './random.ts';
 export {
   callByKvstore,
+  COMPOSE_CLUSTER,
   isCalledByKvstore,
+  isInCompose,
   isStarted,
   programLine,
   STARTED_VARIABLES,

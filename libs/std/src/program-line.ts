@@ -37,3 +37,11 @@ export const STARTED_VARIABLES: Readonly<Record<string, string>> = { [STARTED]: 
 export function isStarted(environment: Readonly<Environment>): boolean {
   return environment[STARTED] !== undefined;
 }
+
+/** The name that docker-compose.yml gives its cluster. */
+export const COMPOSE_CLUSTER = 'compose';
+
+/** Whether this process runs in a container of docker-compose.yml. */
+export function isInCompose(environment: Readonly<Environment>): boolean {
+  return environment['KVSTORE_CLUSTER'] === COMPOSE_CLUSTER;
+}
