@@ -25,15 +25,19 @@ import { foundCluster } from './found-cluster.ts';
 const [n1, n2, n3, n4, n5] = [1, 2, 3, 4, 5].map((i) => nodeId(`node-${i}`));
 const identity = { cluster: 'dev', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const subjects = new Subjects(identity.cluster, identity.group);
-const log = { event: () => undefined } as unknown as KvLogger;
+const log = {
+  event: (level: string, message: string) => level === 'warn' && warnings.push(message),
+} as unknown as KvLogger;
 const framesOf = (name: string): FrameCodec =>
   new FrameCodec({ ...identity, sender: { role: SenderRole.consensus, name, incarnation: 1 } });
 
 let bus: MemoryBus;
 let path: string;
+let warnings: string[];
 
 beforeEach(() => {
   bus = new MemoryBus();
+  warnings = [];
   path = mkdtempSync(join(tmpdir(), 'kvstore-founding-'));
 });
 afterEach(async () => {
@@ -250,6 +254,27 @@ describe('with wait_for_init', () => {
     consensus.init = { id: 'running', atMs: Number.POSITIVE_INFINITY };
     await founded;
     expect(consensus).toMatchObject({ foundedBy: 'running', founding: undefined });
+  });
+
+  test.each([
+    ['waiting for kvstore init: no node has data', true],
+    ['waiting for a cluster: no answer from node-2', false],
+  ])('"%s" is logged only after a minute', async (warning, doesPeerRun) => {
+    const { consensus, context } = await open(n1!, [n1!, n2!]);
+    let nowMs = 0;
+    const clock = { ...realClock, monotonicMs: () => nowMs };
+    if (doesPeerRun) answer(n2!, empty('disk-2'));
+    const founded = found({ consensus, context: { ...context, clock } }, context.nodes, true);
+    nowMs = 59_999;
+    await eventually('it has asked', () => consensus.founding !== undefined);
+    expect(warnings).toEqual([]);
+    nowMs = 60_000;
+    await eventually('it warns', () => warnings.length > 0);
+    expect(warnings).toEqual([warning]);
+
+    if (!doesPeerRun) answer(n2!, empty('disk-2'));
+    consensus.init = { id: 'running', atMs: nowMs };
+    await founded;
   });
 
   test('kvstore init founds nothing while a peer is silent, however long', async () => {

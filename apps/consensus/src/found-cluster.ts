@@ -25,7 +25,7 @@ import { type NodeContext, requireKeysOf } from '@kvstore/process';
 import { decideFounding, decideReturn, type Founding, type Return } from '@kvstore/sequencer';
 import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
-import { howToReplace } from './how-to-replace.ts';
+import { howToReplace, howToReturn } from './how-to-replace.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
@@ -49,6 +49,8 @@ const ANSWER_MS = 500;
 const PAUSE_MS = 100;
 /** How often a member that has to wait reports that. */
 const NOTICE_MS = 10_000;
+/** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
+const INIT_NOTICE_MS = 60_000;
 /** How long founders wait for other known nodes, which may be started only once the cluster serves. */
 const PEERS_WAIT_MS = 30_000;
 /** `kvstore init` repeats its request. One that has given up must not found a cluster later. */
@@ -59,8 +61,11 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { known } = options;
   const { directory, node, nodes, clock } = options.context;
   const { identity } = directory;
-  let noticeAtMs = clock.monotonicMs() + NOTICE_MS;
+  const expectsInit = options.waitsForInit && identity.clusterId === undefined;
+  let noticeAtMs = clock.monotonicMs() + (expectsInit ? INIT_NOTICE_MS : NOTICE_MS);
   let logged: string | undefined;
+  if (expectsInit)
+    options.log.event('info', `${node} has no data: it waits to found or join a store`);
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
@@ -81,7 +86,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
     options.consensus.founding = statusOf(decision);
     const late = clock.monotonicMs() >= noticeAtMs;
     if (late) noticeAtMs += NOTICE_MS;
-    if (decision.kind !== logged && (late || decision.kind !== 'wait')) {
+    const isUsualAtFirst = decision.kind === 'wait' || decision.kind === 'needs-init';
+    if (decision.kind !== logged && (late || !isUsualAtFirst)) {
       logged = decision.kind;
       logDecision(options.log, node, decision, Object.keys(identity.founders ?? {}));
     }
@@ -190,9 +196,7 @@ function logDecision(
           'disk had this name, or it was removed: this member does not take part',
         {
           ...(decision.isRemoved && { cause: `${node} was removed from the cluster` }),
-          remedy: decision.isRemoved
-            ? 'start it under a name that was never used, and add that one'
-            : howToReplace(node),
+          remedy: decision.isRemoved ? howToReturn(node) : howToReplace(node),
         },
       );
       return;

@@ -12,6 +12,8 @@ import type { GatewayTls } from './tls/gateway-tls.ts';
 export interface GatewayOptions
   extends GatewayModuleOptions, Omit<ServiceParts, 'features' | 'requiresClientCertificate'> {
   readonly host: string;
+  /** The option `isolated_network`. */
+  readonly isIsolated?: boolean;
   /** 0 chooses a free port. */
   readonly httpPort: number;
   /** 0 chooses a free port. */

@@ -105,9 +105,10 @@ export class Gateway {
   async listen(): Promise<this> {
     const { access, client, authenticator, health, host, httpPort, grpcPort, log, tls } =
       this.#options;
+    const { isIsolated = false } = this.#options;
     access.readBy(client);
     if (tls?.requiresClientCertificate !== true)
-      noticeIfOpen({ authenticator, host, log, health, known: access.known() });
+      noticeIfOpen({ authenticator, host, isIsolated, log, health, known: access.known() });
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
       if (pending.length === 0) return undefined;

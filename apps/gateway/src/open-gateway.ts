@@ -15,6 +15,7 @@ import {
   monitorFrames,
   OtherStoreAlarm,
   plainAtGateway,
+  plainOverHttp,
   plainToAudit,
   plainToBackups,
   type ServiceStart,
@@ -100,13 +101,16 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
   const regions =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
-  const plain = [
-    ...plainAtGateway(config, tls !== undefined),
+  const isIsolated = config.isolatedNetwork === 'true';
+  const inbound = plainAtGateway(config, tls !== undefined);
+  const outbound = [
+    ...plainOverHttp('traces', config.tracingEndpoint),
     ...(regions?.plainToRegions(config) ?? []),
     ...plainToAudit(audit?.log.plainPlaces ?? []),
     ...(sinks?.plainTraffic ?? []),
   ];
-  logPlainTraffic(log, plain);
+  const plain = [...inbound, ...outbound];
+  logPlainTraffic(log, isIsolated ? outbound : plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
@@ -129,6 +133,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     health,
     log,
     host: config.host,
+    isIsolated,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,
     etcd: etcdOptions(config, client, secret),

@@ -101,6 +101,7 @@ test('defaults apply when nothing is given', async () => {
     natsTlsCertFile: undefined,
     natsTlsKeyFile: undefined,
     host: '127.0.0.1',
+    isolatedNetwork: 'false',
     httpPort: 8080,
     grpcPort: 9090,
     keepAliveTime: 60_000,

@@ -1,5 +1,14 @@
 /** The options of the addresses that a gateway listens on, and of the origins and proxies that it trusts. */
-import { host, networks, optionalRow, origins, port, proxyHeaders, row } from '@kvstore/options';
+import {
+  host,
+  networks,
+  oneOf,
+  optionalRow,
+  origins,
+  port,
+  proxyHeaders,
+  row,
+} from '@kvstore/options';
 
 export const listenerOptions = {
   host: row(
@@ -7,6 +16,12 @@ export const listenerOptions = {
     host,
     '127.0.0.1',
     'Address or name that all ports are bound to; `::` and `0.0.0.0` are all of this machine.',
+  ),
+  isolatedNetwork: row(
+    'isolated_network',
+    oneOf(['true', 'false']),
+    'false',
+    'With `true`, you state that only this machine reaches the ports of this process and its nats-servers, as in a Compose network that publishes to 127.0.0.1. The log then does not warn that they lack TLS or credentials. Nothing else changes.',
   ),
   httpPort: row(
     'http_port',

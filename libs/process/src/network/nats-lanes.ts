@@ -56,7 +56,8 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);
     });
-    logPlainTraffic(options.log, plainToNats(options.config.natsUrl, data));
+    const { config, log } = options;
+    if (config.isolatedNetwork !== 'true') logPlainTraffic(log, plainToNats(config.natsUrl, data));
     return { data, control, tls };
   } catch (error) {
     if (!(error instanceof BusConnectError)) throw error;

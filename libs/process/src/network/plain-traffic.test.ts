@@ -1,20 +1,31 @@
 import type { NatsBus } from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
-import { plainAtGateway, plainToBackups, plainToNats, type PlainTraffic } from './plain-traffic.ts';
+import {
+  plainAtGateway,
+  plainOverHttp,
+  plainToBackups,
+  plainToNats,
+  type PlainTraffic,
+} from './plain-traffic.ts';
 
 const named = (traffic: readonly PlainTraffic[]): string[] => traffic.map(({ what }) => what);
 const config = (given: Partial<Config>): Config => ({ host: '127.0.0.1', ...given }) as Config;
 
-test('a gateway names its ports and its traces, unless they are encrypted or stay on the machine', () => {
-  const remote = { host: '0.0.0.0', tracingEndpoint: 'http://ann:secret@otel.example:4318/v1' };
-  expect(named(plainAtGateway(config(remote), false))).toEqual([
+test('a gateway names its ports, unless they are encrypted or stay on the machine', () => {
+  expect(named(plainAtGateway(config({ host: '0.0.0.0' }), false))).toEqual([
     'REST, GraphQL and gRPC at 0.0.0.0',
     'metrics at 0.0.0.0',
-    'traces to otel.example:4318',
   ]);
-  const secure = { host: '10.0.0.1', tracingEndpoint: 'https://otel.example' };
+  const secure = { host: '10.0.0.1' };
   expect(named(plainAtGateway(config(secure), true))).toEqual(['metrics at 10.0.0.1']);
-  expect(plainAtGateway(config({ tracingEndpoint: 'http://[::1]:4318' }), false)).toEqual([]);
+  expect(plainAtGateway(config({}), false)).toEqual([]);
+});
+
+test('an http address of another machine is named, without its credentials', () => {
+  const traces = (url: string): string[] => named(plainOverHttp('traces', url));
+  expect(traces('http://ann:secret@otel.example:4318/v1')).toEqual(['traces to otel.example:4318']);
+  expect(traces('https://otel.example')).toEqual([]);
+  expect(traces('http://[::1]:4318')).toEqual([]);
 });
 
 test('backups over http are named unless they have a key', () => {

@@ -10,15 +10,13 @@ export interface PlainTraffic {
   readonly remedy: string | undefined;
 }
 
-export function plainAtGateway(config: Config, hasTls: boolean): readonly PlainTraffic[] {
-  const { host, tracingEndpoint } = config;
-  const ports = isLoopback(host)
+export function plainAtGateway({ host }: Config, hasTls: boolean): readonly PlainTraffic[] {
+  return isLoopback(host)
     ? []
     : [
         ...(hasTls ? [] : [{ what: `REST, GraphQL and gRPC at ${host}`, remedy: 'set tls' }]),
         { what: `metrics at ${host}`, remedy: undefined },
       ];
-  return [...ports, ...plainOverHttp('traces', tracingEndpoint)];
 }
 
 export function plainToAudit(places: readonly string[]): readonly PlainTraffic[] {

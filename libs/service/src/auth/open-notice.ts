@@ -10,18 +10,20 @@ import type { Authenticator } from './authenticator.ts';
 interface Parts {
   readonly authenticator: Pick<Authenticator, 'isOpen'>;
   readonly host: string;
+  /** The operator has stated that no other machine reaches `host`, so the log line is no warning. */
+  readonly isIsolated: boolean;
   readonly log: EventLog;
   readonly health: HealthRegistry;
   /** Resolves when the gateway knows whether the store has users. */
   readonly known: Promise<void>;
 }
 
-export function noticeIfOpen({ authenticator, host, log, health, known }: Parts): void {
+export function noticeIfOpen({ authenticator, host, isIsolated, log, health, known }: Parts): void {
   if (isLoopback(host)) return;
   const fault = `whoever reaches ${host} may read and change everything`;
   const remedy = `make users, or set auth_token_file to a file with a token, as ${manualPage('operate/security')} says`;
   health.addNote('access', () => (authenticator.isOpen ? `${fault}: ${remedy}` : undefined));
   void known.then(() => {
-    if (authenticator.isOpen) log.event('warn', fault, { remedy });
+    if (authenticator.isOpen) log.event(isIsolated ? 'info' : 'warn', fault, { remedy });
   });
 }
