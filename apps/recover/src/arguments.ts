@@ -1,6 +1,7 @@
 /** The command line of `kvstore recover`. */
 import { resolve } from 'node:path';
 import { checkWords, type Options, readArguments } from '@kvstore/config';
+import { isInCompose } from '@kvstore/std';
 import type { RecoverOptions } from './recover-options.ts';
 
 export const HELP = `Usage: kvstore recover --data-dir DIR [--yes]
@@ -12,7 +13,7 @@ Without --yes it only says what that data has, and what may be missing. The old 
   --from <folder>       which one, if there are several
   --without-log         uses only what storage has, if the log is damaged
   --older-copy          the data was put back from a copy or a snapshot: skips the revisions of later writes
-  --member              for kvstore consensus and storage, in place of kvstore start
+  --member              for kvstore consensus and storage, Docker Compose or Kubernetes, in place of kvstore start
   --yes                 makes the new cluster
 
 For encrypted data, set its keys as for the node: by KVSTORE_ENCRYPTION_ variables, in kvstore.yaml, or with
@@ -45,6 +46,7 @@ export function parseOptions(
     withoutLog: given.has('without-log'),
     isOlderCopy: given.has('older-copy'),
     isMember: given.has('member'),
+    isInCompose: isInCompose(env),
     isConfirmed: given.has('yes'),
     keyFlags: KEY_FLAGS.filter((name) => given.has(name)).map(
       (name) => `--${name}=${given.text(name)}`,

@@ -11,6 +11,8 @@ export interface RecoverOptions {
   readonly isOlderCopy: boolean;
   /** The new data directory is that of a member of a cluster, not of one node alone. */
   readonly isMember: boolean;
+  /** The command runs in a container of docker-compose.yml. */
+  readonly isInCompose?: boolean;
   /** Opens encrypted data. With it, the new data is encrypted. */
   readonly keyring?: Keyring | undefined;
   /** Without it, nothing is changed. */

@@ -151,6 +151,21 @@ test('of an older copy it says that writes may be missing, and keeps the flag in
   expect(said).toContain('--older-copy --yes');
 });
 
+test('the volume of a Compose node gets the recipe for Compose, and is refused there without --member', async () => {
+  rmSync(dataDir, { recursive: true });
+  const env = { KVSTORE_CLUSTER: 'compose', KVSTORE_NODE_ID: 'node-2b' };
+  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  await put(node, 'stored');
+  await node.stop();
+  asMember('node-2b');
+  const command = `docker compose run --rm --no-deps consensus-2 recover --data-dir ${dataDir} --member --yes`;
+  expect(await run({ isConfirmed: false })).toContain(`  docker compose down\n  ${command}\n`);
+  expect(await refusal({ isInCompose: true })).toContain(command);
+  expect(await run({ isInCompose: true, isMember: true })).toMatch(
+    /docker compose up --detach.*\n.*kvstore member add NODE/,
+  );
+});
+
 test('of a member it makes one on request, whose consensus and storage have the same identity', async () => {
   asMember('node-1');
   expect(await run({ isMember: true })).toMatch(/node-1 is now node-1 of a new cluster/);

@@ -12,13 +12,14 @@ import { StartError, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { StateMachine } from '@kvstore/state-machine';
+import { composeCommand, isComposeMember, needsMember } from './compose-advice.ts';
 import { withCopiedStore } from './copied-store.ts';
 import { explainError } from './failure.ts';
 import { foundCluster, splitIdentity } from './new-cluster.ts';
 import { copyLog, copyStorage, ownAs } from './private-copy.ts';
 import { finish, type Move, putInPlace, UNFINISHED } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
-import { doneText, type Found, foundText, interruptedText } from './report.ts';
+import { doneText, flagsOf, type Found, foundText, interruptedText } from './report.ts';
 import { applyRest, passOverLost } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
@@ -33,6 +34,9 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
         : interruptedText(dataDir);
     }
     const survivor = await findSurvivor(dataDir, from);
+    if (isConfirmed && !isMember && options.isInCompose === true && isComposeMember(survivor)) {
+      throw needsMember(composeCommand(survivor.node, flagsOf(options)));
+    }
     const root = join(dataDir, UNFINISHED);
     rmSync(root, { recursive: true, force: true });
     try {

@@ -9,6 +9,7 @@ import {
   type Revision,
   shellWord,
 } from '@kvstore/std';
+import { COMPOSE_START_LINES, composeCommand, isComposeMember } from './compose-advice.ts';
 import { formerSecretPath } from './former-secret.ts';
 import type { RecoveryNote } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
@@ -49,7 +50,7 @@ export function foundText(options: RecoverOptions, found: Found): string {
     lines.push(
       'Earlier versions may be unable to open the new cluster. Do not recover a copy that is meant for a rollback.',
       'Nothing was changed. Make sure that the other nodes never come back, then make a new cluster of this data:',
-      `  ${commandOf(options)} --yes`,
+      ...confirmingCommands(options, survivor).map((command) => `  ${command}`),
     );
   }
   return `${lines.join('\n')}\n`;
@@ -64,14 +65,14 @@ export function doneText(dataDir: string, note: RecoveryNote): string {
     ...(existsSync(secret)
       ? [`  old secret      ${secret}: keep it as long as audit files from before the recovery`]
       : []),
-    ...(folder === STANDALONE
-      ? startLines(dataDir, note)
-      : [`  start it        with initial_cluster ${node}`]),
+    ...startLines(dataDir, note),
     '',
   ].join('\n');
 }
 
-function startLines(dataDir: string, { cluster, node }: RecoveryNote): readonly string[] {
+function startLines(dataDir: string, { cluster, node, folder }: RecoveryNote): readonly string[] {
+  if (isComposeMember({ cluster, folder })) return COMPOSE_START_LINES;
+  if (folder !== STANDALONE) return [`  start it        with initial_cluster ${node}`];
   const names = [
     ...(cluster === 'dev' ? [] : ['--cluster', cluster]),
     ...(node === 'node-1' ? [] : ['--node-id', node]),
@@ -118,12 +119,27 @@ function timeText(logTime: LogTimeMs): string {
   return new Date(logTime).toISOString();
 }
 
-function commandOf({ dataDir, from, withoutLog, isOlderCopy, isMember }: RecoverOptions): string {
+/** The commands that carry out what a run without `--yes` has shown. */
+function confirmingCommands(options: RecoverOptions, survivor: Survivor): readonly string[] {
+  const flags = flagsOf(options);
+  if (isComposeMember(survivor))
+    return ['docker compose down', composeCommand(survivor.node, flags)];
   return [
-    `kvstore recover --data-dir ${shellWord(dataDir)}`,
+    ['kvstore recover', ...flags, ...(options.isMember ? ['--member'] : []), '--yes'].join(' '),
+  ];
+}
+
+/** The flags that choose the data. */
+export function flagsOf({
+  dataDir,
+  from,
+  withoutLog,
+  isOlderCopy,
+}: RecoverOptions): readonly string[] {
+  return [
+    `--data-dir ${shellWord(dataDir)}`,
     ...(from === undefined ? [] : [`--from ${shellWord(from)}`]),
     ...(withoutLog ? ['--without-log'] : []),
     ...(isOlderCopy ? ['--older-copy'] : []),
-    ...(isMember ? ['--member'] : []),
-  ].join(' ');
+  ];
 }

@@ -1,0 +1,36 @@
+/**
+ * What `recover` advises for the volume of a node of docker-compose.yml. Its services read only the
+ * folder of a member: beside data in `standalone` they look empty, and a new store would be founded.
+ */
+import { STANDALONE } from '@kvstore/config';
+import { StartError } from '@kvstore/lifecycle';
+import { COMPOSE_CLUSTER } from '@kvstore/std';
+import type { Survivor } from './survivor.ts';
+
+export function isComposeMember({
+  cluster,
+  folder,
+}: Pick<Survivor, 'cluster' | 'folder'>): boolean {
+  return cluster === COMPOSE_CLUSTER && folder !== STANDALONE;
+}
+
+/** `flags`: those of `recover`, without `--member` and `--yes`. */
+export function composeCommand(node: string, flags: readonly string[]): string {
+  const service = `consensus-${/\d+/.exec(node)?.[0] ?? 'N'}`;
+  return ['docker compose run --rm --no-deps', service, 'recover', ...flags, '--member --yes'].join(
+    ' ',
+  );
+}
+
+export function needsMember(command: string): StartError {
+  return new StartError(
+    'CONFIGURATION',
+    'the services of Docker Compose cannot start on data that is recovered without --member. Nothing was changed',
+    `Run docker compose down, and then ${command}`,
+  );
+}
+
+export const COMPOSE_START_LINES = [
+  '  start it        docker compose up --detach, once the volumes of the other two nodes are removed',
+  '  let it grow     docker compose exec init kvstore member add NODE, for each of the other two nodes',
+];
