@@ -31,7 +31,11 @@ export class ServiceProcess {
   #output = '';
 
   /** `build`: the folder of a package, if it is not that of this checkout. */
-  constructor(app: ServiceApp | 'standalone', env: Readonly<Record<string, string>>, build = root) {
+  constructor(
+    app: ServiceApp | 'standalone' | 'backup',
+    env: Readonly<Record<string, string>>,
+    build = root,
+  ) {
     this.#child = spawn(process.execPath, [join(build, `dist/${app}/main.js`)], {
       cwd: root,
       env: { PATH: process.env['PATH'], ...OFFLINE_AWS, ...env },

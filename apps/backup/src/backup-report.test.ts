@@ -10,7 +10,12 @@ const lastList = {
 const idle = { lag: { ms: 0, entries: 0 } } as BackupState;
 
 function opened(service: object): OpenedService {
-  return { service, restores: {}, target: 's3://backups' } as unknown as OpenedService;
+  return {
+    service,
+    restores: {},
+    target: 's3://backups',
+    clusterTag: 1,
+  } as unknown as OpenedService;
 }
 
 test('while the target does not answer, the backups that are known are listed with the trouble', async () => {
@@ -30,5 +35,15 @@ test('a job that ends while the list is read still runs, because the list may la
     },
   };
   const report = await answerBackupRequest(opened(service), { kind: 'list' });
-  expect(report.running?.job).toBe('backup');
+  expect(report).toMatchObject({ running: { job: 'backup' } });
+});
+
+test('a request from a gateway of another store starts no job', async () => {
+  const make = jest.fn(() => Promise.resolve());
+  const service = opened({ make, list: () => Promise.resolve(lastList), state: idle });
+  const refused = await answerBackupRequest(service, { kind: 'make', clusterTag: 2 });
+  expect(refused).toEqual({ kind: 'other-store' });
+  expect(make).not.toHaveBeenCalled();
+  await answerBackupRequest(service, { kind: 'make', clusterTag: 1 });
+  expect(make).toHaveBeenCalledTimes(1);
 });

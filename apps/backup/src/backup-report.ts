@@ -1,10 +1,10 @@
 /** Answers requests to the backup service. Long jobs continue after the reply. */
 import { BackupError, type BackupList, type BackupRecord, type HealthState } from '@kvstore/backup';
 import type {
+  AddressedBackupRequest,
+  BackupAnswer,
   BackupEntry,
   BackupHealth,
-  BackupReport,
-  BackupRequest,
   BackupTrouble,
 } from '@kvstore/contract';
 import type { OpenedService } from './open-service.ts';
@@ -14,9 +14,10 @@ const ENTRIES_MAX = 1_000;
 const NOTHING: BackupList = { backups: [], unreadable: [] };
 
 export async function answerBackupRequest(
-  { service, restores, target }: OpenedService,
-  request: BackupRequest,
-): Promise<BackupReport> {
+  { service, restores, target, clusterTag }: OpenedService,
+  { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
+): Promise<BackupAnswer> {
+  if (wantedTag !== clusterTag) return { kind: 'other-store' };
   // Why ignored: the result is in the state and in the log.
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);

@@ -1,7 +1,7 @@
 /** The control plane of a backup service: its identity, its backups, and what it is to do. */
 import { Controller, Inject } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
-import type { BackupReport, BackupRequest, Hello, HelloRequest } from '@kvstore/contract';
+import type { AddressedBackupRequest, BackupAnswer, Hello, HelloRequest } from '@kvstore/contract';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { answerBackupRequest } from './backup-report.ts';
 import { BACKUP_SELF, BACKUPS } from './backup-tokens.ts';
@@ -23,7 +23,7 @@ export class BackupController {
   }
 
   @MessagePattern(controlPattern('backup', 'backup'))
-  backup(@Payload() request: BackupRequest): Promise<BackupReport> {
+  backup(@Payload() request: AddressedBackupRequest): Promise<BackupAnswer> {
     return answerBackupRequest(this.#opened, request);
   }
 }

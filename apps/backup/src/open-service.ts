@@ -65,6 +65,8 @@ export interface OpenedService {
   readonly restores: RestoreService;
   /** For messages. */
   readonly target: string;
+  /** Identifies the cluster that is backed up. */
+  readonly clusterTag: number;
 }
 
 /** A member that does not answer delays a backup by as much. */
@@ -137,6 +139,7 @@ export async function openService(
   const restores = new RestoreService({
     ...reporting,
     target,
+    clusterId,
     clock,
     timers,
     client: context.client,
@@ -147,7 +150,7 @@ export async function openService(
     folder: join(context.dataPath, 'restore'),
   });
   await restores.load();
-  return { service, restores, target: target.name };
+  return { service, restores, target: target.name, clusterTag };
 }
 
 /** `note`: the file in which the mount of a folder is remembered. */

@@ -1,6 +1,11 @@
-/** Starts the backup service of a cluster. Parts are stopped in the reverse order. */
+/**
+ * Starts the backup service of a cluster. Parts are stopped in the reverse order.
+ *
+ * Invariant: one run reads, backs up and restores into one store. When that store is replaced, the
+ * process restarts, so that no job and no cached state passes from one store to the other.
+ */
 import { join, resolve } from 'node:path';
-import { ClusterClient } from '@kvstore/cluster-client';
+import { ClusterChoice, ClusterClient } from '@kvstore/cluster-client';
 import {
   askControl,
   type Bus,
@@ -10,6 +15,7 @@ import {
   type FrameCodec,
   FrameKind,
   type Lanes,
+  MARKS_HEARD_MS,
 } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
 import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -18,7 +24,9 @@ import {
   initialNodes,
   joinCluster,
   logPlainTraffic,
+  OtherStoreAlarm,
   plainToBackups,
+  restartForNewStore,
   serveMetrics,
   type ClusterConnection,
   type ServiceStart,
@@ -34,6 +42,7 @@ import { backupSettings } from './backup-settings.ts';
 import { BackupModule } from './backup.module.ts';
 import { BACKUPS } from './backup-tokens.ts';
 import { openService, type OpenedService } from './open-service.ts';
+import { monitorStore } from './store-monitor.ts';
 
 export const GROUP = 'g0';
 const ROLE = 'backup';
@@ -41,17 +50,18 @@ const ASK_MS = 1_000;
 const PAUSE_MS = 250;
 
 export async function startBackup(start: ServiceStart): Promise<void> {
-  const { config, shutdown } = start;
+  const { config, log, shutdown } = start;
   const connection = await joinCluster(start, {
     group: GROUP,
     role: ROLE,
     name: config.backupName,
   });
-  const { lanes, metrics } = connection;
-  await serveBackup(start, {
+  const { lanes, metrics, subjects } = connection;
+  const nodes = initialNodes(config);
+  const clusterTag = await serveBackup(start, {
     connection,
     outside: lanes.control,
-    nodes: initialNodes(config),
+    nodes,
     dataPath: join(resolve(config.dataDir), config.backupName),
     archive: (frames) =>
       new StreamArchive({
@@ -63,6 +73,17 @@ export async function startBackup(start: ServiceStart): Promise<void> {
       }),
     opened: () => serveMetrics(metrics, config, shutdown),
   });
+  const monitor = monitorStore({
+    bus: lanes.control,
+    frames: connection.frames(Date.now()),
+    subjects,
+    clock: systemClock,
+    clusterTag,
+    members: nodes,
+    onReplaced: () => restartForNewStore(shutdown),
+    onOtherStore: (detail) => OtherStoreAlarm.of(metrics, log).raise(detail),
+  });
+  shutdown.add('store monitor', async () => monitor.unsubscribe());
 }
 
 interface BackupOptions {
@@ -83,8 +104,8 @@ interface BackupOptions {
   readonly dataPath: string;
 }
 
-/** Runs the service in its own process, or in a thread of a node. Throws `StartError`. */
-export async function serveBackup(start: ServiceStart, options: BackupOptions): Promise<void> {
+/** Runs the service in its own process, or in a thread of a node. Resolves with the tag of its cluster. Throws `StartError`. */
+export async function serveBackup(start: ServiceStart, options: BackupOptions): Promise<number> {
   const { config, log, shutdown } = start;
   const { connection, outside, nodes, dataPath } = options;
   const settings = backupSettings(config);
@@ -105,6 +126,9 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const [home] = nodes as readonly [NodeId, ...NodeId[]];
   const onFatal = stopOn(log);
   const shared = { clock: systemClock, timers: systemTimers, random: systemRandom(), onFatal };
+  const clusterId =
+    options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag));
+  const clusterTag = clusterTagOf(clusterId);
   const client = new ClusterClient({
     ...shared,
     gateway: name,
@@ -116,10 +140,10 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
     nodes,
     home,
     lanes,
-    diskTag: () => options.clusterTag,
+    diskTag: () => clusterTag,
   });
   const archive = options.archive?.(frames);
-  const open = async (): Promise<OpenedService> =>
+  const open = (): Promise<OpenedService> =>
     openService(settings, {
       ...shared,
       frames,
@@ -131,8 +155,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
       log,
       shutdown,
       cluster: config.cluster,
-      clusterId:
-        options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag)),
+      clusterId,
       lanes,
       keyring: start.keyring,
       dataPath,
@@ -153,21 +176,28 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   shutdown.add(ROLE, () => service.stop());
   await restores.start();
   shutdown.add('restore', () => restores.stop());
-  log.event('info', 'backup serves', { path: target });
+  log.event('info', 'backup serves', { path: target, cluster_id: clusterId });
+  return clusterTag;
 }
 
-/** Asks the members until one knows it: a cluster has its id when it is founded. Marks name them, as all founders may be gone. */
+/**
+ * Asks the members until one knows it: a cluster has its id when it is founded. Marks name them, as all founders may be gone.
+ * A store that has a leader is preferred, because a member of a former store may still answer.
+ */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,
   frames: FrameCodec,
   founders: readonly NodeId[],
   ownTag: number | undefined,
 ): Promise<string> {
-  const isOurs = (tag: number): boolean => tag === (ownTag ?? tag);
+  const choice = new ClusterChoice({ diskTag: () => ownTag }, systemClock);
+  const listensUntilMs = systemClock.monotonicMs() + MARKS_HEARD_MS;
+  const isChosen = (): boolean =>
+    (ownTag ?? choice.tag) !== undefined || systemClock.monotonicMs() >= listensUntilMs;
   let nodes = founders;
   const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && isOurs(mark.clusterTag)) nodes = mark.members;
+    if (mark !== undefined && choice.hear(mark) !== 'foreign') nodes = mark.members;
   });
   try {
     for (let at = 0; ; at++) {
@@ -175,7 +205,7 @@ async function clusterIdFrom(
       const subject = subjects.control('consensus', node, 'status');
       const status = await askControl<ConsensusStatus>(lanes.control, frames, subject, {}, ASK_MS);
       const id = status?.clusterId;
-      if (id !== undefined && isOurs(clusterTagOf(id))) return id;
+      if (id !== undefined && isChosen() && choice.admits(clusterTagOf(id))) return id;
       await new Promise((done) => setTimeout(done, PAUSE_MS));
     }
   } finally {

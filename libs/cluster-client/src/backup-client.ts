@@ -5,9 +5,12 @@
  * Invariant: that is never said of a service that only starts, or whose answer got lost.
  */
 import {
+  type AddressedBackupRequest,
+  type BackupAnswer,
   type BackupReport,
   type BackupRequest,
   type Bus,
+  CLUSTER_FORGOTTEN_MS,
   ControlOperation,
   failure,
   type Failure,
@@ -24,6 +27,8 @@ export interface BackupClientOptions {
   readonly subjects: Subjects;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** The cluster that this gateway follows. */
+  readonly routing: { readonly clusterTag: number | undefined };
   /** Name of the service. */
   readonly backup: string;
   /** A process that is a whole store has its backup service from the start, or never. */
@@ -53,7 +58,8 @@ export class BackupClient {
   }
 
   async request(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    const { bus, frames, clock, timers, backup, isAlone } = this.#options;
+    const { bus, frames, clock, timers, backup, isAlone, routing } = this.#options;
+    const addressed: AddressedBackupRequest = { ...request, clusterTag: routing.clusterTag };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const missing = failure(
       'UNAVAILABLE',
@@ -62,16 +68,16 @@ export class BackupClient {
     for (let tries = 1; ; tries++) {
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) return missing;
-      const answer = await requestControl<BackupReport>(
+      const answer = await requestControl<BackupAnswer>(
         bus,
         frames,
         this.#subject,
-        request,
+        addressed,
         leftMs,
       );
       if (typeof answer !== 'string') {
         this.#hasAnswered = true;
-        return answer;
+        return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;
       }
       // Nothing listens for it, and nothing was done.
       const isAbsent = answer === 'not-sent' && bus.status === 'connected' && !this.#mayCome;
@@ -86,4 +92,11 @@ export class BackupClient {
     if (isBackupStandby) return true;
     return this.#hasAnswered || (!isAlone && clock.monotonicMs() - this.#bornMs < START_MS);
   }
+}
+
+function backsUpAnotherStore(backup: string): Failure {
+  return failure(
+    'UNAVAILABLE',
+    `The backup service ${backup} backs up another store of the same name, and follows this one when that has been silent for ${CLUSTER_FORGOTTEN_MS / 1_000} s. Try again then. If both stores run, stop the one that was started by mistake.`,
+  );
 }

@@ -72,7 +72,7 @@ export class ClusterChoice {
     return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
   }
 
-  hear({ clusterTag: tag, members }: Mark): Choice {
+  hear({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
     const heard = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
     if (diskTag === undefined) return this.#hearWithoutDisk(heard);

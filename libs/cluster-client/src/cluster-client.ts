@@ -99,6 +99,8 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** Bytes of writes on their way, each of which is in memory in several forms. */
   readonly sentBytesMax?: number;
   readonly batchLimits?: BatchLimits;
+  /** Called when it follows another cluster from now on. What was cached about the former one is then wrong. */
+  readonly onNewCluster?: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -152,7 +154,10 @@ export class ClusterClient implements KvClient, FeedSource {
       diskTag: options.diskTag,
       listenMs: options.listenMs,
       onOtherStore: options.onOtherStore,
-      onNewCluster: () => this.#writer.onNewCluster(),
+      onNewCluster: () => {
+        this.#writer.onNewCluster();
+        options.onNewCluster?.();
+      },
       onNewTerm: () => {
         this.#writer.onNewTerm();
         this.#reader.onNewTerm();

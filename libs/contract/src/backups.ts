@@ -11,6 +11,15 @@ export type BackupRequest =
   | { readonly kind: 'verify-all' }
   | RestoreRequest;
 
+/** A request as it is sent. */
+export type AddressedBackupRequest = BackupRequest & {
+  /** The cluster that the gateway follows. Absent: it has heard no leader yet, or is of version 0.3 or earlier. */
+  readonly clusterTag?: number | undefined;
+};
+
+/** `other-store`: the service backs up another cluster than the request names, and has done nothing. */
+export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
+
 /** Makes a range of the cluster equal to what it was at a point. */
 export interface RestoreRequest {
   readonly kind: 'restore';

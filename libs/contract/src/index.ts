@@ -14,6 +14,8 @@ export type {
   NatsAnswer,
 } from './answers.ts';
 export type {
+  AddressedBackupRequest,
+  BackupAnswer,
   BackupEntry,
   BackupHealth,
   BackupReport,

@@ -59,3 +59,16 @@ test('the echo of a signal through npm is the same signal, a later one ends at o
   now.mockRestore();
   finish();
 });
+
+test.each([
+  ['re-executes after the steps, and exits with 1 if it cannot', false, ['re-exec', 'exit 1']],
+  ['becomes a shutdown when a stop signal arrives', true, ['exit 0']],
+])('a restart %s', async (_, isSignalled, after) => {
+  const events: string[] = [];
+  const shutdown = new Shutdown({ log: silent, exit: (code) => events.push(`exit ${code}`) });
+  shutdown.add('http', async () => void events.push('http'));
+  const restarted = shutdown.restart('test', () => events.push('re-exec'));
+  if (isSignalled) shutdown.signal('SIGTERM');
+  await restarted;
+  expect(events).toEqual(['http', ...after]);
+});

@@ -70,12 +70,28 @@ export class Shutdown {
 
   /** Closes everything and exits with `code`, or with 1 when a step failed or time ran out. */
   run(reason: string, code: number): Promise<void> {
-    this.#running ??= this.#run(reason, code);
+    this.#running ??= this.#close('shutting down', reason).then((hasFailed) =>
+      this.#exit(hasFailed ? 1 : code),
+    );
     return this.#running;
   }
 
-  async #run(reason: string, code: number): Promise<void> {
-    this.#log.event('info', 'shutting down', { cause: reason });
+  /**
+   * Closes everything and calls `reExec`, unless a stop signal comes meanwhile. If `reExec` returns,
+   * the process exits with 1, so that its service manager starts it again.
+   */
+  restart(reason: string, reExec: () => void): Promise<void> {
+    this.#running ??= this.#close('restarting', reason).then((hasFailed) => {
+      if (this.#signalledAtMs !== undefined) return this.#exit(hasFailed ? 1 : 0);
+      reExec();
+      return this.#exit(1);
+    });
+    return this.#running;
+  }
+
+  /** Resolves with whether a step has failed. */
+  async #close(message: string, reason: string): Promise<boolean> {
+    this.#log.event('info', message, { cause: reason });
     const overdue = setTimeout(() => {
       this.#log.event('error', 'shutdown took too long', { duration_ms: this.#graceMs });
       this.#exit(1);
@@ -94,6 +110,6 @@ export class Shutdown {
     }
     clearTimeout(overdue);
     this.#log.event('info', 'stopped', {});
-    this.#exit(failed ? 1 : code);
+    return failed;
   }
 }

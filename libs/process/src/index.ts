@@ -21,6 +21,7 @@ export { connectToMesh } from './network/mesh-connection.ts';
 export type { MeshConnection } from './network/mesh-connection.ts';
 export { keepPeers, readPeers, writePeers } from './files/peers-file.ts';
 export type { KnownPeers } from './files/peers-file.ts';
+export { restartForNewStore } from './restart.ts';
 export { addressesOf, startBanner } from './start-banner.ts';
 export type { Addresses } from './start-banner.ts';
 export { sealSecret, secretReceiver } from './network/sealed-secret.ts';

@@ -9,6 +9,8 @@ import { BackupError } from '../backup-error.ts';
 import type { RefusedKeys } from './copy-keys.ts';
 
 export interface RestoreCheckpoint {
+  /** The cluster that is restored into. Absent in a checkpoint of version 0.3 or earlier. */
+  readonly clusterId?: string;
   readonly request: RestoreRequest;
   readonly state: RestoreState;
   /** The cluster may be changed already. */

@@ -1,5 +1,5 @@
 /** Stores that are copied and put back, and share one target. Each has a log in memory and a real backup service. */
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LogEntry, Mark } from '@kvstore/contract';
@@ -53,6 +53,7 @@ class Store {
   /** The log was cut before it. */
   firstIndex = 1;
   hasLeader = true;
+  clusterId = CLUSTER;
   service: BackupService | undefined;
 
   get end() {
@@ -97,7 +98,7 @@ class Store {
       target,
       timers,
       keys: [],
-      clusterId: CLUSTER,
+      clusterId: this.clusterId,
       clock: realClock,
       archive: undefined,
       notePath: join(folder, this.name),
@@ -203,6 +204,43 @@ test.each([
   await old.stop();
   expect((await old.write().start().archived()).state).toMatchObject({ history, failed: 0 });
   expect(await old.service!.ownHistory()).toBe(history);
+});
+
+/** Makes the note of a stopped service one of version 0.3. */
+function dropClusterIdFromNote({ name }: Store): void {
+  const path = join(folder, name);
+  const note = JSON.parse(readFileSync(path, 'utf8')) as object;
+  writeFileSync(path, JSON.stringify({ ...note, clusterId: undefined }));
+}
+
+test.each([
+  ['this version', false],
+  ['version 0.3', true],
+])('a service with a note of %s keeps a new store apart from the former one', async (_, isOld) => {
+  const next = (await stopped()).copy();
+  if (isOld) dropClusterIdFromNote(next);
+  const before = new Map(target.objects);
+  [next.clusterId, next.entries] = ['f'.repeat(32), []];
+  const { service } = next.write().start();
+  expect((await service!.list()).backups).toEqual([]);
+  await (await next.archived()).backUpAndPrune();
+  expect(next.state).toMatchObject({ history: next.clusterId, failed: 0 });
+  for (const [path, bytes] of before) expect(target.objects.get(path)).toBe(bytes);
+
+  const clusterId = await service!.ownHistory();
+  const options = { target, keys: [], clusterId, isNew: true, prefersOwn: false, from: undefined };
+  expect(await sourceCluster(options)).toMatchObject({ id: CLUSTER });
+});
+
+test('a note of version 0.3 still names the history that a copy has begun', async () => {
+  const original = await stopped();
+  const copy = original.copy();
+  await (await original.write().start().archived()).stop();
+  const { history } = (await copy.write().start().archived()).state;
+  await copy.stop();
+  dropClusterIdFromNote(copy);
+  copy.write(2).firstIndex = copy.end.index;
+  expect(await copy.start().service!.ownHistory()).toBe(history);
 });
 
 test('a restore asks which history, and names their writers', async () => {

@@ -57,6 +57,8 @@ interface Candidate {
 
 const noteSchema = z.object({
   place: z.string(),
+  /** Absent in a note of version 0.3 or earlier. */
+  clusterId: z.string().optional(),
   history: z.string().refine(isClusterId),
   token: z.string(),
 });
@@ -143,7 +145,7 @@ export class Histories {
     const history = await this.#claim(best?.id ?? randomUUID());
     if (best === undefined) await this.#fork(history, parentAmong(candidates, noted));
     else await this.#expectUnchanged(best);
-    const next = { place: target.name, history: history.id, token: this.#writer.token };
+    const next = { place: target.name, clusterId, history: history.id, token: this.#writer.token };
     await writeStateFile(notePath, next);
     [this.#note, this.#current, this.#lost] = [Promise.resolve(next), history, undefined];
     this.#listener.chosen(history, best?.end === undefined);
@@ -227,11 +229,14 @@ export class Histories {
     return new Repository(this.#options.target, id, this.#options.keys);
   }
 
-  #readNote(): Promise<Note | undefined> {
-    const { notePath, target } = this.#options;
-    return (this.#note ??= readStateFile(notePath, noteSchema).then((note) =>
-      note?.place === target.name ? note : undefined,
-    ));
+  /** Undefined unless the note is about this target and this cluster: a data directory can outlive both. */
+  async #readNote(): Promise<Note | undefined> {
+    const { notePath, target, clusterId } = this.#options;
+    const note = await (this.#note ??= readStateFile(notePath, noteSchema));
+    if (note?.place !== target.name) return undefined;
+    if (note.clusterId !== undefined) return note.clusterId === clusterId ? note : undefined;
+    if (note.history === clusterId) return note;
+    return (await this.readForks()).some(({ id }) => id === note.history) ? note : undefined;
   }
 }
 

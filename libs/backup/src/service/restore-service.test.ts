@@ -31,6 +31,7 @@ function open(
     target,
     keys: [],
     isEncrypted: false,
+    clusterId: 'first',
     ownHistory: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
     wasTakenOver: () => Promise.resolve(false),
     client: {
@@ -76,6 +77,19 @@ test('one at a time, and what a stop interrupts goes on', async () => {
   await eventually('it goes on', () => next.state?.phase === 'choosing');
   await next.stop();
   expect(notices).toEqual([]);
+});
+
+test('an interrupted restore does not resume in a new cluster', async () => {
+  const service = open();
+  await service.start();
+  await service.restore(REQUEST);
+  await service.stop();
+
+  const next = open(new MemoryTarget(), { clusterId: 'second' });
+  await next.load();
+  expect(next.state).toBeUndefined();
+  await next.start();
+  expect(next.state).toBeUndefined();
 });
 
 test('a request right after the end of a restore is not refused as busy', async () => {

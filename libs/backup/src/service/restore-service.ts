@@ -1,6 +1,6 @@
 /**
  * Runs restores one at a time, and never concurrently with other backup jobs. A restore interrupted
- * by a shutdown resumes after the next start.
+ * by a shutdown resumes after the next start, but only in the cluster in which it began.
  */
 import { join } from 'node:path';
 import type { RestorePhase, RestoreRequest, RestoreState } from '@kvstore/contract';
@@ -21,6 +21,8 @@ import type { Jobs } from './jobs.ts';
 export interface RestoreServiceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
+  /** The cluster that is restored into. */
+  readonly clusterId: string;
   /** Id of the history that has the backups of the cluster that is restored into. */
   readonly ownHistory: () => Promise<string>;
   /** Whether another service has run for the cluster since this one last did. */
@@ -66,13 +68,13 @@ export class RestoreService {
 
   /** Must come before the first request: `state` then has the last restore, also before `start`. It changes nothing. */
   async load(): Promise<void> {
-    this.#loaded = await readCheckpoint(this.#notePath);
+    this.#loaded = await this.#readCheckpoint();
   }
 
   /** Resumes an interrupted restore. */
   async start(): Promise<void> {
     const { clock } = this.#options;
-    const note = await readCheckpoint(this.#notePath);
+    const note = await this.#readCheckpoint();
     this.#loaded = undefined;
     if (note === undefined || this.#progress !== undefined) return;
     const progress = new RestoreProgress(this.#notePath, note, clock);
@@ -105,7 +107,7 @@ export class RestoreService {
    * Later, `state` says how it ends.
    */
   async restore(request: RestoreRequest): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, clusterId } = this.#options;
     // A restore is reported as ended before its files are removed, and the next request may come at once.
     if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
     const isInterrupted = this.#loaded !== undefined && !hasEnded(this.#loaded);
@@ -114,13 +116,21 @@ export class RestoreService {
     }
     const savedMs = clock.wallMs();
     const state = { ...WAITING, since: new Date(savedMs).toISOString() };
-    const progress = new RestoreProgress(this.#notePath, { request, state, savedMs }, clock);
+    const checkpoint = { clusterId, request, state, savedMs };
+    const progress = new RestoreProgress(this.#notePath, checkpoint, clock);
     this.#progress = progress;
     this.#begin(progress, () => removeScratch(this.#scratch));
     const endMs = clock.monotonicMs() + REFUSAL_MS;
     const isOpen = (): boolean => UNCHANGED.includes(progress.note.state.phase);
     while (isOpen() && clock.monotonicMs() < endMs) await this.#pause();
     if (progress.refusal !== undefined) throw progress.refusal;
+  }
+
+  /** Undefined if the last restore went into another cluster. */
+  async #readCheckpoint(): Promise<RestoreCheckpoint | undefined> {
+    const { clusterId } = this.#options;
+    const note = await readCheckpoint(this.#notePath);
+    return (note?.clusterId ?? clusterId) === clusterId ? note : undefined;
   }
 
   get #notePath(): string {

@@ -1,0 +1,39 @@
+/**
+ * Notices that the store which a backup service backs up has been replaced, as after the loss of all
+ * nodes or a recovery. The rules are those of a gateway without a disk, so that both follow the same store.
+ */
+import { ClusterChoice } from '@kvstore/cluster-client';
+import {
+  type Bus,
+  type BusSubscription,
+  decodeMark,
+  type FrameCodec,
+  FrameKind,
+  type Subjects,
+} from '@kvstore/contract';
+import type { Clock, NodeId } from '@kvstore/std';
+
+export interface StoreMonitorOptions {
+  readonly bus: Bus;
+  readonly frames: FrameCodec;
+  readonly subjects: Subjects;
+  readonly clock: Clock;
+  /** The store that is backed up. */
+  readonly clusterTag: number;
+  /** Its members, until a mark names them. */
+  readonly members: readonly NodeId[];
+  /** The store has been silent for a while, and another one has a leader. */
+  readonly onReplaced: () => void;
+  /** Both stores are running. `detail` names their members. */
+  readonly onOtherStore: (detail: string) => void;
+}
+
+export function monitorStore(options: StoreMonitorOptions): BusSubscription {
+  const { bus, frames, subjects, clock, clusterTag, members, onReplaced, onOtherStore } = options;
+  const choice = new ClusterChoice({ onOtherStore }, clock);
+  choice.hear({ clusterTag, members });
+  return bus.subscribe(subjects.mark, ({ payload }) => {
+    const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
+    if (mark !== undefined && choice.hear(mark) === 'changed') onReplaced();
+  });
+}

@@ -1,0 +1,18 @@
+/** Restarts a process that has no disk of the cluster, when the store that it follows is replaced. */
+import type { Shutdown } from '@kvstore/lifecycle';
+
+/**
+ * Why a restart: access rules, schemas, the feature level and the cursors of jobs are cached by
+ * revision or version, and those numbers mean something else in another store.
+ */
+export function restartForNewStore(shutdown: Shutdown): void {
+  void shutdown.restart('the store is gone, and another one of its name is running', reExec);
+}
+
+/** Keeps the pid, so a service manager sees no exit. Returns only where Node.js cannot do that. */
+function reExec(): void {
+  if (process.platform === 'win32') return;
+  // Why not `process.argv`: it lacks the flags of Node.js, and the command line changes it.
+  const { header } = process.report.getReport() as { header: { commandLine: string[] } };
+  process.execve?.(process.execPath, header.commandLine, process.env);
+}
