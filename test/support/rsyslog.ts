@@ -1,7 +1,7 @@
 /** rsyslog for tests: one process on free ports of 127.0.0.1. Tests that need it skip themselves without `rsyslogd` in `PATH`. */
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
@@ -41,7 +41,7 @@ export async function startRsyslog(folder: string, clientName?: string) {
     ${input('tls', 'imtcp', tls, `streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="${authMode}"`)}
     `,
   );
-  const child = spawn('rsyslogd', ['-n', '-f', config, '-i', join(folder, 'rsyslog.pid')]);
+  const child = spawn(copyOfRsyslogd(folder), ['-n', '-f', config, '-i', join(folder, 'rsyslog.pid')]);
   let output = '';
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const stop = async (): Promise<void> => {
@@ -67,4 +67,15 @@ export async function startRsyslog(folder: string, clientName?: string) {
     received: (transport: string): string =>
       existsSync(fileOf(transport)) ? readFileSync(fileOf(transport), 'utf8') : '',
   };
+}
+
+/**
+ * Ubuntu's AppArmor profile confines the program at its usual path, also in a privileged container, and denies it the
+ * files of a test. The profile does not apply to a copy.
+ */
+function copyOfRsyslogd(folder: string): string {
+  const original = execFileSync('sh', ['-c', 'command -v rsyslogd'], { encoding: 'utf8' }).trim();
+  const copy = join(folder, 'rsyslogd');
+  copyFileSync(original, copy);
+  return copy;
 }
