@@ -10,6 +10,7 @@ import { configureGlobal } from 'fast-check';
 import { addEventHandler, getState } from 'jest-circus';
 import { runSeed } from '../../libs/testing/src/run-seed.ts';
 import { compileTypeScript } from '../load-typescript.mjs';
+import { quickExpect } from './quick-expect.mjs';
 import { runOrSkip } from './skips.mjs';
 
 enableCompileCache();
@@ -36,14 +37,7 @@ expect.addEqualityTesters([
     undefined,
 ]);
 
-// `expect` builds all its matchers at each call, and models call it millions of times. A `toBe` that holds needs none.
-globalThis.expect = new Proxy(expect, {
-  apply: (whole, _this, [actual]) =>
-    new Proxy(
-      { toBe: (value) => (Object.is(actual, value) ? undefined : whole(actual).toBe(value)) },
-      { get: (quick, name) => (name === 'toBe' ? quick.toBe : whole(actual)[name]) },
-    ),
-});
+globalThis.expect = quickExpect(expect);
 
 /** Ends a test that hangs, unless it names its own limit. The runner enforces none. */
 const LIMIT_MS = process.env['EVIDENCE'] === 'long' ? 900_000 : 300_000;

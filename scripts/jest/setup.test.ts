@@ -17,7 +17,15 @@ test('an uncaught error or a time limit fails its test, and the others go on', a
   expect(Object.values(statuses)).toEqual(['failed', 'failed', 'failed', 'failed', 'passed']);
 });
 
-test('a `toBe` that does not hold fails, and the other matchers are as they were', async () => {
+test('an assertion with a shortcut fails as in Jest, and the other matchers are unchanged', async () => {
+  expect(() => expect({ a: [1] }).toEqual({ a: [2] })).toThrow('deep equality');
+  expect(() => expect(new Set([1])).toEqual(new Set([2]))).toThrow('deep equality');
+  expect(() => expect(null).toBeUndefined()).toThrow('null');
+  expect(() => expect(1).toBeLessThan(1)).toThrow('Expected: <');
+  expect(() => expect(2).toBeLessThanOrEqual(1)).toThrow('Expected: <=');
+  expect(() => expect(1).toBeGreaterThan(1)).toThrow('Expected: >');
+  expect(() => expect(0).toBeGreaterThanOrEqual(1)).toThrow('Expected: >=');
+  expect(() => expect(null).toBeLessThan(1)).toThrow('must be a number');
   expect(() => expect(0).toBe(-0)).toThrow('Object.is equality');
   expect(() => expect({}).toBe({})).toThrow('Object.is equality');
   expect(() => expect(1).not.toBe(1)).toThrow('not');
