@@ -59,7 +59,7 @@ test('a gRPC client that answers no ping is disconnected', async () => {
   await closed;
   expect(received).toContain('keepaliv');
   await node.stop();
-}, 60_000);
+});
 
 test('a batch of the API may be larger than the batches of the gateway', async () => {
   const node = await start(

@@ -43,7 +43,7 @@ beforeAll(async () => {
     args: ['--auth-token-file', tokenFile],
   });
   proxy = await TcpProxy.start(Number(new URL(source.rest).port));
-}, 60_000);
+});
 afterEach(() => proxy.heal());
 afterAll(async () => {
   killLeftovers();
@@ -137,17 +137,13 @@ test.each<[string, () => readonly string[], RegExp]>([
     () => [...protectedEdge('a'), '--mirror-ca-file', 'none'],
     /mirror.ca_file: cannot read/,
   ],
-])(
-  'it does not start with %s',
-  async (_, args, says) => {
-    const { code, output } = await NodeProcess.startFails({
-      dataDir: folder('refused'),
-      args: args(),
-    });
-    expect([code === 0, output]).toEqual([false, expect.stringMatching(says)]);
-  },
-  60_000,
-);
+])('it does not start with %s', async (_, args, says) => {
+  const { code, output } = await NodeProcess.startFails({
+    dataDir: folder('refused'),
+    args: args(),
+  });
+  expect([code === 0, output]).toEqual([false, expect.stringMatching(says)]);
+});
 
 test('it does not start on a store with keys, which stay', async () => {
   const dataDir = folder('used');
@@ -157,11 +153,11 @@ test('it does not start on a store with keys, which stay', async () => {
   const { output } = await NodeProcess.startFails({ dataDir, args: protectedEdge('app/') });
   expect(output).toMatch(/has keys of its own/);
   expect(await (await fetch((await NodeProcess.start({ dataDir })).url('own'))).text()).toBe('v');
-}, 60_000);
+});
 
 test('a standby without protection does not follow a source that asks for a token', async () => {
   const args = ['--mirror-peer', source.rest, '--mirror-token-file', tokenFile];
   const { rest } = await NodeProcess.start({ dataDir: folder('open'), args });
   const answer = await fetch(`${rest}/api/v1/admin/mirror/follow`, { method: 'POST', body: '{}' });
   expect(await answer.text()).toMatch(/would serve its keys to all/);
-}, 60_000);
+});

@@ -55,7 +55,7 @@ test('a node with a key stores no plain text', async () => {
   expect(await encryptionOf(node.rest)).toMatchObject({ enabled: true, complete: true });
   expect(await node.stop()).toBe(0);
   expect(filesWithMarker(data)).toEqual([]);
-}, 60_000);
+});
 
 longTest()(
   'a wrong or missing key changes nothing, and the right key opens everything',
@@ -120,26 +120,18 @@ longTest()(
   120_000,
 );
 
-longTest()(
-  'a short key file is refused before there is a data directory',
-  async () => {
-    writeFileSync(key, 'c2hvcnQ=\n');
-    expect(await refusal('--encryption-key-file', key)).toContain('5 bytes, and 32 are needed');
-    expect(existsSync(data)).toBe(false);
-  },
-  60_000,
-);
+longTest()('a short key file is refused before there is a data directory', async () => {
+  writeFileSync(key, 'c2hvcnQ=\n');
+  expect(await refusal('--encryption-key-file', key)).toContain('5 bytes, and 32 are needed');
+  expect(existsSync(data)).toBe(false);
+});
 
-longTest()(
-  'backups of encrypted data need a key of their own',
-  async () => {
-    const backups = join(directory.path, 'backups');
-    mkdirSync(backups);
-    const args = ['--encryption-key-file', key, '--backup-folder', backups];
-    expect(await refusal(...args)).toContain('without backup_key');
-  },
-  60_000,
-);
+longTest()('backups of encrypted data need a key of their own', async () => {
+  const backups = join(directory.path, 'backups');
+  mkdirSync(backups);
+  const args = ['--encryption-key-file', key, '--backup-folder', backups];
+  expect(await refusal(...args)).toContain('without backup_key');
+});
 
 longTest()(
   'recover needs the key, and writes no plain text',

@@ -371,7 +371,6 @@ test.each(['lost', 'torn'] as const)(
       await log.close();
     }
   },
-  60_000,
 );
 
 test.each(SWEEPS.slice(0, amount(1, SWEEPS.length)))(

@@ -177,30 +177,26 @@ describe('the engine agrees with a sorted array', () => {
     await run({ seed, entries: 150, open, crash });
   });
 
-  test.each([1, 2].slice(0, amount(1, 2)))(
-    'on files, seed %i',
-    async (seed) => {
-      const root = await mkdtemp(join(tmpdir(), 'kvstore-metamorphic-'));
-      const open = (config: LsmConfig): Promise<LsmStore> =>
-        openLsmStore({
-          disk: new NodeDisk(root),
-          root,
-          directory: 'g0/storage',
-          label: 'test',
-          timers: new ManualTimers(),
-          clock: realClock,
-          setsAside: false,
-          keys,
-          config,
-          thread,
-          onFatal: (error) => {
-            throw error;
-          },
-        });
-      const crash = (engine: LsmStore): Promise<void> => engine.close();
-      await run({ seed, entries: 80, open, crash });
-      await rm(root, { recursive: true, force: true });
-    },
-    30_000,
-  );
+  test.each([1, 2].slice(0, amount(1, 2)))('on files, seed %i', async (seed) => {
+    const root = await mkdtemp(join(tmpdir(), 'kvstore-metamorphic-'));
+    const open = (config: LsmConfig): Promise<LsmStore> =>
+      openLsmStore({
+        disk: new NodeDisk(root),
+        root,
+        directory: 'g0/storage',
+        label: 'test',
+        timers: new ManualTimers(),
+        clock: realClock,
+        setsAside: false,
+        keys,
+        config,
+        thread,
+        onFatal: (error) => {
+          throw error;
+        },
+      });
+    const crash = (engine: LsmStore): Promise<void> => engine.close();
+    await run({ seed, entries: 80, open, crash });
+    await rm(root, { recursive: true, force: true });
+  });
 });

@@ -62,22 +62,18 @@ const PATHS: readonly (readonly [string, Send])[] = [
   ['trailers', (body, fields) => chunked(body, { trailer: Object.keys(fields).join() }, fields)],
 ];
 
-test.each(PATHS)(
-  '%s: only a value that matches its digest is stored',
-  async (_name, send) => {
-    for (const size of SIZES) {
-      const body = Buffer.alloc(size, 'value');
-      for (const form of FORMS) {
-        gateway.client.clear();
-        expect([size, await send(body, form(OTHER))]).toEqual([size, 400]);
-        expect((await gateway.request(PATH)).status).toBe(404);
-        expect([size, await send(body, form(body))]).toEqual([size, 201]);
-        expect(body.equals((await gateway.request(PATH)).body)).toBe(true);
-      }
+test.each(PATHS)('%s: only a value that matches its digest is stored', async (_name, send) => {
+  for (const size of SIZES) {
+    const body = Buffer.alloc(size, 'value');
+    for (const form of FORMS) {
+      gateway.client.clear();
+      expect([size, await send(body, form(OTHER))]).toEqual([size, 400]);
+      expect((await gateway.request(PATH)).status).toBe(404);
+      expect([size, await send(body, form(body))]).toEqual([size, 201]);
+      expect(body.equals((await gateway.request(PATH)).body)).toBe(true);
     }
-  },
-  60_000,
-);
+  }
+});
 
 test('the chunks of a refused value are discarded', async () => {
   await gateway.put(PATH, Buffer.alloc(600_000), { 'content-digest': sha256(OTHER) });

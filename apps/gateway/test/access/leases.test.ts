@@ -39,7 +39,7 @@ beforeAll(async () => {
     await admin.call('RoleSet', { role, permissions });
     await admin.call('UserSet', { username: role, roles: [role], password });
   }
-}, 60_000);
+});
 afterAll(() => gateway.close());
 
 async function grant(owner: User | undefined, writers: readonly User[] = []): Promise<number> {

@@ -104,7 +104,7 @@ beforeAll(async () => {
     await by.call('UserSet', { username: role, roles: [role], password });
   }
   await as('maker').call('SinkAdd', { name: 'out', destination: 'hook', prefix: 'own/' });
-}, 60_000);
+});
 
 beforeEach(() => {
   misbehave = undefined;
@@ -159,7 +159,7 @@ test('events are signed CloudEvents, and a value that is too large for anyone is
       data: { value: 'é', encoding: 'utf8', version: 1, mod_revision: revision },
     },
   ]);
-}, 60_000);
+});
 
 test.each<[string, typeof misbehave, string, RegExp]>([
   [
@@ -182,7 +182,6 @@ test.each<[string, typeof misbehave, string, RegExp]>([
     await untilReceived('own/a');
     await untilState('running');
   },
-  60_000,
 );
 
 test('a retry waits as long as the receiver asks for', async () => {
@@ -192,7 +191,7 @@ test('a retry waits as long as the receiver asks for', async () => {
   misbehave = undefined;
   await untilReceived('own/a');
   await untilState('running');
-}, 60_000);
+});
 
 test('an event that is refused for ever blocks those after it, until someone skips it', async () => {
   misbehave = (body, answer) => body.includes('own/bad') && answer.writeHead(422).end();
@@ -203,7 +202,7 @@ test('an event that is refused for ever blocks those after it, until someone ski
   await admin.call('SinkResume', { name: 'out', after });
   await untilReceived('own/z');
   expect(keys()).toEqual(['own/a', 'own/z']);
-}, 60_000);
+});
 
 test('a replay has new ids, so that a receiver does not drop it, and they are cursors too', async () => {
   const { revision } = await admin.put('own/again', '');
@@ -218,7 +217,7 @@ test('a replay has new ids, so that a receiver does not drop it, and they are cu
   expect(await admin.call('Changes', { after })).toMatchObject({
     next: `00000000000c1:${revision}`,
   });
-}, 60_000);
+});
 
 test('it carries nothing while its owner may not read it, also of what was read before', async () => {
   await as('maker').call('SinkResume', { name: 'out' });
@@ -250,7 +249,7 @@ test('it carries nothing while its owner may not read it, also of what was read 
   await untilReceived('own/after');
   expect(keys()).toEqual(['own/before', 'own/after']);
   await admin.call('SinkRemove', { name: 'out' });
-}, 60_000);
+});
 
 test('a pull sink says that it has no reader, before the first read and minutes after the last', async () => {
   const name = 'unread';
@@ -307,7 +306,7 @@ test('only its reader pulls a sink: the present keys, changes as they come, and 
   expect(await pull(3)).toEqual(['reset pull/', 'put pull/b', 'put pull/c']);
   await admin.call('SinkPause', { name: 'pulled' });
   await expect(pull(1)).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
-}, 60_000);
+});
 
 test.each([
   { name: 'all', range: {}, limit: 1_000 },
@@ -332,7 +331,6 @@ test.each([
     const { sink } = await admin.call('SinkGet', { name });
     expect(sink).toMatchObject({ state: 'running', lag: 0 });
   },
-  60_000,
 );
 
 test.each<[object, RegExp]>([

@@ -24,4 +24,4 @@ test('a standby gets schemas and the values that do not match them', async () =>
   const put = (key: string) => standby.call('PUT', `keys/${key}?timeout=60s`, '3');
   expect(await put('u/a')).toMatchObject({ code: 'SCHEMA_VIOLATION', schema_version: 2 });
   expect(await put('gone/a')).toMatchObject({ version: 1 });
-}, 60_000);
+});

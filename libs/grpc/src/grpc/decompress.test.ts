@@ -150,7 +150,7 @@ test('many bombs at once take the memory of one', async () => {
   for (const id of ids) peer.send(compressedCall(id, 'gzip', bomb));
   while (!ended) {
     peak = Math.max(peak, process.memoryUsage().arrayBuffers - before);
-    await new Promise(setImmediate);
+    await new Promise((resolve) => setTimeout(resolve, 1));
   }
   expect((await answers).map(({ fields }) => fields['grpc-status'])).toEqual(ids.map(() => '8'));
   // The memory of one decompressed message stays in use until it is collected.
