@@ -1,4 +1,4 @@
-/** `npm test`: units, models, and one pass through a real node and real clusters. */
+/** `npm test`: units, models, and one pass through a real node and a real cluster. */
 import quick from './jest.config.mjs';
 import { unitSuites } from './scripts/suites/suites.ts';
 

@@ -1,4 +1,4 @@
-# Runs .ci/run. The nightly and release workflows call this one.
+# Runs the parts of .ci/run as parallel jobs. The nightly and release workflows call this one.
 name: CI
 
 on:
@@ -7,9 +7,6 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      group:
-        description: A group of `npm run verify`, to run in place of the usual suites.
-        type: string
       seed:
         description: The seed of the random tests.
         type: string
@@ -18,24 +15,32 @@ permissions:
   contents: read
 
 jobs:
-  run:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    container:
-      image: node:24-bookworm
-      # Tests mount small file systems and create network namespaces. The init process reaps what they kill.
-      options: --privileged --init
+  parts:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [check, test, e2e, ci]
+    uses: ./.github/workflows/part.yml
+    with:
+      part: ${{ matrix.part }}
+      seed: ${{ inputs.seed }}
+
+  # The runner's own Docker engine pulls the real base images.
+  compose:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-node@v5
         with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
-      # The checkout belongs to the runner's user, and git and npm run as root.
-      - run: chown -R root:root .
-      - run: .ci/run ${GROUP:+"$GROUP"}
+          node-version: 24
+      - run: npm ci
+      - run: npm run verify -- ci-compose
         env:
-          GROUP: ${{ inputs.group }}
-          RUN_SEED: ${{ inputs.seed }}
+          KV_FAIL_ON_SKIP: 1

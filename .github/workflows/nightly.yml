@@ -35,7 +35,7 @@ jobs:
             deploy,
             resources,
           ]
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/part.yml
     with:
-      group: ${{ matrix.group }}
+      part: ${{ matrix.group }}
       seed: ${{ github.run_number }}

@@ -1,40 +1,38 @@
 /**
- * The long suites that CI runs on every commit, each at its full size. A `*.sampled.test.ts` that is not listed runs
- * there at its quick size. The whole run is over its budget of 45 minutes on two cores, and is cut off after 90:
- * measure it before you add a suite.
+ * The long suites that CI runs on every commit, chosen by risk: what could lose or expose data, and what every user
+ * meets. A `*.sampled.test.ts` that is listed runs whole, and one that is not listed runs at its quick size.
+ * The whole of `.ci/run` has 45 minutes on two cores, so a suite that is added has to replace one of its length.
  */
 export const CI_SUITES = [
   // Data safety.
   'test/sim/sim',
-  'test/chaos/short',
   'libs/raft/src/cluster',
   'libs/disk/src/log-crash',
-  'libs/sqlite/src/{kill,level-crash,snapshot}',
+  'libs/sqlite/src/{kill,snapshot}',
   'test/integration/{forced-faults,snapshot-kills}',
   'test/e2e/{disk-full,durability,older-copy,transfers}',
+  'test/chaos/short',
   // Members, backups and recovery.
-  'test/e2e/{join,membership,backup-copies,backup-damage,recover,restore*}',
-  // Access, TLS, audit and encryption.
-  'test/e2e/{access,audit,cluster-tls,encryption*,key-services,open-gateway}',
-  // Upgrades.
-  'test/releases/*',
+  'test/e2e/{membership,second-store,backup-damage,recover,restore,restore-files}',
+  // Access and encryption.
+  'test/e2e/{access,encryption,open-gateway}',
+  // The stored data of every release, and an upgrade from the newest one.
+  'test/releases/{stored-data,stored-definitions}',
   'test/e2e/{released-cluster,released-data}',
-  // The package and its deployments.
+  // The package and its pods.
   'test/e2e/{loaded-code,package}',
-  'test/compose/*',
-  'test/deploy/{chart,pods}',
-  'apps/operator/src/reconcile',
-  'apps/gateway/test/proxy/traefik',
-  // Protocols, clients and monitoring.
-  'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients}',
-  'test/e2e/{observed,otel-variables}',
-  // Data features.
-  'test/e2e/{large-values-failover,live-views,sinks}',
-  'apps/gateway/test/service/*',
-  'libs/features/src/quotas/apply/quotas',
-  // Regions.
-  'test/e2e/{active,failover-secured,regions-manual}',
-  'apps/gateway/test/mirrors/roles',
-  // The etcd port.
-  'test/e2e/{etcd-differential,etcd-pipeline}',
+  'test/deploy/pods',
+  // Protocols and clients.
+  'test/e2e/{interfaces-of-nodes,client-go,client-python,etcd-differential}',
+  // Delivery of changes, large values and regions, each through kills.
+  'test/e2e/{watches,sinks,large-values-failover,failover-secured}',
 ];
+
+/** These need a Docker engine, which the workflow gives them in a job of their own. */
+export const CI_COMPOSE_SUITES = ['test/compose/compose'];
+
+/** The names by which `npm run verify` takes them. */
+export const CI_SELECTIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['ci', CI_SUITES],
+  ['ci-compose', CI_COMPOSE_SUITES],
+]);

@@ -15,8 +15,9 @@ export const END_TO_END = [
   'libs/disk/src/conformance',
   'libs/event-log/**',
   'libs/identity/src/ldap-login',
-  'libs/sqlite/src/{corruption,crash,disk-full,kill,level-*,snapshot}',
+  'libs/sqlite/**',
+  'libs/testing/src/ordered-store*',
 ];
 
-/** Exceptions from that list: the simulator, and one pass through a real node and real clusters. */
+/** Exceptions from that list: the simulator, and one pass through a real node and a real cluster. */
 export const ALSO_UNITS = ['test/sim/**', 'test/smoke/**'];

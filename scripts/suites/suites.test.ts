@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { CI_SUITES } from './ci.ts';
+import { CI_SELECTIONS } from './ci.ts';
 import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
 import { GROUPS } from './groups.ts';
 import {
@@ -34,7 +34,28 @@ function alternatives(pattern: string): string[] {
 
 test('every test file is run by npm test, by test:e2e or by verify alone', () => {
   const onlyLong = long.filter((file) => file.includes('.verify.'));
-  expect([...unitSuites(), ...endToEndSuites(), ...onlyLong].sort()).toEqual(files);
+  expect([...unitSuites(false), ...endToEndSuites(false), ...onlyLong].sort()).toEqual(files);
+});
+
+test('CI runs every quick suite once: as a sample, or whole', () => {
+  const inCi = [...unitSuites(true), ...endToEndSuites(true), ...longSuitesNamed('ci')];
+  const isQuick = (file: string) => !file.includes('.verify.');
+  expect(inCi.filter(isQuick).sort()).toEqual(files.filter(isQuick));
+});
+
+test('CI runs a suite in one layout, and covers both', () => {
+  const sources = longSuitesNamed('ci').map((file) => ({ file, source: read(file) }));
+  const inBoth = sources.filter(({ source }) => source.includes('EACH_LAYOUT'));
+  expect(inBoth.map(({ file }) => file)).toEqual([]);
+  const chosen = sources.flatMap(({ source }) => /inCi: '(\w+)'/.exec(source)?.[1] ?? []);
+  expect(new Set(chosen)).toEqual(new Set(['nodes', 'services']));
+});
+
+test('the workflow has a job for every part of .ci/run', () => {
+  const parts = /set -- (.+)/.exec(read('.ci/run'))?.[1]?.split(' ');
+  const { jobs } = parse(read('.github/workflows/ci.yml'));
+  const compose = /verify -- ([\w-]+)/.exec(JSON.stringify(jobs.compose))?.[1];
+  expect([...jobs.parts.strategy.matrix.part, compose]).toEqual(parts);
 });
 
 test('every long suite is in exactly one group', () => {
@@ -45,7 +66,7 @@ test('every long suite is in exactly one group', () => {
 test('a suite that is renamed does not drop out of a list unnoticed', () => {
   const unused = (patterns: readonly string[], among: readonly string[]) =>
     patterns.flatMap(alternatives).filter((each) => !among.some((file) => matches(file, [each])));
-  expect(unused(CI_SUITES, long)).toEqual([]);
+  expect(unused([...CI_SELECTIONS.values()].flat(), long)).toEqual([]);
   expect(unused([...END_TO_END, ...ALSO_UNITS], files)).toEqual([]);
 });
 

@@ -4,11 +4,12 @@
  */
 import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
-import { CI_SUITES } from './ci.ts';
+import { CI_SELECTIONS } from './ci.ts';
 import { END_TO_END, ALSO_UNITS } from './end-to-end.ts';
 import { GROUPS } from './groups.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
+const IS_CI = process.env['KV_CI'] === '1';
 
 /** Paths from the root of the repository, sorted. */
 export function testFiles(): string[] {
@@ -24,13 +25,13 @@ export function matches(file: string, patterns: readonly string[]): boolean {
 }
 
 /** The files of `npm test`. */
-export function unitSuites(): string[] {
-  return quickSuites().filter((file) => !isEndToEnd(file));
+export function unitSuites(isCi = IS_CI): string[] {
+  return quickSuites(isCi).filter((file) => !isEndToEnd(file));
 }
 
 /** The files of `npm run test:e2e`. */
-export function endToEndSuites(): string[] {
-  return quickSuites().filter(isEndToEnd);
+export function endToEndSuites(isCi = IS_CI): string[] {
+  return quickSuites(isCi).filter(isEndToEnd);
 }
 
 /** The files of `npm run verify`. */
@@ -38,14 +39,16 @@ export function longSuites(): string[] {
   return testFiles().filter((file) => /\.(verify|sampled)\.test\.ts$/.test(file));
 }
 
-/** `word` is `ci`, the name of a group, or a part of a path. */
+/** `word` is a selection of CI, the name of a group, or a part of a path. */
 export function longSuitesNamed(word: string): string[] {
-  const patterns = word === 'ci' ? CI_SUITES : GROUPS.get(word);
+  const patterns = CI_SELECTIONS.get(word) ?? GROUPS.get(word);
   return longSuites().filter((file) => (patterns ? matches(file, patterns) : file.includes(word)));
 }
 
-function quickSuites(): string[] {
-  return testFiles().filter((file) => !file.endsWith('.verify.test.ts'));
+/** A suite that CI runs whole does not also run there as a sample. */
+function quickSuites(isCi: boolean): string[] {
+  const whole = isCi ? longSuitesNamed('ci') : [];
+  return testFiles().filter((file) => !file.endsWith('.verify.test.ts') && !whole.includes(file));
 }
 
 function isEndToEnd(file: string): boolean {

@@ -1,12 +1,14 @@
 /** `npm run verify`: builds, and runs the long suites that the arguments name. */
 import { spawnSync } from 'node:child_process';
+import { CI_SELECTIONS } from './ci.ts';
 import { GROUPS } from './groups.ts';
 import { longSuites, longSuitesNamed, ROOT } from './suites.ts';
 
 const USAGE = `npm run verify -- [GROUP | PART OF A PATH]… [--list] [FLAGS OF JEST]
 
 Groups: ${[...GROUPS.keys()].join(', ')}.
-\`ci\` is the selection that CI runs. Without a name, all long suites run, which takes hours.
+\`ci\` and \`ci-compose\` are what CI runs, each suite in one layout.
+Without a name, all long suites run, which takes hours.
 --list prints the suites, and runs nothing.
 `;
 
@@ -32,6 +34,8 @@ function verify(args: readonly string[]): number {
     process.stdout.write(`${files.join('\n')}\n`);
     return 0;
   }
+  if (names.length > 0 && names.every((name) => CI_SELECTIONS.has(name)))
+    process.env['KV_CI'] = '1';
   const config = ['--config', 'jest.verify.config.mjs', '--runTestsByPath'];
   return npmRun('bundle') || npmRun('build') || npmRun('jest', ...config, ...files, ...flags);
 }

@@ -1,7 +1,7 @@
 /** Users and roles in a cluster whose processes are killed: the same rights everywhere, and never open. */
 import { KvClient, KvError } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const PASSWORD = 'correct horse battery';
@@ -14,7 +14,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
     (error: unknown) => (KvError.is(error) ? error.code : 'UNAVAILABLE'),
   );
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: rights are the same at every gateway, also after each process was killed',
   async (_layout, flags) => {
     const cluster = await ClusterProcess.start({

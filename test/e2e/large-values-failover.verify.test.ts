@@ -1,5 +1,5 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
 import { sumOf, valueOf } from '../support/random-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -7,7 +7,7 @@ const MIB = 1024 * 1024;
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: a value of 16 MiB comes back byte for byte, over a change of the leader',
   async (_layout, flags) => {
     const cluster = await ClusterProcess.start({

@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { webhookReceiver } from '../support/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -210,7 +210,7 @@ longTest()('a restore goes on after its process was killed', async () => {
   await node.stop();
 });
 
-longTest().each(EACH_LAYOUT)(
+longTest().each(eachLayout({ inCi: 'services' }))(
   '%s: a cluster takes over what one node had',
   async (_layout, flags) => {
     const old = await start('old');

@@ -1,13 +1,13 @@
 /** A sole founder that has lost its disk, beside the cluster that it once founded. */
 import { NatsServer } from '@kvstore/testing';
-import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { eachLayout } from '../support/cluster-process.ts';
 import { killLeftoverServices } from '../support/service-process.ts';
 import { SingleFounderCluster } from '../support/single-founder-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TEST_MS = 240_000;
 
-describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
+describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
   let directory: ReturnType<typeof temporaryDirectory>;
   let cluster: SingleFounderCluster;
 

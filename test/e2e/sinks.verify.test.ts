@@ -1,12 +1,12 @@
 /** Sinks of real clusters, whose processes and receivers are killed. */
-import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { eachLayout } from '../support/cluster-process.ts';
 import { webhookReceiver } from '../support/sink-receiver.ts';
 import { expectEveryChangeDespiteKills } from '../support/sink-under-kills.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   'in the layout %s a webhook gets every change, first deliveries in order',
   async (_, layout) => {
     const receiver = await webhookReceiver(directory.path);

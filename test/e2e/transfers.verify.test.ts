@@ -1,7 +1,7 @@
 /** Transfers through many faults: leaders, storages, gateways and the nats-server die in turn, and all at once. */
 import { checkSerializability, describeSerialCheck } from '@kvstore/testing';
 import { Bank, TOTAL } from '../support/bank.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const ROUNDS = 2;
@@ -9,7 +9,7 @@ const TRANSFERS = 300;
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: every read has the sum of all accounts, and all that was seen has one order',
   async (_layout, flags) => {
     const cluster = await ClusterProcess.start({

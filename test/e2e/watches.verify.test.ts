@@ -1,7 +1,7 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
 import { eventually } from '@kvstore/testing';
 import { BusyWriters } from '../support/busy-writers.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { closeLeftoverWatchers, Watchers } from '../support/watchers.ts';
 
@@ -18,7 +18,7 @@ afterEach(async () => {
   directory.remove();
 });
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: every watcher is told what the history has, through a dozen kills',
   async (_layout, flags) => {
     const args = ['--no-restart', ...flags];

@@ -1,8 +1,8 @@
-/** One pass through a real node and a real cluster of each layout, for `npm test`. `test/e2e` has every feature. */
+/** One pass through a real node and a real cluster, for `npm test`. `test/e2e` has every feature, and the layout `services`. */
 import { KvClient } from '@kvstore/client';
 import { storeForTests } from '../support/store.ts';
 
-describe.each(['npm start', 'nodes', 'services'] as const)('%s', (kind) => {
+describe.each(['npm start', 'nodes'] as const)('%s', (kind) => {
   const store = storeForTests(kind);
 
   test('a write survives a kill of all processes, and is read by REST, GraphQL and a watch', async () => {

@@ -27,6 +27,11 @@ export const EACH_LAYOUT = Object.entries(LAYOUTS) as readonly (readonly [
   readonly string[],
 ])[];
 
+/** `EACH_LAYOUT` for a suite that runs on every commit: there it takes one layout, and in its group both. */
+export function eachLayout({ inCi }: { readonly inCi: Layout }): typeof EACH_LAYOUT {
+  return EACH_LAYOUT.filter(([layout]) => process.env['KV_CI'] !== '1' || layout === inCi);
+}
+
 export interface ClusterFile {
   readonly supervisor_pid: number;
   readonly processes: readonly ClusterMember[];
