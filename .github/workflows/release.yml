@@ -15,7 +15,7 @@ jobs:
   publish:
     needs: ci
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 60
     permissions:
       contents: write
       packages: write
@@ -39,18 +39,22 @@ jobs:
           npm ci
           npm pack
           sha256sum kvstore-*.tgz > SHA256SUMS
-      - name: Build the image, and store a key in it
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - name: Build the image for each processor, and store a key in it
         run: |
-          docker build --tag "$IMAGE" .
-          docker run --detach --name store "$IMAGE"
-          timeout 60 sh -c 'until docker exec store kvstore put greeting hello; do sleep 1; done'
-          test "$(docker exec store kvstore get greeting)" = hello
+          for arch in amd64 arm64; do
+            docker buildx build --platform "linux/$arch" --tag "kvstore:$arch" --load .
+            docker run --detach --platform "linux/$arch" --name "$arch" "kvstore:$arch"
+            timeout 300 sh -c "until docker exec $arch kvstore put greeting hello; do sleep 1; done"
+            test "$(docker exec "$arch" kvstore get greeting)" = hello
+          done
       - name: Publish both
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-          docker push "$IMAGE"
+          docker buildx build --platform linux/amd64,linux/arm64 --tag "$IMAGE" --push .
           changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
           gh release create "$GITHUB_REF_NAME" kvstore-*.tgz SHA256SUMS --verify-tag \
             --notes "The image is \`$IMAGE\`. Read the [changelog]($changelog) before you upgrade."
