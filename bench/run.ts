@@ -1,7 +1,6 @@
 /** `npm run bench -- NAME`: one benchmark; JSON on stdout, a table on stderr. */
 import { benchAnalytics } from './analytics.ts';
 import { benchBackup } from './backup.ts';
-import { benchClient } from './client.ts';
 import { benchCold } from './cold.ts';
 import { benchCompare } from './compare.ts';
 import { benchCount } from './count.ts';
@@ -15,9 +14,7 @@ import { benchLog } from './log.ts';
 import { benchMirror } from './mirror.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
-import { benchRaft } from './raft.ts';
 import { benchReadCapacity } from './read-capacity.ts';
-import { benchRest } from './rest.ts';
 import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
@@ -27,10 +24,8 @@ import { benchSubscriptions } from './subscriptions.ts';
 import { benchTraces } from './traces.ts';
 import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
-import { benchWatch } from './watch.ts';
 
 const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
-  rest: benchRest,
   spec: benchSpec,
   peers: benchPeers,
   'etcd-port': benchEtcdPort,
@@ -41,14 +36,11 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   analytics: benchAnalytics,
   graphs: benchGraphs,
   series: benchSeries,
-  watch: benchWatch,
   subscriptions: benchSubscriptions,
   sinks: benchSinks,
   mirror: benchMirror,
-  client: benchClient,
   idle: benchIdle,
   start: benchStart,
-  raft: benchRaft,
   log: benchLog,
   cold: benchCold,
   large: benchLarge,
