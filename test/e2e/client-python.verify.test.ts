@@ -3,24 +3,16 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/python.ts';
 import { blocksOf } from '../support/quick-start.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
 const python = pythonWith('dataclasses', 'http.client') ?? '';
 const withMypy = pythonWith('mypy') ?? '';
 const sources = join(root, 'clients/python');
-let directory: ReturnType<typeof temporaryDirectory>;
-
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(() => {
-  killLeftovers();
-  directory.remove();
-});
+const directory = directoryForEachTest();
 
 (python === '' ? test.skip : test)(
   'batches, listings, updates, leases and locks (python3)',

@@ -1,9 +1,7 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
 import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
-import { sumOf, valueOf } from '../support/random-value.ts';
+import { largeValue, MIB, sumOf } from '../support/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-
-const MIB = 1024 * 1024;
 
 const directory = directoryForEachTest();
 
@@ -22,7 +20,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
     const read = async (key: string): Promise<string> =>
       sumOf(Buffer.from(await (await fetch(url(key))).arrayBuffer()));
 
-    const values = [16 * MIB, 16 * MIB, 5 * MIB + 3].map((length, i) => valueOf(i, length));
+    const values = [16 * MIB, 16 * MIB, 5 * MIB + 3].map((length, i) => largeValue(length, i));
     const [before, during, after] = values as [Buffer, Buffer, Buffer];
     expect((await put('before', before)).status).toBe(201);
     expect(await read('before')).toBe(sumOf(before));

@@ -3,10 +3,9 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { sumOf, valueOf } from '../support/random-value.ts';
+import { largeValue, MIB, sumOf } from '../support/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
-const MIB = 1024 * 1024;
 const SMALL_WRITES = 200;
 const VALUES = 50;
 /** Of the gateway, above what it needs without large values. The values have 800 MiB. */
@@ -26,14 +25,14 @@ test('fifty values of 16 MiB are written and read at once', async () => {
         .on('error', reject)
         .end(body);
     });
-  const bytes = valueOf(1, 16 * MIB + VALUES);
+  const bytes = largeValue(16 * MIB + VALUES, 1);
   const large = (i: number): Buffer => bytes.subarray(i, i + 16 * MIB);
   const peakBytes = (): number => {
     const status = readFileSync(`/proc/${cluster.member('gateway-1').pid}/status`, 'utf8');
     return Number(/VmHWM:\s+(\d+) kB/.exec(status)?.[1]) * 1024;
   };
 
-  expect(await put('first', valueOf(0, MIB))).toBe(201);
+  expect(await put('first', largeValue(MIB))).toBe(201);
   const before = peakBytes();
   const places = Array.from({ length: VALUES }, (_, i) => i);
   let left = VALUES;

@@ -7,8 +7,7 @@
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import { killLeftovers } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 import { Life } from './life.ts';
 import { Site } from './site.ts';
 import { STEPS } from './steps.ts';
@@ -21,15 +20,7 @@ const SEED = Number(given ?? 2);
 const LIFE_MS_MAX = 30 * 60_000;
 const ALL = Object.keys(STEPS) as Step[];
 
-let directory: ReturnType<typeof temporaryDirectory>;
-
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(() => {
-  killLeftovers();
-  directory.remove();
-});
+const directory = directoryForEachTest();
 
 /** Each step at most once, so that a long life has them all. Users come early: most steps differ with them. */
 function stepsOf(random: SeededRandom): readonly Step[] {

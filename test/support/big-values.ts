@@ -2,8 +2,8 @@
  * Values of 300 kB under keys of their own, so that memtables are flushed and logs are cut soon, and that a
  * snapshot takes its time.
  */
-import { createHash } from 'node:crypto';
 import type { ClusterProcess } from './cluster-process.ts';
+import { largeValue, sumOf } from './large-value.ts';
 
 const VALUE_BYTES = 300_000;
 
@@ -22,7 +22,8 @@ export class BigValues {
 
   async write(): Promise<void> {
     for (let i = 0; i < this.#count; i++) {
-      const response = await fetch(this.#url(i), { method: 'PUT', body: valueOf(i) });
+      const body = largeValue(VALUE_BYTES, i);
+      const response = await fetch(this.#url(i), { method: 'PUT', body });
       expect(response.status).toBe(201);
     }
   }
@@ -31,17 +32,11 @@ export class BigValues {
   async expectThere(): Promise<void> {
     for (const i of [0, 1, this.#count - 1]) {
       const body = new Uint8Array(await (await fetch(this.#url(i))).arrayBuffer());
-      expect(body).toEqual(valueOf(i));
+      expect(sumOf(body)).toBe(sumOf(largeValue(VALUE_BYTES, i)));
     }
   }
 
   #url(i: number): string {
     return `${this.#cluster.http[0]}/api/v1/keys/big-${i}`;
   }
-}
-
-/** Of bytes that storages cannot compress. */
-function valueOf(i: number): Uint8Array<ArrayBuffer> {
-  const hash = createHash('shake256', { outputLength: VALUE_BYTES });
-  return new Uint8Array(hash.update(String(i)).digest());
 }

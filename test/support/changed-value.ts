@@ -1,13 +1,8 @@
 /** Changes what a storage has on its disk, as faulty memory would: every checksum fits the wrong bytes. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { NodeDisk } from '@kvstore/disk';
-import { openLsmStore } from '@kvstore/sqlite';
-import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
-import { realClock, realTimers } from '@kvstore/testing';
-
-const DIRECTORY = 'storage/g0';
+import { openStoppedStorage, STORAGE_DIRECTORY } from './stopped-storage.ts';
 
 /** `root`: the directory of a member whose storage has stopped. Each `from` in a stored value becomes `to`, of the same length. */
 export async function changeStored(
@@ -16,21 +11,7 @@ export async function changeStored(
   from: string,
   to: string,
 ): Promise<void> {
-  const open = (): ReturnType<typeof openLsmStore> =>
-    openLsmStore({
-      disk: new NodeDisk(root),
-      root,
-      directory: DIRECTORY,
-      label,
-      timers: realTimers,
-      clock: realClock,
-      keys: KEY_RULES,
-      setsAside: false,
-      onFatal: (error) => {
-        throw error;
-      },
-    });
-  const before = await open();
+  const before = await openStoppedStorage(root, label);
   const { applied } = before;
   const pairs = [...before.scan({ from: new Uint8Array(0) })].map(({ key, value }) => ({
     key: key.slice(),
@@ -41,8 +22,8 @@ export async function changeStored(
   if (changed.length === 0) throw new Error(`no value has ${from}`);
   for (const { value } of changed) value.write(to, value.indexOf(from));
 
-  rmSync(join(root, DIRECTORY), { recursive: true });
-  const after = await open();
+  rmSync(join(root, STORAGE_DIRECTORY), { recursive: true });
+  const after = await openStoppedStorage(root, label);
   for (const { key, value } of pairs) after.put(key, new Uint8Array(value));
   // Only the last position is stored, so that the others need no chain of their own.
   for (let index = 1; index <= applied.index; index++) {

@@ -1,8 +1,13 @@
-/** Bytes that differ everywhere: a part that is missing, twice or elsewhere is seen. */
+/** Values of any size that are made from a seed, and compared without printing them. */
+import { createHash } from 'node:crypto';
+
 export const MIB = 1024 * 1024;
 
-export function largeValue(bytes: number): Buffer<ArrayBuffer> {
-  const value = Buffer.alloc(bytes);
-  for (let at = 0; at + 4 <= bytes; at += 4) value.writeUInt32LE((at * 2_654_435_761) >>> 0, at);
-  return value;
+/** Pseudo-random bytes, so that they do not compress, and a part that is missing, doubled or moved is noticed. */
+export function largeValue(bytes: number, seed = 0): Buffer<ArrayBuffer> {
+  return createHash('shake256', { outputLength: bytes }).update(String(seed)).digest();
+}
+
+export function sumOf(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
 }

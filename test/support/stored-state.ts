@@ -1,10 +1,8 @@
 /** What a storage has on its disk: for comparing those of a cluster, of whatever build, record by record. */
 import { createHash } from 'node:crypto';
-import { NodeDisk } from '@kvstore/disk';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { openLsmStore } from '@kvstore/sqlite';
-import { keptPairs, KEY_RULES, StateMachine } from '@kvstore/state-machine';
-import { realClock, realTimers } from '@kvstore/testing';
+import { keptPairs, StateMachine } from '@kvstore/state-machine';
+import { openStoppedStorage } from './stopped-storage.ts';
 
 export interface StoredState {
   readonly appliedIndex: number;
@@ -16,19 +14,7 @@ export interface StoredState {
 
 /** `root`: the directory of a member whose storage has stopped. */
 export async function storedState(root: string, label: string): Promise<StoredState> {
-  const store = await openLsmStore({
-    disk: new NodeDisk(root),
-    root,
-    directory: 'storage/g0',
-    label,
-    timers: realTimers,
-    clock: realClock,
-    keys: KEY_RULES,
-    setsAside: false,
-    onFatal: (error) => {
-      throw error;
-    },
-  });
+  const store = await openStoppedStorage(root, label);
   try {
     const { appliedIndex, featureLevel, statistics } = new StateMachine(store, APPLY_FEATURES);
     const sum = createHash('sha256');
