@@ -1,11 +1,13 @@
 /** docs/operate/faults.md: what an operator sees of each fault, and the fields of log lines. */
 import { logFields } from '@kvstore/lifecycle/logs';
-import { faultRows } from '../test/e2e/fault-rows.ts';
+import { faults } from '../test/faults/catalogue.ts';
 
 type Table = (header: readonly string[], rows: readonly (readonly string[])[]) => string;
 
 export function faultsPage(generated: string, table: Table): string {
-  const rows = faultRows.map(({ fault, log, line, metric }) => [fault, log, `\`${line}\``, metric]);
+  const rows = faults
+    .flatMap(({ symptom }) => symptom ?? [])
+    .map(({ title, log, line, metric }) => [title, log.title, `\`${line}\``, metric.title]);
   const fields = Object.entries(logFields).map(([name, meaning]) => [`\`${name}\``, meaning]);
   return `# Faults and their symptoms
 

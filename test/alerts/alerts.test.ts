@@ -27,7 +27,7 @@ function fileWith(document: object): string {
 
 test('every alert has a run that causes it, and its section of the runbook', () => {
   const alerts = rules.map(({ alert }) => alert);
-  const caused = Object.values(scenarios).flatMap(({ causes }) => causes);
+  const caused = scenarios.flatMap(({ fires }) => fires);
   expect(caused.map((name) => `KVStore${name}`).toSorted()).toEqual(alerts.toSorted());
   expect(read('docs/operate/runbook.md').match(/(?<=^## )KVStore\w+$/gm)).toEqual(alerts);
   for (const { alert, annotations } of rules) {
@@ -58,14 +58,13 @@ test('the dashboard has the types of Grafana, and a field that it lacks would be
     expect(promtool('check', 'rules', RULES_FILE, file)).toEqual(PASSED);
   });
 
-  test.each(Object.entries(scenarios))('%s fires its alerts', (name, scenario) => {
-    const { causes, minutes } = scenario;
+  test.each(scenarios)('$name fires its alerts', ({ name, fires, minutes }) => {
     const { scrapes, metrics, series } = JSON.parse(
       readFileSync(fileOf(name), 'utf8'),
     ) as Recording;
     const seconds = (scrapes - 1) * SCRAPE_SECONDS;
     expect(seconds).toBe(minutes * 60);
-    const alerts = causes.map((each) => `KVStore${each}`);
+    const alerts = fires.map((each) => `KVStore${each}`);
     const judged = rules.filter(({ alert }) => alerts.length === 0 || alerts.includes(alert));
     const needed = judged.flatMap(({ expr }) => metricsIn(expr));
     expect(metrics).toEqual(expect.arrayContaining(needed));

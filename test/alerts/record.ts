@@ -1,28 +1,23 @@
 /** `npm run alerts [-- NAME…]`: records the scenarios into `testdata/alerts`, side by side and in real time. Linux, as root. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { targetOf } from '../faults/fault.ts';
+import { Site } from '../faults/site.ts';
+import type { ClusterProcess } from '../support/cluster-process.ts';
 import { fileOf, Recorder, SCRAPE_SECONDS } from './recording.ts';
 import { type Scenario, scenarios } from './scenarios.ts';
 
 const WRITE_EVERY_MS = 200;
 const READY_MS = 180_000;
-const STRIKE_AFTER_MS = 32_000;
+const INJECT_AFTER_MS = 32_000;
 /** Between the starts of two clusters. */
 const START_MS = 5_000;
 
-async function record(name: string, { args, minutes, prepare, strike }: Scenario): Promise<void> {
-  const directory = temporaryDirectory();
-  const undo = [() => directory.remove()];
-  const env = {
-    ...(await prepare?.(directory.path, (step) => undo.unshift(step))),
-    TEST_FAULTS: directory.path,
-    NODE_OPTIONS: `--import ${join(import.meta.dirname, 'preloaded.ts')}`,
-  };
-  const cluster = ClusterProcess.launch({ dataDir: join(directory.path, 'data'), args, env });
+async function record({ name, fault, flags, minutes }: Scenario): Promise<void> {
+  const site = await Site.launch({ flags, needs: fault.needs });
+  const { cluster } = site;
   let load: NodeJS.Timeout | undefined;
   try {
     await eventually(
@@ -33,15 +28,14 @@ async function record(name: string, { args, minutes, prepare, strike }: Scenario
     load = setInterval(() => void use(cluster), WRITE_EVERY_MS);
     const [recording] = await Promise.all([
       scrapeFor(minutes, new Recorder(cluster)),
-      pause(STRIKE_AFTER_MS).then(() => strike?.(cluster, directory.path)),
+      pause(INJECT_AFTER_MS).then(async () => fault.inject?.(await targetOf(fault, site))),
     ]);
     mkdirSync(dirname(fileOf(name)), { recursive: true });
     writeFileSync(fileOf(name), `${JSON.stringify(recording, undefined, 2)}\n`);
     process.stderr.write(`${name}: ${Object.keys(recording.series).length} series\n`);
   } finally {
     clearInterval(load);
-    await cluster.stop();
-    for (const step of undo) step();
+    await site.stop();
   }
 }
 
@@ -81,21 +75,18 @@ async function scrapeFor(minutes: number, recorder: Recorder) {
 }
 
 const asked = process.argv.slice(2);
-const unknown = asked.find((name) => !Object.hasOwn(scenarios, name));
+const names = scenarios.map(({ name }) => name);
+const unknown = asked.find((name) => !names.includes(name));
 if (unknown !== undefined) {
-  process.stderr.write(
-    `there is no scenario ${unknown}; there are ${Object.keys(scenarios).join(', ')}\n`,
-  );
+  process.stderr.write(`there is no scenario ${unknown}; there are ${names.join(', ')}\n`);
   process.exit(2);
 }
-const chosen = Object.entries(scenarios).filter(
-  ([name]) => asked.length === 0 || asked.includes(name),
-);
+const chosen = scenarios.filter(({ name }) => asked.length === 0 || asked.includes(name));
 await Promise.all(
-  chosen.map(async ([name, scenario], i) => {
+  chosen.map(async (scenario, i) => {
     await pause(i * START_MS);
-    await record(name, scenario).catch((error: unknown) => {
-      process.stderr.write(`${name} failed: ${String(error)}\n`);
+    await record(scenario).catch((error: unknown) => {
+      process.stderr.write(`${scenario.name} failed: ${String(error)}\n`);
       process.exitCode = 1;
     });
   }),

@@ -18,9 +18,19 @@ const OPERATIONS_MIN = 100;
 const SEED = 100;
 const ATTEMPTS_MAX = 3;
 
-/** Defines a test for each named scenario. Neighbours that need the same kind of cluster share one. */
-export function testScenarios(layout: Layout, names: readonly string[]): void {
-  const scenarios = names.map((name) => scenarioNamed(layout, name));
+/** The scenarios that CI runs on each commit. */
+export const SHORT_RUN: readonly string[] = [
+  'kill-leader',
+  'kill-everything',
+  'stop-leader-1000ms',
+  'silent-leader',
+];
+
+/** Defines a test for each chosen scenario that is verified in this layout. */
+export function testScenarios(layout: Layout, isChosen: (scenario: Scenario) => boolean): void {
+  const scenarios = scenariosOf(layout).filter(
+    (scenario) => scenario.verifiedIn?.includes(layout) === true && isChosen(scenario),
+  );
 
   describe(`in the layout ${layout}`, () => {
     let evidence: string;
@@ -48,12 +58,6 @@ export function testScenarios(layout: Layout, names: readonly string[]): void {
       }
     });
   });
-}
-
-function scenarioNamed(layout: Layout, name: string): Scenario {
-  const scenario = scenariosOf(layout).find((each) => each.name === name);
-  if (scenario === undefined) throw new Error(`the layout ${layout} has no scenario ${name}`);
-  return scenario;
 }
 
 /**

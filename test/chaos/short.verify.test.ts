@@ -1,4 +1,4 @@
-/** The chaos run of each commit: the four faults that most endanger acknowledged writes, in the recommended layout. */
-import { testScenarios } from './scenario-tests.ts';
+/** The chaos run of each commit: the faults that most endanger acknowledged writes, in the recommended layout. */
+import { SHORT_RUN, testScenarios } from './scenario-tests.ts';
 
-testScenarios('nodes', ['kill-leader', 'kill-everything', 'stop-leader-1000ms', 'silent-leader']);
+testScenarios('nodes', ({ name }) => SHORT_RUN.includes(name));

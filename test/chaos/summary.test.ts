@@ -5,10 +5,9 @@ import type { TrialResult } from './trial.ts';
 
 const scenario: Scenario = {
   name: 'kill-x',
-  fault: { kind: 'kill', restart: 'at-once' },
+  fault: { name: 'kill-x' },
   trials: 3,
   bounds: { gapMsP50: 100, gapMsMax: 200, stallMsMax: 300 },
-  victims: () => Promise.resolve(['x']),
 };
 
 function report(writeGapMs: number, violations: readonly string[] = []): TrialResult {

@@ -8,19 +8,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
 import { checkLinearizability, describeCheck, eventually, type Operation } from '@kvstore/testing';
 import type { ClusterFile, ClusterProcess } from '../support/cluster-process.ts';
-import type { FaultEvent, Target } from './fault.ts';
-import { inject } from './faults.ts';
-import type { Network } from './network/network.ts';
+import { type Target, targetOf, withFault } from '../faults/fault.ts';
+import type { Site } from '../faults/site.ts';
 import type { Scenario } from './scenarios.ts';
 import { type FaultFigures, figuresSince } from './workload/recorder.ts';
 import { Workload } from './workload/workload.ts';
 
 export interface TrialOptions {
-  readonly cluster: ClusterProcess;
-  readonly network: Network | undefined;
+  readonly site: Site;
   readonly scenario: Scenario;
   readonly trial: number;
   readonly seed: number;
+}
+
+/** A step of the injection or the repair. */
+export interface FaultEvent {
+  /** On the clock of the history. */
+  readonly at: number;
+  readonly action: string;
+  readonly names: readonly string[];
 }
 
 export interface TrialReport {
@@ -48,19 +54,22 @@ export const ELECTION = 'there was an election';
 const BEFORE_MS_MIN = 300;
 const BEFORE_MS_SPREAD = 300;
 const RECOVERY_MS_MAX = 30_000;
+/** How long a fault stays after every client was served in spite of it. */
+const SERVED_MS = 700;
 /** Load after the recovery: a member that is back may still disturb. */
 const AFTER_MS = 500;
 
 export async function runTrial({
-  cluster,
-  network,
+  site,
   scenario,
   trial,
   seed,
 }: TrialOptions): Promise<TrialReport> {
   const violations: string[] = [];
   const events: FaultEvent[] = [];
-  const victims = await scenario.victims(cluster, trial);
+  const { fault, lasts = 0 } = scenario;
+  const target = await targetOf(fault, site, { turn: trial, seed });
+  const { cluster, victims } = target;
   const before = await termOf(cluster);
   const workload = Workload.start({
     gateways: gatewaysFor(scenario, cluster, victims),
@@ -77,7 +86,10 @@ export async function runTrial({
     const untilServed = () => workload.untilServed(recorder.now(), RECOVERY_MS_MAX);
     const note: Target['note'] = (action, names) =>
       events.push({ at: recorder.now(), action, names });
-    await inject(scenario.fault, { cluster, network, victims, seed, note, untilServed });
+    await withFault(fault.inject, { ...target, note }, async () => {
+      if (lasts === 'until-served') await untilServed();
+      await sleep(lasts === 'until-served' ? SERVED_MS : lasts);
+    });
     await untilServed();
     await untilWhole(cluster);
     recoveredAt = recorder.now();

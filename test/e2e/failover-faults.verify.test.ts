@@ -6,12 +6,13 @@
  * Each region is a single node. With `FAILOVER_CLUSTERS=1` it is a cluster of three nodes, the times are
  * longer, clients write at every gateway, and each fault hits all nodes of its region.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, TcpProxy } from '@kvstore/testing';
+import { preloaded } from '../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../faults/preloaded/settings.ts';
 import { killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers, root } from '../support/node-process.ts';
+import { killLeftovers } from '../support/node-process.ts';
 import type { Region } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
@@ -86,8 +87,7 @@ async function crash(region: Region): Promise<void> {
 }
 
 function setClock(region: Region, offsetMs: number): void {
-  mkdirSync(region.dataDir + FAULTS, { recursive: true });
-  writeFileSync(join(region.dataDir + FAULTS, 'clock'), String(offsetMs));
+  writeSetting(region.dataDir + FAULTS, 'clock', offsetMs);
 }
 
 beforeAll(async () => {
@@ -96,8 +96,7 @@ beforeAll(async () => {
     env: {
       KVSTORE_FAILOVER_PROMISE: `${PROMISE_MS}ms`,
       KVSTORE_FAILOVER_WAIT: `${WAIT_MS}ms`,
-      TEST_FAULTS: join(directory.path, name + FAULTS),
-      NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
+      ...preloaded(join(directory.path, name + FAULTS), 'clock'),
     },
   }));
   writers = Promise.all(sites.regions.map(keepWriting));

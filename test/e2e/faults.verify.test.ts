@@ -1,11 +1,11 @@
 /** Every fault of docs/operate/faults.md on a real cluster: the line and the metric that the page names tell it. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, needsLinux } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { mountTmpfs } from '../support/tmpfs.ts';
-import { CLOCK_SCRIPT, clocksOf, faultRows, SMALL_DISK, type Struck } from './fault-rows.ts';
+import { faults } from '../faults/catalogue.ts';
+import { type Fault, targetOf, withFault } from '../faults/fault.ts';
+import { groupedBySetup, SharedSite } from '../faults/shared-site.ts';
+import type { Setup } from '../faults/site.ts';
+import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 
 /** What a busy machine adds, and what goes on for seconds after an earlier fault. */
 const OTHERS = [
@@ -22,26 +22,19 @@ const OTHERS = [
   'the disk of this leader is full',
 ];
 
-let directory: ReturnType<typeof temporaryDirectory>;
-let disk: { unmount(): void };
-let cluster: ClusterProcess;
+const setupOf = ({ needs }: Fault): Setup => ({ flags: ['--nats', '3'], needs });
+const rows = groupedBySetup(faults, setupOf).flatMap((fault) =>
+  fault.symptom === undefined ? [] : { ...fault.symptom, fault },
+);
+const shared = new SharedSite();
 
-beforeAll(async () => {
-  directory = temporaryDirectory();
-  const small = join(directory.path, SMALL_DISK);
-  mkdirSync(small);
-  disk = mountTmpfs(small, 'size=96m');
-  mkdirSync(clocksOf(directory.path));
-  const script = join(directory.path, 'clock.cjs');
-  writeFileSync(script, CLOCK_SCRIPT);
-  const env = { TEST_CLOCKS: clocksOf(directory.path), NODE_OPTIONS: `--require ${script}` };
-  cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--nats', '3'], env });
-});
 afterAll(async () => {
+  await shared.stop();
   await killLeftoverClusters();
-  disk.unmount();
-  directory.remove();
 });
+
+/** Names of processes, or the terminal of `npm run cluster`. */
+type Logs = readonly string[] | 'terminal';
 
 interface Line {
   readonly level: string;
@@ -50,7 +43,7 @@ interface Line {
 }
 
 /** What is written from now on. */
-function fromNow(): (logs: Struck['logs']) => readonly (readonly Line[])[] {
+function fromNow(cluster: ClusterProcess): (logs: Logs) => readonly (readonly Line[])[] {
   const written = new Map(
     cluster.file.processes.map(({ name }) => [name, cluster.log(name).length]),
   );
@@ -77,8 +70,7 @@ function patternOf(line: string): RegExp {
 }
 
 /** All members take part and have the same data, and the archive of the log has it too. */
-async function untilWhole(): Promise<void> {
-  await cluster.untilReady();
+async function untilWhole(cluster: ClusterProcess): Promise<void> {
   await eventually('the leader hears every process', async () => {
     const silent = await cluster.metric(await cluster.leader(), 'kvstore_raft_member_silent');
     return silent === 0;
@@ -93,7 +85,7 @@ async function untilWhole(): Promise<void> {
 /** Resolves when one of these logs has the line before any other alarm. */
 async function untilTold(
   line: string,
-  logs: Struck['logs'],
+  logs: Logs,
   written: ReturnType<typeof fromNow>,
 ): Promise<void> {
   const pattern = patternOf(line);
@@ -112,15 +104,29 @@ async function untilTold(
   if (logs !== 'terminal' && first?.level !== 'info') expect(first?.remedy).toBeTruthy();
 }
 
-test.each(faultRows)('$fault', async ({ line, strike }) => {
+test.each(rows)('$title', async ({ fault, log, line, metric, repairAfterMs, turns = 1 }) => {
   needsLinux();
-  await untilWhole();
-  const written = fromNow();
-  const { logs, isMeasured, mend } = await strike(cluster);
-  try {
+  const site = await shared.with(setupOf(fault));
+  await untilWhole(site.cluster);
+  const target = await targetOf(fault, site);
+  const logs = log.writers === 'terminal' ? log.writers : await log.writers(target);
+  const isMeasured = await metric.observe(target);
+  const written = fromNow(site.cluster);
+  const untilSeen = async (): Promise<void> => {
     await untilTold(line, logs, written);
-    await eventually('a metric tells it', isMeasured);
+    await eventually(`the metric shows it: ${metric.title}`, isMeasured);
+  };
+  try {
+    for (let turn = 1; turn < turns; turn++) {
+      await withFault(fault.inject, await targetOf(fault, site, { turn }));
+    }
+    if (repairAfterMs === undefined) {
+      await withFault(fault.inject, target, untilSeen);
+    } else {
+      await withFault(fault.inject, target, () => sleep(repairAfterMs));
+      await untilSeen();
+    }
   } finally {
-    await mend?.();
+    if (fault.spoilsCluster === true) await shared.stop();
   }
 });

@@ -2,15 +2,15 @@
  * Apollo, urql, graphql-ws and graphql-sse through cut connections, leader kills, restarts of the whole cluster and a
  * compaction. One writer records what the store has acknowledged, and the viewers are compared with that.
  */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
+import { preloaded } from '../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../faults/preloaded/settings.ts';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { LiveViewer, PREFIX, type Transport } from '../support/live-viewers.ts';
-import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 /** A snapshot has five pages of about 64 KiB. */
@@ -110,7 +110,7 @@ async function longOutage(cluster: ClusterProcess): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway');
   const first = cluster.processWith('gateway-1');
   await cluster.kill(...names);
-  writeFileSync(join(directory.path, 'clock'), String(2 * HISTORY_AGE_MS_MIN));
+  writeSetting(directory.path, 'clock', 2 * HISTORY_AGE_MS_MIN);
   await cluster.startAgain(first);
   const isWaiting = async () =>
     (await cluster.metric(first, 'kvstore_gateway_watches', 'graphql')) > 0;
@@ -129,10 +129,7 @@ test.each(EACH_LAYOUT)(
     const cluster = await ClusterProcess.start({
       dataDir: join(directory.path, 'data'),
       args: ['--no-restart', ...flags],
-      env: {
-        NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
-        TEST_FAULTS: directory.path,
-      },
+      env: preloaded(directory.path, 'clock'),
     });
     const writer = new Writer(cluster, dice.below(2 ** 30));
     await writer.fill();

@@ -1,9 +1,10 @@
 /** A member of a cluster with a token is restarted without it. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { preloaded } from '../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../faults/preloaded/settings.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TOKEN = 'token-of-the-cluster';
@@ -14,18 +15,14 @@ afterAll(async () => {
 });
 
 test('status, readiness, log and a metric name the open gateway until it has its token again', async () => {
-  const [tokenFile, lost] = [
-    join(directory.path, 'token'),
-    join(directory.path, 'no-token-node-2'),
-  ];
+  const tokenFile = join(directory.path, 'token');
   writeFileSync(tokenFile, TOKEN);
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
     args: ['--layout', 'nodes'],
     env: {
       KVSTORE_AUTH_TOKEN_FILE: tokenFile,
-      TEST_FAULTS: directory.path,
-      NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
+      ...preloaded(directory.path, 'variables'),
     },
   });
   const ask = (path: string) =>
@@ -43,7 +40,7 @@ test('status, readiness, log and a metric name the open gateway until it has its
   };
   expect([await named(), await gauge('node-2')]).toEqual(['', 0]);
 
-  writeFileSync(lost, '1');
+  writeSetting(directory.path, 'variables-node-2', { KVSTORE_AUTH_TOKEN_FILE: null });
   await restart();
   const name = cluster.file.gateways[1]?.name;
   await eventually('the status names it', async () => (await named()) === name);
@@ -59,7 +56,7 @@ test('status, readiness, log and a metric name the open gateway until it has its
   await eventually('its metric says so', async () => (await gauge('node-2')) === 1);
   expect(await gauge('node-1')).toBe(0);
 
-  rmSync(lost);
+  writeSetting(directory.path, 'variables-node-2', {});
   await restart();
   await eventually('it is not named any more', async () => (await named()) === '');
 }, 300_000);

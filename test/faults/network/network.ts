@@ -8,8 +8,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { needsLinux } from '@kvstore/testing';
 import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
-import { root } from '../../support/node-process.ts';
-import { preloaded } from '../preloaded/preloaded.ts';
 import type { RelayAnswer, RelayOrder, RelayPlan } from './relay-main.ts';
 
 const NODES = ['node-1', 'node-2', 'node-3'];
@@ -20,21 +18,23 @@ const LINK_HOST = '127.0.0.2';
 export class Network {
   /** For `npm run cluster`. */
   readonly args: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
+  /** The environment variables that lead each node to the relays, by its name. */
+  readonly variables: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly #relays: ChildProcess;
 
   private constructor(relays: ChildProcess, plan: RelayPlan, natsPorts: RelayAnswer) {
     this.#relays = relays;
     this.args = ['--nats-port', String(plan.natsPort)];
-    const variables = plan.nodes.map(({ name, linkPort }) => [
-      name,
-      {
-        KVSTORE_NATS_URL: `nats://${LOOPBACK}:${natsPorts[name]}`,
-        KVSTORE_LINK_ADDRESS: plan.linkHost,
-        KVSTORE_LINK_PORT: String(linkPort),
-      },
-    ]);
-    this.env = preloaded('variables.ts', Object.fromEntries(variables));
+    this.variables = new Map(
+      plan.nodes.map(({ name, linkPort }) => [
+        name,
+        {
+          KVSTORE_NATS_URL: `nats://${LOOPBACK}:${natsPorts[name]}`,
+          KVSTORE_LINK_ADDRESS: plan.linkHost,
+          KVSTORE_LINK_PORT: String(linkPort),
+        },
+      ]),
+    );
   }
 
   /** Before the cluster, which has three nodes. */
@@ -47,7 +47,7 @@ export class Network {
       nodes: NODES.map((name, i) => ({ name, linkPort: free.consensus[i]?.metrics as number })),
       linkHost: LINK_HOST,
     };
-    const main = join(root, 'test/chaos/network/relay-main.ts');
+    const main = join(import.meta.dirname, 'relay-main.ts');
     const execArgv = ['--conditions=kvstore-source', '--disable-warning=ExperimentalWarning'];
     const relays = fork(main, [JSON.stringify(plan)], { execArgv });
     return new Network(relays, plan, await answerOf(relays));

@@ -1,0 +1,25 @@
+import { scenarios as recordings } from '../alerts/scenarios.ts';
+import { SHORT_RUN } from '../chaos/scenario-tests.ts';
+import { scenarios as chaosScenarios, scenariosOf } from '../chaos/scenarios.ts';
+import { faults } from './catalogue.ts';
+
+test.each([
+  ['fault', faults],
+  ['chaos scenario', chaosScenarios],
+  ['recording', recordings],
+])('each %s has a name of its own', (_, entries) => {
+  const names = entries.map(({ name }) => name);
+  expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
+});
+
+test('each fault has an expectation, so that a runner injects it', () => {
+  const unused = faults.filter(({ symptom, chaos = [], alerts }) => {
+    return symptom === undefined && chaos.length === 0 && alerts === undefined;
+  });
+  expect(unused.map(({ name }) => name)).toEqual([]);
+});
+
+test('the short chaos run names scenarios that are verified in the layout nodes', () => {
+  const verified = scenariosOf('nodes').filter(({ verifiedIn }) => verifiedIn?.includes('nodes'));
+  expect(verified.map(({ name }) => name)).toEqual(expect.arrayContaining([...SHORT_RUN]));
+});

@@ -1,0 +1,28 @@
+/** Every fault that tests inject into a real cluster. To add one, write an entry in the file of its topic: see `fault.ts`. */
+import { backups } from './catalogue/backups.ts';
+import { clocks } from './catalogue/clocks.ts';
+import { data } from './catalogue/data.ts';
+import { hangs } from './catalogue/hangs.ts';
+import { kills } from './catalogue/kills.ts';
+import { members } from './catalogue/members.ts';
+import { mixtures } from './catalogue/mixtures.ts';
+import { network } from './catalogue/network.ts';
+import { peers } from './catalogue/peers.ts';
+import { resources } from './catalogue/resources.ts';
+import { secrets } from './catalogue/secrets.ts';
+import type { Fault } from './fault.ts';
+
+/** In the order of docs/operate/faults.md. */
+export const faults: readonly Fault[] = [
+  ...kills,
+  ...hangs,
+  ...members,
+  ...data,
+  ...secrets,
+  ...resources,
+  ...clocks,
+  ...network,
+  ...backups,
+  ...peers,
+  ...mixtures,
+];

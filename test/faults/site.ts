@@ -1,0 +1,95 @@
+/** A cluster that faults are injected into, with all that they need around it, in a temporary directory. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { preloaded, type PreloadedModule } from './preloaded/preloaded.ts';
+
+/** Prepares something before the cluster starts. An injector gets the result from `Site.provided`. */
+export type Need<Provided = unknown> = (preparation: Preparation) => Provided | Promise<Provided>;
+
+export interface Preparation {
+  /** An empty directory for the needs. Preloaded modules read their settings there. */
+  readonly folder: string;
+  readonly dataDir: string;
+  readonly addFlags: (flags: readonly string[]) => void;
+  readonly setVariables: (variables: Readonly<Record<string, string>>) => void;
+  readonly preload: (module: PreloadedModule) => void;
+  /** Registers a step to run after the cluster has stopped. The last one runs first. */
+  readonly onStop: (step: () => unknown) => void;
+}
+
+export interface Setup {
+  /** Flags of `npm run cluster`. */
+  readonly flags: readonly string[];
+  readonly needs?: readonly Need[] | undefined;
+}
+
+export class Site {
+  readonly #setup: Setup;
+  readonly #provided = new Map<Need, unknown>();
+  readonly #stopSteps: (() => unknown)[] = [];
+  readonly folder: string;
+  #cluster: ClusterProcess | undefined;
+
+  private constructor(setup: Setup) {
+    const directory = temporaryDirectory();
+    this.#setup = setup;
+    this.#stopSteps.push(directory.remove);
+    this.folder = directory.path;
+  }
+
+  /** Resolves when the cluster is spawned, which is before it serves. */
+  static async launch(setup: Setup): Promise<Site> {
+    const site = new Site(setup);
+    try {
+      await site.#launch();
+      return site;
+    } catch (error) {
+      await site.stop();
+      throw error;
+    }
+  }
+
+  get cluster(): ClusterProcess {
+    if (this.#cluster === undefined) throw new Error('the site has stopped');
+    return this.#cluster;
+  }
+
+  /** Whether the supervisor starts a process again that has ended. */
+  get restartsProcesses(): boolean {
+    return !this.#setup.flags.includes('--no-restart');
+  }
+
+  provided<Provided>(need: Need<Provided>): Provided {
+    if (!this.#provided.has(need)) throw new Error(`add ${need.name} to the needs of the fault`);
+    return this.#provided.get(need) as Provided;
+  }
+
+  /** Ends the cluster and what was started for it, and removes their data. */
+  async stop(): Promise<void> {
+    await this.#cluster?.stop();
+    this.#cluster = undefined;
+    for (const step of this.#stopSteps.splice(0).toReversed()) await step();
+  }
+
+  async #launch(): Promise<void> {
+    const { folder } = this;
+    const dataDir = join(folder, 'data');
+    mkdirSync(dataDir);
+    const args = [...this.#setup.flags];
+    const env: Record<string, string> = {};
+    const modules: PreloadedModule[] = [];
+    const preparation: Preparation = {
+      folder,
+      dataDir,
+      addFlags: (flags) => args.push(...flags),
+      setVariables: (variables) => Object.assign(env, variables),
+      preload: (module) => modules.push(module),
+      onStop: (step) => this.#stopSteps.push(step),
+    };
+    for (const need of this.#setup.needs ?? []) this.#provided.set(need, await need(preparation));
+    if (modules.length > 0) Object.assign(env, preloaded(folder, ...modules));
+    this.#cluster = ClusterProcess.launch({ dataDir, args, env });
+  }
+}
