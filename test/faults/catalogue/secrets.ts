@@ -8,7 +8,7 @@ import { type Fault, withFault } from '../fault.ts';
 import { ONE_NODE, THREE_NODES } from '../flags.ts';
 import { DAY_MS } from '../inject/clocks.ts';
 import { restartWithFile } from '../inject/files.ts';
-import { kill } from '../inject/processes.ts';
+import { kill, shutDown } from '../inject/processes.ts';
 import { writeSetting } from '../preloaded/settings.ts';
 import type { Need } from '../site.ts';
 import { atLeader, atVictims, compared } from '../symptoms.ts';
@@ -20,16 +20,10 @@ const token: Need = ({ folder, setVariables, preload }) => {
   preload('variables');
 };
 
-/** The master key is in Vault, but node-2 has a key file in its place. */
-const vaultAndStrayKey: Need = async ({ folder, setVariables, preload, onStop }) => {
+const masterKeyInVault: Need = async ({ folder, setVariables, preload, onStop }) => {
   const vault = await Vault.start(folder);
   onStop(() => vault.stop());
   setVariables(vault.variables);
-  writeFileSync(join(folder, 'stray-key'), randomBytes(32));
-  writeSetting(folder, 'variables-node-2', {
-    KVSTORE_ENCRYPTION_VAULT_KEY: null,
-    KVSTORE_ENCRYPTION_KEY_FILE: join(folder, 'stray-key'),
-  });
   preload('variables');
 };
 
@@ -74,10 +68,23 @@ export const secrets: readonly Fault[] = [
     alerts: { fires: ['GatewayOpen'], flags: THREE_NODES, minutes: 3 },
   },
   {
+    // One node changes to a key file, and the others lose their token for Vault.
     name: 'lost-vault',
-    needs: [vaultAndStrayKey],
-    inject: async ({ site }) => writeFileSync(join(site.folder, 'vault-token'), 'revoked'),
-    alerts: { fires: ['MasterKeyUnavailable', 'MasterKeysDiffer'], flags: THREE_NODES, minutes: 3 },
+    needs: [masterKeyInVault],
+    victims: node('node-2'),
+    async inject(target) {
+      const { folder } = target.site;
+      writeFileSync(join(folder, 'other-key'), randomBytes(32));
+      writeSetting(folder, `variables-${nodeOf(target)}`, {
+        KVSTORE_ENCRYPTION_VAULT_KEY: null,
+        KVSTORE_ENCRYPTION_KEY_FILE: join(folder, 'other-key'),
+        KVSTORE_ENCRYPTION_PREVIOUS: 'vault:kvstore',
+      });
+      await withFault(shutDown, target);
+      await target.cluster.untilReady();
+      writeFileSync(join(folder, 'vault-token'), 'revoked');
+    },
+    alerts: { fires: ['MasterKeyUnavailable', 'MasterKeysDiffer'], flags: THREE_NODES, minutes: 4 },
   },
   {
     name: 'old-certificate',
