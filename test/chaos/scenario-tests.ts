@@ -14,7 +14,6 @@ import { ELECTION } from './trial.ts';
 const GAP_MS_MAX = 15_000;
 /** Multiplies the bound of a scenario, where that gives more: a busy machine starts processes slowly. */
 const BUSY_FACTOR = 3;
-const OPERATIONS_MIN = 100;
 const SEED = 100;
 const ATTEMPTS_MAX = 3;
 
@@ -53,7 +52,6 @@ export function testScenarios(layout: Layout, isChosen: (scenario: Scenario) => 
         const { report, failure } = await runUndisturbed(trials, scenario, trial);
         hasFailed ||= failure !== undefined;
         expect(failure).toBeUndefined();
-        expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);
         expect(report.figures.writeGapMs).toBeLessThan(gapMsMax);
       }
     });

@@ -58,6 +58,8 @@ const RECOVERY_MS_MAX = 30_000;
 const SERVED_MS = 700;
 /** Load after the recovery: a member that is back may still disturb. */
 const AFTER_MS = 500;
+/** A shorter history would prove little, so a trial on a slow machine goes on until it has more. */
+const OPERATIONS_MIN = 100;
 
 export async function runTrial({
   site,
@@ -94,6 +96,8 @@ export async function runTrial({
     await untilWhole(cluster);
     recoveredAt = recorder.now();
     await sleep(AFTER_MS);
+    const hasEnough = (): boolean => recorder.history.length > OPERATIONS_MIN;
+    await eventually(`more than ${OPERATIONS_MIN} operations`, hasEnough, RECOVERY_MS_MAX);
   } catch (error) {
     violations.push(`not recovered: ${message(error)}`);
   }
