@@ -10,6 +10,8 @@ await build({
   outfile: resolve(String(process.argv[2]), 'nest-consumer.mjs'),
   bundle: true,
   keepNames: true,
+  // Node.js prints the line of an uncaught error.
+  lineLimit: 200,
   conditions: ['kvstore-source'],
   logLevel: 'warning',
   tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },

@@ -19,7 +19,14 @@ class AppModule {}
 const endpoint = process.env['KVSTORE_ENDPOINTS'] ?? 'http://127.0.0.1:8080';
 const token = process.env['KVSTORE_AUTH_TOKEN'];
 const kv = new KvClient(endpoint, token === undefined ? {} : { token });
-await kv.call('SinkAdd', { name: 'consumer', destination: 'pull', only_namespace: 'default' });
+try {
+  // The client retries until the timeout, so the store may still be starting.
+  const sink = { name: 'consumer', destination: 'pull', only_namespace: 'default' };
+  await kv.call('SinkAdd', sink, { timeout: '5m' });
+} catch (error) {
+  Logger.error(`Cannot add the sink at ${endpoint}: ${(error as Error).message}`, 'Consumer');
+  process.exit(1);
+}
 const strategy = new KvSinkServer(kv, { sink: 'consumer' });
 const app = await NestFactory.createMicroservice(AppModule, { strategy });
 await app.enableShutdownHooks().listen();
