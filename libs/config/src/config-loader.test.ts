@@ -501,3 +501,10 @@ test('a file of two documents is refused with the line of the second', async () 
   const { message } = await failure({ files: { 'kvstore.yaml': 'cluster: a\n---\nhost: b\n' } });
   expect(message).toContain('kvstore.yaml: line 2 begins a second YAML document');
 });
+
+test("the image's default host gives way to a host in the file", async () => {
+  const env = { KV_DEFAULT_HOST: '0.0.0.0' };
+  expect((await load({ env })).host).toBe('0.0.0.0');
+  const files = { 'kvstore.yaml': 'host: 127.0.0.1' };
+  expect((await load({ env, files })).host).toBe('127.0.0.1');
+});

@@ -93,6 +93,8 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
   }
+  // The entry point of the container image sets it for `start`.
+  if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
   const config = values as Config;

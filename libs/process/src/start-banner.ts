@@ -5,6 +5,7 @@ import {
   certificateOption,
   hostPort,
   httpOrigin,
+  isLoopback,
   reachableHost,
   shellWord,
   tokenOption,
@@ -43,8 +44,8 @@ export function addressesOf(
 }
 
 export function startBanner(addresses: Addresses, config: Config): string {
-  const { cluster, nodeId, dataDir, authTokenFile, tlsCertFile } = config;
-  const certFile = addresses.rest.startsWith('https:') ? tlsCertFile : undefined;
+  const { cluster, nodeId, dataDir, host } = config;
+  const isUnreachable = process.env['KV_IMAGE'] !== undefined && isLoopback(host);
   return [
     `kvstore ${version} serves: ${nodeId} of cluster ${cluster}, data in ${resolve(dataDir)}`,
     `  REST     ${addresses.rest}`,
@@ -52,7 +53,19 @@ export function startBanner(addresses: Addresses, config: Config): string {
     `  gRPC     ${addresses.grpc}`,
     ...(addresses.etcd === undefined ? [] : [`  etcd     ${addresses.etcd}`]),
     `  metrics  ${addresses.metrics}`,
-    `  try      curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(certFile && resolve(certFile))}${tokenOption(authTokenFile && resolve(authTokenFile))}${shellWord(`${addresses.nearRest}/api/v1/keys/greeting`)}`,
+    ...(isUnreachable ? containerAdvice(config) : [curlAdvice(addresses, config)]),
     '',
   ].join('\n');
+}
+
+function curlAdvice(addresses: Addresses, { authTokenFile, tlsCertFile }: Config): string {
+  const certFile = addresses.rest.startsWith('https:') ? tlsCertFile : undefined;
+  return `  try      curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(certFile && resolve(certFile))}${tokenOption(authTokenFile && resolve(authTokenFile))}${shellWord(`${addresses.nearRest}/api/v1/keys/greeting`)}`;
+}
+
+function containerAdvice({ host, httpPort }: Config): readonly string[] {
+  return [
+    `  note     published ports do not reach ${host} of a container. The command \`start\` of the image serves them:`,
+    `  try      docker run --publish 127.0.0.1:${httpPort}:${httpPort} --volume kvstore:/data kvstore start`,
+  ];
 }

@@ -1,4 +1,5 @@
 /** The metrics that every process has, and the port that serves them. */
+import { writeFile } from 'node:fs/promises';
 import type { Config } from '@kvstore/config';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -11,6 +12,7 @@ import {
   observeBuild,
   observeRuntime,
 } from '@kvstore/metrics';
+import { reachableHost } from '@kvstore/std';
 import { version } from '../version.ts';
 import { type HealthRegistry, reasonIn } from './health-registry.ts';
 import { monitorStalls } from './stall-monitor.ts';
@@ -45,5 +47,12 @@ export async function serveMetrics(
   const server = new MetricsServer(metrics, probes);
   const port = await server.listen(host, metricsPort);
   shutdown.add('metrics', () => server.close());
+  await writeProbeFile(host, port);
   return port;
+}
+
+/** Tells the health check of the container image where to ask: options may move the port. See `deploy/image`. */
+async function writeProbeFile(host: string, port: number): Promise<void> {
+  const path = process.env['KV_PROBE_FILE'];
+  if (path !== undefined) await writeFile(path, `${reachableHost(host)} ${port}\n`);
 }

@@ -1,0 +1,26 @@
+#!/bin/sh
+# The entry point of the image. It runs `kvstore COMMAND`. Paths of scripts and flags of Node.js go to Node.js.
+set -eu
+
+# A server gets a probe file, which healthcheck.sh reads. Other commands have nothing to check.
+expect_probe() {
+  export KV_PROBE_FILE=/dev/shm/kvstore-probe
+  { true >"$KV_PROBE_FILE"; } 2>/dev/null || unset KV_PROBE_FILE
+}
+
+case ${1-} in
+  start)
+    # A published port does not reach 127.0.0.1. The option `host` still takes precedence.
+    export KV_DEFAULT_HOST=0.0.0.0
+    expect_probe
+    ;;
+  node | consensus | storage | gateway | backup-service) expect_probe ;;
+  apps/standalone/* | apps/node/* | apps/consensus/* | apps/storage/* | apps/gateway/* | apps/backup/*) expect_probe ;;
+esac
+
+case ${1-} in
+  '' | --help | -h | --version) ;;
+  -* | */* | *.*) exec node "$@" ;;
+  *) if [ -f "$1" ] || [ -f "$1.js" ]; then exec node "$@"; fi ;;
+esac
+exec kvstore "$@"
