@@ -3,10 +3,14 @@
  * @swc/core. Node does it by WebAssembly, and V8 of Node 24 may end a process in which several threads have used
  * that (`Check failed: jit_page.has_value()`).
  */
-import { readFileSync } from 'node:fs';
-import { createRequire, registerHooks } from 'node:module';
+import { hash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createRequire, enableCompileCache, registerHooks } from 'node:module';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+
+const CACHE = join(import.meta.dirname, '../dist/cache/typescript');
 
 /** @type {import('@swc/core').Options} */
 const OPTIONS = {
@@ -22,16 +26,30 @@ const OPTIONS = {
 /** @param {(source: string) => boolean} isChosen The other TypeScript files are left to Node. */
 export function compileTypeScript(isChosen) {
   // Why at once: a process crashed in which only threads, one after the other, had loaded this addon.
-  const { transformSync } = createRequire(import.meta.url)('@swc/core');
+  const { transformSync, version } = createRequire(import.meta.url)('@swc/core');
+  const compiler = `${version} ${JSON.stringify(OPTIONS)}`;
+  enableCompileCache();
   registerHooks({
     load(url, context, next) {
       if (!/^file:.*\.ts(\?|$)/.test(url)) return next(url, context);
       const source = readFileSync(fileURLToPath(url), 'utf8');
       if (!isChosen(source)) return next(url, context);
-      const { code } = transformSync(source, OPTIONS);
+      const code = cached(`${compiler} ${source}`, () => transformSync(source, OPTIONS).code);
       return { format: 'module', source: code, shortCircuit: true };
     },
   });
+}
+
+/** Tests start hundreds of threads, which load the same files. */
+function cached(input, compile) {
+  const file = join(CACHE, hash('sha256', input));
+  if (existsSync(file)) return readFileSync(file, 'utf8');
+  const code = compile();
+  const partial = `${file}.${randomUUID()}`;
+  mkdirSync(CACHE, { recursive: true });
+  writeFileSync(partial, code);
+  renameSync(partial, file);
+  return code;
 }
 
 if (!isMainThread) compileTypeScript(() => true);
