@@ -28,6 +28,9 @@ export const CI_SUITES = [
   'test/e2e/{watches,sinks,large-values-failover,failover-secured}',
 ];
 
+/** Quick suites that CI leaves out, because a suite above runs the same tests in another layout. */
+export const REPEATED_IN_CI = ['test/e2e/interfaces-of-one-node'];
+
 /** These need a Docker engine, which the workflow gives them in a job of their own. */
 export const CI_COMPOSE_SUITES = ['test/compose/compose'];
 
