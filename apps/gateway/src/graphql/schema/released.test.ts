@@ -9,13 +9,11 @@ import {
 } from 'graphql';
 import { SCHEMA } from '../schema.ts';
 
-const RELEASED = join(
-  import.meta.dirname,
-  '../../../../../testdata/release-2176e1d4/schema.graphql',
-);
+const TESTDATA = join(import.meta.dirname, '../../../../../testdata');
 
-function breakingChanges(source: string): readonly string[] {
-  const [released, present] = [buildSchema(readFileSync(RELEASED, 'utf8')), buildSchema(source)];
+function breakingChanges(release: string, source: string): readonly string[] {
+  const file = join(TESTDATA, `release-${release}/schema.graphql`);
+  const [released, present] = [buildSchema(readFileSync(file, 'utf8')), buildSchema(source)];
   const defaults = findDangerousChanges(released, present).filter(
     ({ type }) => type === DangerousChangeType.ARG_DEFAULT_VALUE_CHANGE,
   );
@@ -24,12 +22,12 @@ function breakingChanges(source: string): readonly string[] {
   );
 }
 
-test('the schema has no breaking change since the release', () => {
-  expect(breakingChanges(SCHEMA)).toEqual([]);
+test.each(['2176e1d4', 'f2b7a88e'])('the schema has no breaking change since %s', (release) => {
+  expect(breakingChanges(release, SCHEMA)).toEqual([]);
 });
 
 test('a renamed field would be seen', () => {
-  expect(breakingChanges(SCHEMA.replaceAll(' key:', ' renamed:'))).toContainEqual(
+  expect(breakingChanges('f2b7a88e', SCHEMA.replaceAll(' key:', ' renamed:'))).toContainEqual(
     expect.stringContaining('.key was removed'),
   );
 });
