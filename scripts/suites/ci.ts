@@ -17,8 +17,7 @@ export const CI_SUITES = [
   // Access and encryption.
   'test/e2e/{access,encryption,open-gateway}',
   // The stored data of every release, and an upgrade from the newest one.
-  'test/releases/{stored-data,stored-definitions}',
-  'test/e2e/{released-cluster,released-data}',
+  'test/releases/{stored-*,upgrade-from-newest}',
   // The package and its pods.
   'test/e2e/{loaded-code,package}',
   'test/deploy/pods',

@@ -28,7 +28,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'libs/{audit,bus}/**',
       'test/e2e/{access,audit,cluster-secret,cluster-tls,encrypt*,key-services,open-gateway}',
     ],
-    upgrades: ['test/releases/*', 'test/e2e/{released-*,rolling-upgrade,upgrade*}'],
+    upgrades: ['test/releases/*'],
     interfaces: [
       'libs/{grpc,nest-kit}/**',
       'apps/gateway/src/**',

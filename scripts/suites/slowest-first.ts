@@ -4,7 +4,7 @@ import { matches } from './suites.ts';
 const SLOWEST = [
   'test/{sim,smoke,life,chaos,compose}/*',
   'test/e2e/{durability,interfaces-*,package,spark}',
-  'test/releases/upgrade',
+  'test/releases/upgrade-*',
   'apps/gateway/test/conformance/*',
   'libs/disk/src/conformance',
 ];

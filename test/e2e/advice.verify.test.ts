@@ -7,7 +7,7 @@ import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { manyKey, putMany } from '../support/many-keys.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
-import { MixedCluster } from '../support/released-processes.ts';
+import { MixedCluster } from '../releases/mixed-cluster.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 10_000;

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { MixedCluster } from '../support/released-processes.ts';
+import { MixedCluster } from '../releases/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { mountTmpfs } from '../support/tmpfs.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { filesBelow } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
@@ -22,10 +22,7 @@ test('the release names the newer format and changes nothing; the key then opens
   const data = join(dataDir, 'data/standalone');
   const files = () => ['consensus', 'storage'].map((part) => filesBelow(join(data, part)));
   const before = files();
-  const program = [
-    process.execPath,
-    join(releasedPackage('540eda48'), 'dist/standalone/main.js'),
-  ] as const;
+  const program = releasedNode('540eda48');
   expect(await NodeProcess.startFails({ dataDir, program })).toEqual({
     code: 1,
     output: expect.stringMatching(/has format 3.*DATA_DIR_OF_NEWER_VERSION/),

@@ -7,7 +7,7 @@ import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
 import { filesBelow, filesMatching, MemoryKeyring } from '@kvstore/testing';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { releasedPackage, unpackStore } from './fixtures.ts';
+import { releasedMain, unpackStore } from './fixtures.ts';
 import { openStore } from './open-store.ts';
 
 const directory = temporaryDirectory();
@@ -55,7 +55,7 @@ test('no file has plain text, and the content is the same', async () => {
 
 test('the release refuses it as that of a newer version, and leaves it as it is', () => {
   const files = filesBelow(storage);
-  const main = join(releasedPackage('540eda48'), 'dist/standalone/main.js');
+  const main = releasedMain('540eda48');
   const ports = { KVSTORE_HTTP_PORT: '0', KVSTORE_GRPC_PORT: '0', KVSTORE_METRICS_PORT: '0' };
   const env = { ...ports, KVSTORE_DATA_DIR: join(directory.path, 'data') };
   const options = { env, cwd: directory.path, encoding: 'utf8', timeout: 60_000 } as const;

@@ -141,10 +141,20 @@ export async function writeEveryRecord(rest: string, largeBytes = 1_500_000): Pr
   return lease;
 }
 
-/** By path. */
-export async function readKeys(rest: string, login: Login | null = ADMIN): Promise<Answers> {
+/** The revision of the first key that `writeEveryRecord` has written. */
+export async function firstRevision(rest: string): Promise<number> {
+  const { headers } = await call(rest, 'keys/counter', { method: 'HEAD' });
+  return Number(headers.get('kv-create-revision'));
+}
+
+/** Returns the answers by path. */
+export async function readKeys(
+  rest: string,
+  login: Login | null = ADMIN,
+  keys: readonly string[] = [...DURABLE_KEYS, ...REMOVED_KEYS, ...LEASED_KEYS],
+): Promise<Answers> {
   const answers: Record<string, Answer> = {};
-  for (const key of [...DURABLE_KEYS, ...REMOVED_KEYS, ...LEASED_KEYS]) {
+  for (const key of keys) {
     const path = `keys/${key}`;
     answers[path] = await answerOf(await call(rest, path, { login }), path);
   }
@@ -157,9 +167,12 @@ export async function readEveryRecord(rest: string, lease: number): Promise<Answ
   const read = async (name: string, path: string, options: Call = {}): Promise<void> => {
     answers[name] = await answerOf(await call(rest, path, options), path);
   };
+  // The names count revisions from the first key on, because a store may begin at any revision.
+  const before = (await firstRevision(rest)) - 1;
+  for (const n of [1, 3]) {
+    await read(`keys/counter?revision=${n}`, `keys/counter?revision=${before + n}`);
+  }
   const paths = [
-    'keys/counter?revision=1',
-    'keys/counter?revision=3',
     'history/counter',
     'history/deleted',
     'keys?prefix=txn/',

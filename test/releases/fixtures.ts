@@ -10,26 +10,35 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { zstdDecompressSync } from 'node:zlib';
+import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { root } from '../support/node-process.ts';
 import type { Answers } from './every-record.ts';
 
 /** The highest feature level of each release. */
-export const RELEASED_LEVELS = { '540eda48': 7, '2176e1d4': 17 } as const;
+export const RELEASED_LEVELS = {
+  '66b2b92': 1,
+  '540eda48': 7,
+  '2176e1d4': 17,
+  f2b7a88e: 24,
+} as const;
 export type Release = keyof typeof RELEASED_LEVELS;
 
+/** CI upgrades a cluster from this one. */
+export const NEWEST_RELEASE = 'f2b7a88e' satisfies Release;
+/** These have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
+export const RELEASES_WITH_DEFINITIONS = [NEWEST_RELEASE, '2176e1d4'] as const;
+
 export interface ReleasedStore {
-  readonly release: Release;
+  readonly release: Exclude<Release, '66b2b92'>;
   readonly kind: 'plain' | 'encrypted';
 }
 
-/** These also have audit files, a standby and a witness. */
-export const STORES_WITH_DEFINITIONS: readonly ReleasedStore[] = [
-  { release: '2176e1d4', kind: 'encrypted' },
-  { release: '2176e1d4', kind: 'plain' },
-];
+/** The stores of 66b2b92 have another form: see `first-release-data.ts`. */
 export const STORES: readonly ReleasedStore[] = [
-  ...STORES_WITH_DEFINITIONS,
+  ...RELEASES_WITH_DEFINITIONS.flatMap((release): ReleasedStore[] => [
+    { release, kind: 'encrypted' },
+    { release, kind: 'plain' },
+  ]),
   { release: '540eda48', kind: 'plain' },
 ];
 
@@ -49,6 +58,12 @@ export interface Recording {
     readonly answers: Answers;
     readonly regions: object;
     readonly etcd: object;
+  };
+  /** Absent if the release is below `LATER_RECORDS_LEVEL`. */
+  readonly later?: {
+    readonly keys: Answers;
+    readonly definitions: Answers;
+    readonly importedLeases: object;
   };
 }
 
@@ -86,16 +101,23 @@ export function unpackStore({ release, kind }: ReleasedStore, folder: string): v
   unpack(fixturePath(release, 'store.tar.zst', kind), folder);
 }
 
-/** The installed package: `dist/standalone/main.js` and so on below it. */
+/**
+ * The installed package: `dist/standalone/main.js` and so on below it. 66b2b92 had no package: its programs are one bundle,
+ * which finds compiled addons in the `node_modules` of this project.
+ */
 export function releasedPackage(release: Release): string {
   const installed = join(root, 'dist/release', release);
   if (existsSync(installed)) return installed;
   mkdirSync(dirname(installed), { recursive: true });
   const unpacked = mkdtempSync(`${installed}-`);
-  unpack(fixturePath(release, 'package.tar.zst'), unpacked);
-  cpSync(join(root, 'node_modules', ADDONS), join(unpacked, 'modules', ADDONS), {
-    recursive: true,
-  });
+  if (release === '66b2b92') {
+    unpack(fixturePath(release, 'processes.tar.gz'), unpacked);
+  } else {
+    unpack(fixturePath(release, 'package.tar.zst'), unpacked);
+    cpSync(join(root, 'node_modules', ADDONS), join(unpacked, 'modules', ADDONS), {
+      recursive: true,
+    });
+  }
   try {
     renameSync(unpacked, installed);
   } catch (error) {
@@ -106,7 +128,19 @@ export function releasedPackage(release: Release): string {
   return installed;
 }
 
-function unpack(archive: string, folder: string): void {
-  const input = zstdDecompressSync(readFileSync(archive));
-  execFileSync('tar', ['-xf', '-', '-C', folder], { input });
+/** The entry point of one of its programs. */
+export function releasedMain(release: Release, app = 'standalone'): string {
+  return join(releasedPackage(release), `dist/${app}/main.js`);
+}
+
+/** Its `kvstore start`, as the `program` of a `NodeProcess`. */
+export function releasedNode(release: Release): readonly [string, string] {
+  return [process.execPath, releasedMain(release)];
+}
+
+/** Unpacks a `.tar.gz` or a `.tar.zst`, and creates the folder if it is missing. */
+export function unpack(archive: string, folder: string): void {
+  const decompress = archive.endsWith('.gz') ? gunzipSync : zstdDecompressSync;
+  mkdirSync(folder, { recursive: true });
+  execFileSync('tar', ['-xf', '-', '-C', folder], { input: decompress(readFileSync(archive)) });
 }

@@ -2,15 +2,19 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Dice, forSeeds } from '@kvstore/testing';
-import { buildSchema, getNamedType, type GraphQLType, isObjectType } from 'graphql';
+import {
+  buildSchema,
+  getNamedType,
+  type GraphQLSchema,
+  type GraphQLType,
+  isObjectType,
+} from 'graphql';
 import { createClient } from 'graphql-ws';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { writeEveryDefinition } from './every-definition.ts';
-import { fixturePath, releasedPackage } from './fixtures.ts';
+import { fixturePath, releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
-const RELEASE = '2176e1d4';
-const schema = buildSchema(readFileSync(fixturePath(RELEASE, 'schema.graphql'), 'utf8'));
 const directory = directoryForEachTest();
 
 const QUERIES = [
@@ -58,7 +62,7 @@ function selectionOf(declared: GraphQLType | undefined, dice: Dice): string {
   return `{ __typename ${selected.join('\n')} }`;
 }
 
-function randomRequest(dice: Dice): object {
+function randomRequest(schema: GraphQLSchema, dice: Dice): object {
   const isQuery = dice.oneIn(2);
   const root = isQuery ? schema.getQueryType() : schema.getMutationType();
   const field = dice.pick(isQuery ? QUERIES : MUTATIONS);
@@ -92,30 +96,33 @@ async function firstChanges({ rest }: NodeProcess, query: string): Promise<reado
   return results;
 }
 
-test(`${RELEASE}: queries, mutations and subscriptions have the same answers, byte for byte`, async () => {
-  const main = join(releasedPackage(RELEASE), 'dist/standalone/main.js');
-  const released = await NodeProcess.start({
-    dataDir: mkdtempSync(join(directory.path, 'released')),
-    program: [process.execPath, main],
-  });
-  const present = await NodeProcess.start({
-    dataDir: mkdtempSync(join(directory.path, 'present')),
-  });
-  for (const { rest } of [released, present]) await writeEveryDefinition(rest);
-  let succeeded = 0;
-  await forSeeds(500, async (dice) => {
-    const request = randomRequest(dice);
-    const [expected, answer] = await Promise.all([
-      answerOf(released, request),
-      answerOf(present, request),
-    ]);
-    expect({ request, answer }).toEqual({ request, answer: expected });
-    if (answer.startsWith('200 {"data"')) succeeded++;
-  });
-  expect(succeeded).toBeGreaterThan(200);
-  await forSeeds(10, async (dice) => {
-    const query = `subscription ($flag: Boolean!) {
+test.each(RELEASES_WITH_DEFINITIONS)(
+  '%s: queries, mutations and subscriptions have the same answers, byte for byte',
+  async (release) => {
+    const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
+    const released = await NodeProcess.start({
+      dataDir: mkdtempSync(join(directory.path, 'released')),
+      program: releasedNode(release),
+    });
+    const present = await NodeProcess.start({
+      dataDir: mkdtempSync(join(directory.path, 'present')),
+    });
+    for (const { rest } of [released, present]) await writeEveryDefinition(rest);
+    let succeeded = 0;
+    await forSeeds(500, async (dice) => {
+      const request = randomRequest(schema, dice);
+      const [expected, answer] = await Promise.all([
+        answerOf(released, request),
+        answerOf(present, request),
+      ]);
+      expect({ request, answer }).toEqual({ request, answer: expected });
+      if (answer.startsWith('200 {"data"')) succeeded++;
+    });
+    expect(succeeded).toBeGreaterThan(200);
+    await forSeeds(10, async (dice) => {
+      const query = `subscription ($flag: Boolean!) {
       watch(fromRevision: 0, previous: $flag) ${selectionOf(schema.getType('Change') ?? undefined, dice)} }`;
-    expect(await firstChanges(present, query)).toEqual(await firstChanges(released, query));
-  });
-});
+      expect(await firstChanges(present, query)).toEqual(await firstChanges(released, query));
+    });
+  },
+);

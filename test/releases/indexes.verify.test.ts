@@ -1,16 +1,14 @@
-/** The last release knows no options of indexed fields, and never takes such a field for a plain one. */
-import { join } from 'node:path';
+/** 0.2.0 knows no options of indexed fields, and never takes such a field for a plain one. */
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { kvstore } from '../support/encrypted-data.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedMain, releasedNode } from './fixtures.ts';
 
 const MAIL = { prefix: 'u/', fields: ['nocase:/mail'], unique: true };
 const directory = directoryForEachTest();
-const releasedMain = (): string => join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
 const clientOf = (url: string): KvClient => new KvClient(url, { timeout: '60s' });
 
 afterEach(async () => {
@@ -20,7 +18,7 @@ afterEach(async () => {
 
 test('its gateway refuses options and counts, and its index answers counts after the upgrade', async () => {
   const dataDir = directory.path;
-  const old = await NodeProcess.start({ dataDir, program: [process.execPath, releasedMain()] });
+  const old = await NodeProcess.start({ dataDir, program: releasedNode('2176e1d4') });
   let kv = clientOf(old.rest);
   const refused = { code: 'INVALID_ARGUMENT' };
   for (const field of ['nocase:/mail', 'each:/mails']) {
@@ -44,7 +42,10 @@ test('its gateway refuses options and counts, and its index answers counts after
 }, 120_000);
 
 test('its standby asks for an upgrade and is not promoted, until the index is removed', async () => {
-  const [primary, standby] = await startRegions(directory.path, [{}, { main: releasedMain() }]);
+  const [primary, standby] = await startRegions(directory.path, [
+    {},
+    { main: releasedMain('2176e1d4') },
+  ]);
   const kv = clientOf(primary.url);
   await kv.put('u/1', { mail: 'Ann' });
   await standby.mirror('follow');

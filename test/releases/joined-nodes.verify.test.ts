@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 interface Status {
   readonly plain_traffic?: readonly string[];
@@ -16,10 +16,7 @@ const directory = directoryForEachTest();
 function start(name: string, isReleased: boolean, ...args: string[]): Promise<NodeProcess> {
   const dataDir = join(directory.path, name);
   mkdirSync(dataDir, { recursive: true });
-  const program = [
-    process.execPath,
-    join(releasedPackage('540eda48'), 'dist/standalone/main.js'),
-  ] as const;
+  const program = releasedNode('540eda48');
   return NodeProcess.start({ dataDir, args, ...(isReleased && { program }) });
 }
 

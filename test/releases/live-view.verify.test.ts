@@ -7,7 +7,7 @@ import { createClient as createSseClient } from 'graphql-sse';
 import { createClient } from 'graphql-ws';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 const query = `subscription ($from: BigInt) {
@@ -16,10 +16,9 @@ const query = `subscription ($from: BigInt) {
 
 test('a live view waits for an upgraded gateway', async () => {
   const folder = () => mkdtempSync(join(directory.path, 'node-'));
-  const main = join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
   const released = await NodeProcess.start({
     dataDir: folder(),
-    program: [process.execPath, main],
+    program: releasedNode('2176e1d4'),
   });
   const dataDir = folder();
   const first = await NodeProcess.start({ dataDir });

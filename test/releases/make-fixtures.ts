@@ -3,12 +3,13 @@
  * CHECKOUT is at the released commit, after `npm ci && npm run bundle`. Only its code writes the fixtures.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { killLeftovers } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { ADDONS, fixturePath, type ReleasedStore } from './fixtures.ts';
+import { recordPromotedStore } from './promoted-store.ts';
 import { recordStore } from './record-store.ts';
 
 if (process.argv[2] === undefined) throw new Error('usage: CHECKOUT');
@@ -26,33 +27,42 @@ function archive(file: string, folder: string, ...words: readonly string[]): voi
   writeFileSync(file, zstdCompressSync(tar, { params }));
 }
 
-async function writeStore(kind: ReleasedStore['kind']): Promise<void> {
+/** Archives the folder that `record` fills, and writes what it returns as JSON. */
+async function write(
+  archiveFile: string,
+  jsonFile: string,
+  record: (folder: string) => Promise<object>,
+): Promise<void> {
   const directory = temporaryDirectory();
-  const recorded = await recordStore(checkout, directory.path, kind);
-  writeFileSync(
-    fixturePath(release, 'recording.json', kind),
-    `${JSON.stringify(recorded, undefined, 2)}\n`,
-  );
-  archive(
-    fixturePath(release, 'store.tar.zst', kind),
-    directory.path,
-    ...readdirSync(directory.path),
-  );
+  writeFileSync(jsonFile, `${JSON.stringify(await record(directory.path), undefined, 2)}\n`);
+  archive(archiveFile, directory.path, ...readdirSync(directory.path));
   directory.remove();
+}
+
+function writeStore(kind: ReleasedStore['kind']): Promise<void> {
+  return write(
+    fixturePath(release, 'store.tar.zst', kind),
+    fixturePath(release, 'recording.json', kind),
+    (folder) => recordStore(checkout, folder, kind),
+  );
+}
+
+function writePromotedStore(): Promise<void> {
+  const main = join(checkout, 'dist/package/dist/standalone/main.js');
+  return write(
+    fixturePath(release, 'promoted-store.tar.zst'),
+    fixturePath(release, 'promoted-recording.json'),
+    (dataDir) => recordPromotedStore({ dataDir, program: [process.execPath, main] }),
+  );
 }
 
 mkdirSync(fixturePath(release, ''), { recursive: true });
 try {
-  await Promise.all([writeStore('plain'), writeStore('encrypted')]);
+  await Promise.all([writeStore('plain'), writeStore('encrypted'), writePromotedStore()]);
 } finally {
   killLeftovers();
 }
-const graphql = join(checkout, 'apps/gateway/src/graphql');
-// Releases up to 0.2.0 have the schema in `schema/index.ts`.
-const schema = join(
-  graphql,
-  existsSync(join(graphql, 'schema.ts')) ? 'schema.ts' : 'schema/index.ts',
-);
+const schema = join(checkout, 'apps/gateway/src/graphql/schema.ts');
 const { SCHEMA } = (await import(schema)) as { SCHEMA: string };
 writeFileSync(fixturePath(release, 'schema.graphql'), SCHEMA);
 const excluded = [`--exclude=${ADDONS}`, '--exclude=./node_modules'];

@@ -1,6 +1,6 @@
 /**
- * Lets a release write a store, and records what it answers. The store has segments, a backup, archived log after it, and a
- * write that only its log has, because it is killed.
+ * Lets a release write a store, and records what it answers. The store has segments, a backup, archived log after it, and
+ * writes that only its log has, because it is killed.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -10,15 +10,36 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
 import { backUp, untilArchived } from './backups.ts';
-import { readEtcdRecords, writeEtcdRecords } from './etcd-records.ts';
+import {
+  advanceRevision,
+  IMPORTED_LEASES,
+  importLease,
+  readEtcdRecords,
+  readImportedLeases,
+  writeEtcdRecords,
+} from './etcd-records.ts';
 import { readEveryDefinition, writeEveryDefinition } from './every-definition.ts';
-import { ADMIN, call, readEveryRecord, senderTo, writeEveryRecord } from './every-record.ts';
+import {
+  ADMIN,
+  firstRevision,
+  readEveryRecord,
+  readKeys,
+  senderTo,
+  writeEveryRecord,
+} from './every-record.ts';
 import { type Recording, type ReleasedStore, storeSettings } from './fixtures.ts';
+import {
+  LATER_KEYS,
+  readLaterDefinitions,
+  writeLaterDefinitions,
+  writeLaterKeys,
+} from './later-records.ts';
 import {
   agreedFailover,
   type RegionOptions,
   startPair,
   startWithFailover,
+  untilAccepted,
   untilCopied,
   WITH_TOKEN,
 } from './regions.ts';
@@ -46,9 +67,12 @@ export async function recordStore(
   const env = { ...storeSettings(dataDir, kind), KVSTORE_ETCD_PORT: '0' };
 
   let node = await NodeProcess.start({ dataDir, program, env: { ...env, ...AUDIT } });
+  await advanceRevision(node.etcd);
   const lease = await writeEveryRecord(node.rest, LARGE_BYTES);
   await writeEveryDefinition(node.rest);
+  await writeLaterDefinitions(node.rest);
   await writeEtcdRecords(node.etcd);
+  await importLease(node.etcd, IMPORTED_LEASES.inSegments);
   // Some of these reads are refused, so the audit log has every kind of event.
   await readEveryRecord(node.rest, lease);
   await node.stop();
@@ -60,12 +84,19 @@ export async function recordStore(
   await compactHistory(node.rest);
   await backUp(node.rest);
   await senderTo(node.rest)('PUT', 'keys/tail', { body: 'after the backup' });
+  await writeLaterKeys(node.rest);
+  await importLease(node.etcd, IMPORTED_LEASES.inLog);
   const answers = await readEveryRecord(node.rest, lease);
   const definitions = {
     kinds: declaredKinds(checkout),
     answers: await readEveryDefinition(node.rest),
     regions,
     etcd: await readEtcdRecords(node.etcd),
+  };
+  const later = {
+    keys: await readKeys(node.rest, ADMIN, LATER_KEYS),
+    definitions: await readLaterDefinitions(node.rest),
+    importedLeases: await readImportedLeases(node.etcd),
   };
   const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
   const words = [join(programs, 'cli/main.js'), 'export', '--endpoints', node.rest, ...login];
@@ -75,7 +106,7 @@ export async function recordStore(
   );
   await untilArchived(node.metrics);
   await node.kill();
-  return { timeMs: Date.now(), lease, answers, definitions };
+  return { timeMs: Date.now(), lease, answers, definitions, later };
 }
 
 /** Leaves a key from the partner, and one in the backlog for it. */
@@ -101,27 +132,15 @@ async function pairWithStandby(options: RegionOptions): Promise<object> {
   return agreed;
 }
 
-/** A request that needs the other region is refused while that one is slow to answer. */
-async function untilAccepted({ rest }: NodeProcess, method: string, path: string): Promise<void> {
-  let text = '';
-  await eventually(
-    () => `${path} is accepted: ${text}`,
-    async () => {
-      const answer = await call(rest, path, { ...WITH_TOKEN, method, json: {} });
-      text = await answer.text();
-      return answer.ok;
-    },
-  );
-}
-
 /** The last two minutes of history are always kept. Polling all that time would fill the log. */
 async function compactHistory(rest: string): Promise<void> {
+  const revision = (await firstRevision(rest)) + 1;
   await sleep(120_000);
   await eventually(
     'history is compacted',
     async () => {
-      const answer = await senderTo(rest)('POST', 'admin/compact', { json: { revision: 2 } });
-      return (JSON.parse(answer) as { oldest: number }).oldest > 0;
+      const answer = await senderTo(rest)('POST', 'admin/compact', { json: { revision } });
+      return (JSON.parse(answer) as { oldest: number }).oldest === revision;
     },
     180_000,
   );

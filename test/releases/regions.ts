@@ -15,7 +15,8 @@ export interface RegionOptions extends NodeOptions {
   readonly primaryEnv: Readonly<Record<string, string>>;
 }
 
-function start(options: NodeOptions, folder: string, env = {}): Promise<NodeProcess> {
+/** Starts the store in this folder below `dataDir`, with the token of all regions. */
+export function startRegion(options: NodeOptions, folder: string, env = {}): Promise<NodeProcess> {
   const dataDir = join(options.dataDir, folder);
   mkdirSync(dataDir, { recursive: true });
   writeFileSync(join(dataDir, 'token'), TOKEN, { mode: 0o600 });
@@ -30,11 +31,11 @@ function start(options: NodeOptions, folder: string, env = {}): Promise<NodeProc
 export async function startPair(options: RegionOptions, folder: 'partner' | 'standby', env = {}) {
   const port = await freePort();
   const shared = { ...env, KVSTORE_MIRROR_TOKEN_FILE: 'token' };
-  const peer = await start(options, folder, {
+  const peer = await startRegion(options, folder, {
     ...shared,
     KVSTORE_MIRROR_PEER: `http://127.0.0.1:${port}`,
   });
-  const primary = await start(options, '', {
+  const primary = await startRegion(options, '', {
     ...shared,
     ...options.primaryEnv,
     KVSTORE_HTTP_PORT: String(port),
@@ -43,10 +44,14 @@ export async function startPair(options: RegionOptions, folder: 'partner' | 'sta
   return { primary, peer };
 }
 
+/** The witness starts last. Otherwise the standby would take over from a primary that is slow to start. */
 export async function startWithFailover(options: RegionOptions) {
-  const witness = await start(options, 'witness');
-  const env = { KVSTORE_FAILOVER_WITNESS: witness.rest, KVSTORE_FAILOVER_TOKEN_FILE: 'token' };
-  const { primary, peer } = await startPair(options, 'standby', env);
+  const port = await freePort();
+  const { primary, peer } = await startPair(options, 'standby', {
+    KVSTORE_FAILOVER_WITNESS: `http://127.0.0.1:${port}`,
+    KVSTORE_FAILOVER_TOKEN_FILE: 'token',
+  });
+  const witness = await startRegion(options, 'witness', { KVSTORE_HTTP_PORT: String(port) });
   return { primary, standby: peer, witness };
 }
 
@@ -78,4 +83,21 @@ export async function untilCopied(
 ): Promise<void> {
   const path = `keys/${key}?namespace=${namespace}&consistency=eventual`;
   await eventually(`${key} is copied`, async () => (await call(rest, path, WITH_TOKEN)).ok);
+}
+
+/** A request that needs the other region is refused while that one is slow to answer. */
+export async function untilAccepted(
+  { rest }: NodeProcess,
+  method: string,
+  path: string,
+): Promise<void> {
+  let text = '';
+  await eventually(
+    () => `${path} is accepted: ${text}`,
+    async () => {
+      const answer = await call(rest, path, { ...WITH_TOKEN, method, json: {} });
+      text = await answer.text();
+      return answer.ok;
+    },
+  );
 }

@@ -1,4 +1,4 @@
-/** Schemas of the last release in this version, and schemas of this version beside the last release. */
+/** Schemas of 0.2.0 in this version, and schemas of this version beside 0.2.0. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
@@ -7,7 +7,7 @@ import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { restore } from './backups.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedMain, releasedNode } from './fixtures.ts';
 
 const OF_BOTH = { type: 'integer' };
 const ONLY_NEW = { type: 'integer', 'x-unit': 'days' };
@@ -16,8 +16,7 @@ const VIOLATION = { code: 'SCHEMA_VIOLATION' };
 const directory = directoryForEachTest();
 afterEach(() => TcpProxy.closeAll());
 
-const releasedMain = () => join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
-const released = () => ({ program: [process.execPath, releasedMain()] }) as const;
+const released = () => ({ program: releasedNode('2176e1d4') });
 const clientOf = (url: string) => new KvClient(url, { retry: false, timeout: '60s' });
 
 async function start(name: string, options: Partial<NodeOptions> = {}) {
@@ -86,7 +85,10 @@ test('beside one of its nodes, only a schema that it can enforce is stored', asy
 });
 
 test('as a standby it waits while there is a schema that it cannot enforce', async () => {
-  const [primary, standby] = await startRegions(directory.path, [{}, { main: releasedMain() }]);
+  const [primary, standby] = await startRegions(directory.path, [
+    {},
+    { main: releasedMain('2176e1d4') },
+  ]);
   const [kv, old] = [clientOf(primary.url), clientOf(standby.url)];
   await standby.mirror('follow');
   await standby.catchUp();

@@ -1,17 +1,13 @@
 /** A gateway of 0.2.0 gets the requests of series that it does not know. */
-import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
 test('0.2.0 takes samples without a time, and refuses a descending read and a range to delete', async () => {
-  const program = [
-    process.execPath,
-    join(releasedPackage('2176e1d4'), 'dist/standalone/main.js'),
-  ] as const;
+  const program = releasedNode('2176e1d4');
   const { rest } = await NodeProcess.start({ dataDir: directory.path, program });
   const series = new KvClient(rest, { timeout: '60s' }).series('s');
   await series.append([{ value: 1 }, { value: 2 }]);

@@ -1,5 +1,4 @@
 /** Sinks that a release has begun continue after the upgrade. */
-import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import type { CloudEvent } from '../../clients/typescript/examples/sink-copy.ts';
@@ -7,7 +6,7 @@ import { jetstreamReceiver } from '../support/broker-receivers.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { type Receiver, webhookReceiver } from '../support/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 let hook: Receiver;
@@ -35,32 +34,34 @@ async function untilReceived(count: number): Promise<void> {
   }
 }
 
-test('2176e1d4: a webhook and a stream get its backlog and what follows, without a gap', async () => {
-  const destinations = [
-    { name: 'hook', ...hook.destination },
-    { name: 'stream', ...stream.destination },
-  ];
-  const options = {
-    dataDir: directory.path,
-    env: { KVSTORE_SINK_DESTINATIONS: JSON.stringify(destinations) },
-  };
-  const main = join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
-  const released = await NodeProcess.start({ ...options, program: [process.execPath, main] });
-  const before = new KvClient(released.rest, { timeout: '60s' });
-  for (const { name } of destinations) await before.call('SinkAdd', { name, destination: name });
-  await putTwenty(before);
-  await untilReceived(20);
-  await Promise.all([hook.kill(), stream.kill()]);
-  await putTwenty(before);
-  await released.kill();
+test.each(RELEASES_WITH_DEFINITIONS)(
+  '%s: a webhook and a stream get its backlog and what follows, without a gap',
+  async (release) => {
+    const destinations = [
+      { name: 'hook', ...hook.destination },
+      { name: 'stream', ...stream.destination },
+    ];
+    const options = {
+      dataDir: directory.path,
+      env: { KVSTORE_SINK_DESTINATIONS: JSON.stringify(destinations) },
+    };
+    const released = await NodeProcess.start({ ...options, program: releasedNode(release) });
+    const before = new KvClient(released.rest, { timeout: '60s' });
+    for (const { name } of destinations) await before.call('SinkAdd', { name, destination: name });
+    await putTwenty(before);
+    await untilReceived(20);
+    await Promise.all([hook.kill(), stream.kill()]);
+    await putTwenty(before);
+    await released.kill();
 
-  await Promise.all([hook.restart(), stream.restart()]);
-  const after = new KvClient((await NodeProcess.start(options)).rest, { timeout: '60s' });
-  await putTwenty(after);
-  await untilReceived(60);
-  const { changes = [] } = await after.call('Changes', { after: '0' });
-  const ids = changes.map(({ id }) => id);
-  expect([...new Set(await idsAt(hook))]).toEqual(ids);
-  // The server drops what is repeated, so both versions send the same `Nats-Msg-Id`.
-  expect(await idsAt(stream)).toEqual(ids);
-});
+    await Promise.all([hook.restart(), stream.restart()]);
+    const after = new KvClient((await NodeProcess.start(options)).rest, { timeout: '60s' });
+    await putTwenty(after);
+    await untilReceived(60);
+    const { changes = [] } = await after.call('Changes', { after: '0' });
+    const ids = changes.map(({ id }) => id);
+    expect([...new Set(await idsAt(hook))]).toEqual(ids);
+    // The server drops what is repeated, so both versions send the same `Nats-Msg-Id`.
+    expect(await idsAt(stream)).toEqual(ids);
+  },
+);

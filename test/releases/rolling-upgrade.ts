@@ -3,16 +3,27 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFINITIONS_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { ClusterProcess, type Layout } from '../support/cluster-process.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
 import { backUp, restore } from './backups.ts';
 import { readEveryDefinition, writeEveryDefinition } from './every-definition.ts';
-import { ADMIN, call, readEveryRecord, writeEveryRecord } from './every-record.ts';
-import { RELEASED_LEVELS, releasedPackage } from './fixtures.ts';
-
-const directory = directoryForEachTest();
+import {
+  ADMIN,
+  call,
+  type Answers,
+  readEveryRecord,
+  readKeys,
+  writeEveryRecord,
+} from './every-record.ts';
+import { type Release, RELEASED_LEVELS, releasedMain } from './fixtures.ts';
+import {
+  LATER_KEYS,
+  LATER_RECORDS_LEVEL,
+  readLaterDefinitions,
+  writeLaterDefinitions,
+  writeLaterKeys,
+} from './later-records.ts';
 
 /**
  * A session that no gateway claims holds the feature level back until it expires after 60 s. An upgrade leaves such
@@ -32,33 +43,47 @@ async function untilFeatureLevel(rest: string, level: number): Promise<void> {
   );
 }
 
-const UPGRADES = [
-  ['540eda48', 'services'],
-  ['540eda48', 'nodes'],
-  ['2176e1d4', 'services'],
-  ['2176e1d4', 'nodes'],
-] as const;
+/** Writes all that a release of this level can store. Returns a function that reads it back. */
+async function fill(rest: string, level: number): Promise<(gateway: string) => Promise<Answers[]>> {
+  const lease = await writeEveryRecord(rest);
+  const readers = [(gateway: string) => readEveryRecord(gateway, lease)];
+  if (level >= DEFINITIONS_LEVEL) {
+    await writeEveryDefinition(rest);
+    readers.push(readEveryDefinition);
+  }
+  if (level >= LATER_RECORDS_LEVEL) {
+    await writeLaterDefinitions(rest);
+    await writeLaterKeys(rest);
+    readers.push(readLaterDefinitions, (gateway) => readKeys(gateway, ADMIN, LATER_KEYS));
+  }
+  return (gateway) => Promise.all(readers.map((read) => read(gateway)));
+}
 
-test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (release, layout) => {
+/** Nothing is lost, and the backups continue. `directory` is empty. */
+export async function expectRollingUpgrade(
+  directory: string,
+  release: Release,
+  layout: Layout,
+): Promise<void> {
   const level = RELEASED_LEVELS[release];
-  const hasDefinitions = level >= DEFINITIONS_LEVEL;
   const folder = (name: string): string => {
-    mkdirSync(join(directory.path, name));
-    return join(directory.path, name);
+    mkdirSync(join(directory, name));
+    return join(directory, name);
   };
   const env = { KVSTORE_BACKUP_FOLDER: folder('backups') };
   const options = { dataDir: folder('cluster'), env, args: ['--layout', layout] };
   const cluster = await ClusterProcess.start({
     ...options,
-    main: join(releasedPackage(release), 'dist/supervisor/main.js'),
+    main: releasedMain(release, 'supervisor'),
   });
   const [rest = ''] = cluster.http;
   await untilFeatureLevel(rest, level);
-  const lease = await writeEveryRecord(rest);
-  if (hasDefinitions) await writeEveryDefinition(rest);
+  const readAll = await fill(rest, level);
   await backUp(rest);
-  const definitions = hasDefinitions ? await readEveryDefinition(rest) : undefined;
-  const answers = await readEveryRecord(rest, lease);
+  const answers = await readAll(rest);
+  const pidsOfOurPrograms = () =>
+    cluster.file.processes.flatMap(({ app, pid }) => (app === 'nats' ? [] : pid));
+  const released = pidsOfOurPrograms();
 
   const writers = new NumberedWriters(cluster, 4, { user: ADMIN });
   expect(await cluster.commandAs(ADMIN, 'upgrade')).toEqual({
@@ -66,13 +91,11 @@ test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (rel
     output: expect.stringContaining('every process is of this version\n'),
   });
   await untilFeatureLevel(rest, FEATURE_LEVEL);
-  await writers.stop();
+  expect((await writers.stop()).writes).toBeGreaterThan(0);
+  expect(pidsOfOurPrograms().filter((pid) => released.includes(pid))).toEqual([]);
   cluster.expectAllRun();
   cluster.expectNothingForbidden();
-  for (const gateway of cluster.http) {
-    expect(await readEveryRecord(gateway, lease)).toMatchObject(answers);
-    if (definitions) expect(await readEveryDefinition(gateway)).toMatchObject(definitions);
-  }
+  for (const gateway of cluster.http) expect(await readAll(gateway)).toMatchObject(answers);
 
   await backUp(rest);
   const written = await (await call(rest, 'keys/writer-0')).text();
@@ -88,4 +111,4 @@ test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (rel
   expect(await restore(fresh.rest)).toMatchObject({ phase: 'done' });
   expect(await (await call(fresh.rest, 'keys/writer-0')).text()).toBe(written);
   expect((await call(fresh.rest, 'keys/large', { login: null })).status).toBe(401);
-});
+}

@@ -1,22 +1,13 @@
-/**
- * The processes of the release, commit 66b2b92, as it built them: `testdata/release-66b2b92/processes.tar.gz`. Old and
- * new ones form one cluster while it is upgraded, and until it is taken back.
- *
- * The three services and the single node share most of their modules, so that one file, `dist/all/serve.js`, holds all
- * of them; packages with compiled addons come from this project's `node_modules`. `supervisor.tar.gz` beside it has the
- * `npm run cluster` of the release, also as one file.
- */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+/** A cluster of services in which each process is either of the first release, 66b2b92, or of this build. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
-import { ClusterProcess } from './cluster-process.ts';
-import { root } from './node-process.ts';
-import { type StoredState, storedState } from './stored-state.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { type StoredState, storedState } from '../support/stored-state.ts';
+import { releasedPackage } from './fixtures.ts';
 
-/** Below `dist`: whoever looks for a package from here finds the project's. */
-const BUILD = join(root, 'dist/release/66b2b92');
 const MAIN = join(import.meta.dirname, 'mixed-cluster-main.ts');
 
 export interface UpgradeStatus {
@@ -25,28 +16,6 @@ export interface UpgradeStatus {
 }
 
 type Build = 'released' | 'current';
-
-/** Where its processes are: `dist/consensus/main.js` and so on below it. */
-export function releasedBuild(): string {
-  if (existsSync(BUILD)) return BUILD;
-  mkdirSync(dirname(BUILD), { recursive: true });
-  const unpacked = mkdtempSync(`${BUILD}-`);
-  const archive = join(root, 'testdata/release-66b2b92/processes.tar.gz');
-  execFileSync('tar', ['-xzf', archive, '-C', unpacked]);
-  try {
-    renameSync(unpacked, BUILD);
-  } catch (error) {
-    // Another test file was quicker.
-    if (!existsSync(BUILD)) throw error;
-    rmSync(unpacked, { recursive: true });
-  }
-  return BUILD;
-}
-
-/** `npm start` of the release, for `NodeProcess`. */
-export function releasedNode(): readonly [string, ...string[]] {
-  return [process.execPath, join(releasedBuild(), 'dist/standalone/main.js')];
-}
 
 interface MixedClusterOptions {
   readonly nodes?: number;
@@ -69,7 +38,7 @@ export class MixedCluster {
   ): Promise<MixedCluster> {
     const counts = ['--nodes', String(nodes), '--gateways', String(gateways)];
     mkdirSync(join(dataDir, 'builds'), { recursive: true });
-    writeFileSync(join(dataDir, 'builds/default'), releasedBuild());
+    writeFileSync(join(dataDir, 'builds/default'), releasedPackage('66b2b92'));
     for (const name of current) writeFileSync(join(dataDir, 'builds', name), root);
     const args = [...counts, '--no-restart'];
     return new MixedCluster(await ClusterProcess.start({ dataDir, args, main: MAIN }));
@@ -79,7 +48,7 @@ export class MixedCluster {
   async replace(build: Build, ...names: readonly string[]): Promise<void> {
     for (const name of names) {
       if (this.cluster.member(name).state === 'running') await this.#tell('stop', name);
-      const folder = build === 'current' ? root : releasedBuild();
+      const folder = build === 'current' ? root : releasedPackage('66b2b92');
       writeFileSync(join(this.cluster.dataDir, 'builds', name), folder);
       await this.#tell('start', name);
     }

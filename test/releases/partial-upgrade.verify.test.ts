@@ -1,38 +1,35 @@
-/** Processes of the release and of this build are one cluster: upgraded one by one, and taken back. */
+/** Processes of 66b2b92 and of this build are one cluster: upgraded one by one, and taken back. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
-import { eventually, longTest } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { NumberedWriters } from '../support/numbered-writers.ts';
-import { MixedCluster } from '../support/released-processes.ts';
+import { MixedCluster } from './mixed-cluster.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-longTest()(
-  'a cluster that is upgraded in part is taken back, with all that was written',
-  async () => {
-    const mixed = await MixedCluster.start(directory.path);
-    const { cluster } = mixed;
-    const writers = new NumberedWriters(cluster);
-    const some = ['storage-1', 'consensus-1', 'gateway-1'];
-    await mixed.replace('current', ...some);
-    await cluster.untilReady();
-    await eventually('it says what is left', async () => {
-      const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
-      expect(level).toBe(1);
-      return pending.includes('gateway gateway-2') && pending.includes('storage node-3');
-    });
-    const list = await fetch(`${cluster.http[0]}/api/v1/keys`);
-    expect({ status: list.status, problem: await list.json() }).toMatchObject({
-      status: 503,
-      problem: { code: 'UNAVAILABLE', detail: expect.stringContaining('storage node-3') },
-    });
-    await mixed.replace('released', ...some);
-    await cluster.untilReady();
-    await writers.stop();
-    cluster.expectNothingForbidden();
-    expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: 1, keys: 4 });
-  },
-);
+test('a cluster that is upgraded in part is taken back, with all that was written', async () => {
+  const mixed = await MixedCluster.start(directory.path);
+  const { cluster } = mixed;
+  const writers = new NumberedWriters(cluster);
+  const some = ['storage-1', 'consensus-1', 'gateway-1'];
+  await mixed.replace('current', ...some);
+  await cluster.untilReady();
+  await eventually('it says what is left', async () => {
+    const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
+    expect(level).toBe(1);
+    return pending.includes('gateway gateway-2') && pending.includes('storage node-3');
+  });
+  const list = await fetch(`${cluster.http[0]}/api/v1/keys`);
+  expect({ status: list.status, problem: await list.json() }).toMatchObject({
+    status: 503,
+    problem: { code: 'UNAVAILABLE', detail: expect.stringContaining('storage node-3') },
+  });
+  await mixed.replace('released', ...some);
+  await cluster.untilReady();
+  await writers.stop();
+  cluster.expectNothingForbidden();
+  expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: 1, keys: 4 });
+});
 
 /** The gateway is new from the beginning: the session of an old one would live for a minute after it. */
 test('the feature level rises with the last process that is upgraded', async () => {

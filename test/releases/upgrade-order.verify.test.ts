@@ -1,12 +1,12 @@
 /**
- * The release upgraded to this build, one process at a time, in either order and with kills, while clients write. An old
+ * 66b2b92 is upgraded to this build, one process at a time, in either order and with kills, while clients write. An old
  * gateway's session lives for a minute after it: so long the feature level waits.
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
-import { MixedCluster } from '../support/released-processes.ts';
+import { MixedCluster } from './mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const SESSION_MS = 60_000;

@@ -1,4 +1,4 @@
-/** `npm run cluster -- upgrade` while clients write: of a cluster that the release has started, and of one of this version. */
+/** `npm run cluster -- upgrade` while clients write: of a cluster that 66b2b92 has started, and of one of this version. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +7,8 @@ import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { root } from '../support/node-process.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
-import { releasedBuild } from '../support/released-processes.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { fixturePath, releasedPackage, unpack } from './fixtures.ts';
 
 const directory = temporaryDirectory();
 /** Below `dist`, so that packages of the project are found from it. */
@@ -46,11 +46,10 @@ async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly strin
   return [...pidsOf(cluster)].flatMap(([name, pid]) => (before.get(name) === pid ? name : []));
 }
 
-test('from the release, under its own supervisor: nothing is lost or applied twice', async () => {
-  const archive = join(root, 'testdata/release-66b2b92/supervisor.tar.gz');
-  execFileSync('tar', ['-xzf', archive, '-C', checkout]);
+test('from 66b2b92, under its own supervisor: nothing is lost or applied twice', async () => {
+  unpack(fixturePath('66b2b92', 'supervisor.tar.gz'), checkout);
   const dist = join(checkout, 'dist');
-  symlinkSync(join(releasedBuild(), 'dist'), dist);
+  symlinkSync(join(releasedPackage('66b2b92'), 'dist'), dist);
   const main = join(checkout, 'scripts/cluster/main.js');
   const cluster = await ClusterProcess.start({ dataDir: join(directory.path, 'released'), main });
   expect(await cluster.status()).not.toHaveProperty('feature_level');

@@ -1,20 +1,14 @@
 /**
- * Data directories that the release, commit 66b2b92, has written: `testdata/release-66b2b92`. Every later version opens
+ * Data directories that the first release, 66b2b92, has written: `testdata/release-66b2b92`. Every later version opens
  * them whole.
  *
  * Both hold what `expectReleasedData` reads. One node was stopped, started again, and killed after two further writes;
  * the cluster of three was too, after one.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { root } from './node-process.ts';
-
-const FIXTURES = join(root, 'testdata/release-66b2b92');
+import { fixturePath, unpack } from './fixtures.ts';
 
 export function unpackReleasedData(name: 'one-node' | 'three-nodes', directory: string): void {
-  mkdirSync(directory, { recursive: true });
-  execFileSync('tar', ['-xzf', join(FIXTURES, `${name}.tar.gz`), '-C', directory]);
+  unpack(fixturePath('66b2b92', `${name}.tar.gz`), directory);
 }
 
 interface Expected {
@@ -73,4 +67,10 @@ export async function expectReleasedData(gateway: string): Promise<void> {
   }
   const deleted = await fetch(`${gateway}/api/v1/keys/deleted`);
   expect(deleted.status).toBe(404);
+}
+
+/** Overwrites the key `counter`, whose version is ten behind the revision. */
+export async function expectCounterWrite(gateway: string, version: number): Promise<void> {
+  const put = await fetch(`${gateway}/api/v1/keys/counter`, { method: 'PUT', body: 'next' });
+  expect(await put.json()).toMatchObject({ version, revision: version + 10 });
 }

@@ -1,0 +1,107 @@
+/** When the feature level of a single node rises, and for how long a release can open its data again. */
+import { join } from 'node:path';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+import { call, readEveryRecord, senderTo } from './every-record.ts';
+import {
+  expectCounterWrite,
+  expectReleasedData,
+  unpackReleasedData,
+} from './first-release-data.ts';
+import { clockAt, NEWEST_RELEASE, recording, releasedNode, unpackStore } from './fixtures.ts';
+
+const directory = directoryForEachTest();
+
+async function featureLevel(node: NodeProcess): Promise<unknown> {
+  const status = await fetch(`${node.rest}/api/v1/admin/status`);
+  const answer = (await status.json()) as { feature_level: number; upgrade_pending: unknown };
+  expect(answer.upgrade_pending).toEqual([]);
+  return answer.feature_level;
+}
+
+test('66b2b92 opens its data again until an operation is used that it does not know', async () => {
+  unpackReleasedData('one-node', join(directory.path, 'data'));
+  const dataDir = directory.path;
+  const released = { dataDir, program: releasedNode('66b2b92') };
+
+  let node = await NodeProcess.start({ dataDir });
+  await expectCounterWrite(node.rest, 22);
+  const removed = await fetch(node.url('greeting'), { method: 'DELETE' });
+  expect(removed.status).toBe(204);
+  expect((await fetch(`${node.rest}/api/v1/keys`)).status).toBe(200);
+  expect(await featureLevel(node)).toBe(1);
+  expect(node.output).not.toContain('feature level');
+  await node.stop();
+
+  node = await NodeProcess.start(released);
+  expect((await fetch(node.url('greeting'))).status).toBe(404);
+  const put = await fetch(node.url('greeting'), { method: 'PUT', body: 'by the release' });
+  expect(put.status).toBe(201);
+  await node.stop();
+
+  node = await NodeProcess.start({ dataDir });
+  const range = await fetch(`${node.rest}/api/v1/keys?prefix=order`, { method: 'DELETE' });
+  expect(await range.json()).toMatchObject({ deleted: 1 });
+  expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
+  expect(node.output).toContain(
+    `feature level ${FEATURE_LEVEL} now: earlier versions no longer open it`,
+  );
+  for (const end of ['kill', 'stop'] as const) {
+    await node[end]();
+    const { code, output } = await NodeProcess.startFails(released);
+    expect(code).not.toBe(0);
+    // A kill may come before the directory has its new format. Then the release finds the entry in the log.
+    const isNewFormat =
+      /has format 2, this version reads 1 .* Start it with the version that wrote it/.test(output);
+    const isNewEntry = output.includes(`needs feature level ${FEATURE_LEVEL}`);
+    expect(isNewFormat || (end === 'kill' && isNewEntry)).toBe(true);
+    node = await NodeProcess.start({ dataDir });
+    expect(await (await fetch(node.url('greeting'))).text()).toBe('by the release');
+    expect((await fetch(node.url('order'))).status).toBe(404);
+    expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
+  }
+  await node.stop();
+});
+
+test('the history that 66b2b92 has written can be read until a rule is set', async () => {
+  unpackReleasedData('one-node', join(directory.path, 'data'));
+  const node = await NodeProcess.start({ dataDir: directory.path });
+  const retention = `${node.rest}/api/v1/admin/retention`;
+  const raising = await fetch(node.url('counter', '?ttl=1h'), { method: 'PATCH' });
+  expect(raising.status).toBe(200);
+  expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
+  const kept = { age_seconds: 0, revisions: 0, oldest: 0 };
+  expect(await (await fetch(retention)).json()).toMatchObject(kept);
+  // Among others, an old revision of a key that has changed since.
+  await expectReleasedData(node.rest);
+
+  const rule = { method: 'PUT', headers: { 'content-type': 'application/json' } };
+  const body = JSON.stringify({ age_seconds: 3600, revisions: 0 });
+  expect((await fetch(retention, { ...rule, body })).status).toBe(200);
+  expect((await fetch(node.url('counter', '?revision=7'))).status).toBe(410);
+  await node.stop();
+});
+
+test('data that begins with this version has the newest level, and keeps a day of history', async () => {
+  const node = await NodeProcess.start({ dataDir: directory.path });
+  expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
+  const retention = await fetch(`${node.rest}/api/v1/admin/retention`);
+  expect(await retention.json()).toMatchObject({ age_seconds: 86_400, revisions: 1_000_000 });
+  await node.stop();
+});
+
+// The next feature level ends this: then expect the refusal, and change the upgrade guide.
+test('the newest release opens its data again after this version has written to it', async () => {
+  const store = { release: NEWEST_RELEASE, kind: 'plain' } as const;
+  const { timeMs, lease, answers } = recording(store);
+  unpackStore(store, directory.path);
+  const options = { dataDir: directory.path, env: clockAt(timeMs) };
+  const upgraded = await NodeProcess.start(options);
+  await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
+  await upgraded.stop();
+
+  const { rest } = await NodeProcess.start({ ...options, program: releasedNode(NEWEST_RELEASE) });
+  expect(await readEveryRecord(rest, lease)).toMatchObject(answers);
+  expect(await (await call(rest, 'keys/new')).text()).toBe('new');
+});

@@ -1,0 +1,221 @@
+/** What a release has stored comes back whole: its data directory with definitions and audit files, its backup and its export. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { filesMatching } from '@kvstore/testing';
+import { keyringFor } from '../../apps/recover/src/keys.ts';
+import { decodeDefinition } from '../../libs/state-machine/src/definition-table.ts';
+import { definitionBounds } from '../../libs/state-machine/src/ordered-keys.ts';
+import { SystemState } from '../../libs/state-machine/src/system-state.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+import { backUp, restore, untilArchived } from './backups.ts';
+import { ADVANCED_REVISION, readEtcdRecords, readImportedLeases } from './etcd-records.ts';
+import { readEveryDefinition, untilIndexed, withoutFields } from './every-definition.ts';
+import {
+  ADMIN,
+  type Answer,
+  type Answers,
+  call,
+  DURABLE_KEYS,
+  LEASED_KEYS,
+  readEveryRecord,
+  readKeys,
+  REMOVED_KEYS,
+  senderTo,
+} from './every-record.ts';
+import { clockAt, recording, STORES, storeSettings, unpackStore } from './fixtures.ts';
+import {
+  LATER_KEY_COUNT,
+  LATER_KEYS,
+  readLaterDefinitions,
+  untilLaterIndexed,
+} from './later-records.ts';
+import { openStore } from './open-store.ts';
+
+const CLI = join(root, 'dist/cli/main.js');
+const directory = directoryForEachTest();
+
+/** Without its revisions, which a copy has of its own. */
+function contentOf({ status, headers, body }: Answer) {
+  const kept = Object.entries(headers).filter(([name]) => /^(content-|kv-tag-)/.test(name));
+  return { status, body, headers: Object.fromEntries(kept) };
+}
+
+/** A copy gets the time to live that is left, so the time that its write takes is added. */
+const EXPIRY_TOLERANCE_MS = 120_000;
+const expiryOf = ({ headers }: Answer): number => Date.parse(headers['kv-expires-at'] ?? '') || 0;
+
+/** Two users, a block of a series, and two carts. */
+const KEYS_UNDER_DEFINITIONS = 5;
+/** A restored store has revisions and times of its own, and pauses its sinks. */
+const CHANGED_BY_RESTORE = /revision|version|_at$|^(cursor|state)$/;
+
+function verifyAudit({ rest }: NodeProcess) {
+  const words = ['audit', 'verify', 'audit/audit.log', '--audit-key-file', 'data/cluster-secret'];
+  const login = ['--endpoints', rest, '--user', ADMIN.username, '--password-file', 'password'];
+  const options = { cwd: directory.path, encoding: 'utf8' } as const;
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [CLI, ...words, ...login],
+    options,
+  );
+  return { status, output: stdout + stderr };
+}
+
+function expectAuditVerifiesUntilTruncated(node: NodeProcess): void {
+  expect(verifyAudit(node)).toMatchObject({ status: 0 });
+  const file = join(directory.path, 'audit/audit.log');
+  const records = readFileSync(file, 'utf8').split('\n');
+  writeFileSync(file, `${records.slice(0, -10).join('\n')}\n`);
+  expect(verifyAudit(node)).toEqual({ status: 1, output: expect.stringContaining('cut off') });
+}
+
+describe.each(STORES)('$release, $kind', (store) => {
+  const { timeMs, lease, answers, definitions, later } = recording(store);
+  const durableKeys = [...DURABLE_KEYS, ...(later ? LATER_KEYS : [])];
+  const restoredKeys =
+    DURABLE_KEYS.length +
+    (definitions ? KEYS_UNDER_DEFINITIONS : 0) +
+    (later ? LATER_KEY_COUNT : 0);
+
+  let oldClock: Readonly<Record<string, string>>;
+
+  beforeEach(() => {
+    unpackStore(store, directory.path);
+    oldClock = clockAt(timeMs);
+  });
+
+  /** Without a folder of its own, it starts on the data of the release. */
+  function start(folder = '', ...args: string[]): Promise<NodeProcess> {
+    const dataDir = join(directory.path, folder);
+    mkdirSync(dataDir, { recursive: true });
+    return NodeProcess.start({ dataDir, args, env: settings() });
+  }
+
+  function settings(): Readonly<Record<string, string>> {
+    return { ...oldClock, ...storeSettings(directory.path, store.kind) };
+  }
+
+  async function expectRecordedAnswers(node: NodeProcess): Promise<void> {
+    expect(await readEveryRecord(node.rest, lease)).toMatchObject(answers);
+    if (definitions === undefined) return;
+    expect(await readEveryDefinition(node.rest)).toMatchObject(definitions.answers);
+    expect(await readEtcdRecords(node.etcd)).toMatchObject(definitions.etcd);
+    if (later === undefined) return;
+    expect(await readKeys(node.rest, ADMIN, LATER_KEYS)).toMatchObject(later.keys);
+    expect(await readLaterDefinitions(node.rest)).toMatchObject(later.definitions);
+    expect(await readImportedLeases(node.etcd)).toMatchObject(later.importedLeases);
+  }
+
+  async function expectCopies(
+    rest: string,
+    login: typeof ADMIN | null,
+    keys = durableKeys,
+  ): Promise<void> {
+    const absentKeys = [...REMOVED_KEYS, ...LEASED_KEYS];
+    const found = await readKeys(rest, login, [...keys, ...absentKeys]);
+    const recorded: Answers = { ...answers, ...later?.keys };
+    for (const path of keys.map((key) => `keys/${key}`)) {
+      const [copy, released] = [found[path]!, recorded[path]!];
+      expect([path, contentOf(copy)]).toEqual([path, contentOf(released)]);
+      expect(Math.abs(expiryOf(copy) - expiryOf(released))).toBeLessThan(EXPIRY_TOLERANCE_MS);
+    }
+    for (const key of absentKeys) expect([key, found[`keys/${key}`]?.status]).toEqual([key, 404]);
+  }
+
+  if (definitions !== undefined) {
+    test('its segments have every kind of definition that the release declares', async () => {
+      const data = join(directory.path, 'data/standalone');
+      const isEncrypted = filesMatching(data, /ada@example/).length === 0;
+      expect(isEncrypted).toBe(store.kind === 'encrypted');
+      const flags = isEncrypted
+        ? ['--encryption-key-file', join(directory.path, 'master.key')]
+        : [];
+      const segments = await openStore(data, await keyringFor(flags));
+      const stored = Array.from(
+        segments.scan(definitionBounds([])),
+        ({ value }) => decodeDefinition(value).id.kind,
+      );
+      const { idBase } = SystemState.load(segments);
+      await segments.close();
+      expect(new Set(stored)).toEqual(new Set(definitions.kinds));
+      expect(idBase > ADVANCED_REVISION).toBe(later !== undefined);
+    });
+  }
+
+  test('its data directory opens whole, also after a kill, and its backups continue', async () => {
+    const args = definitions ? ['--etcd-port', '0'] : [];
+    let node = await start('', ...args);
+    await expectRecordedAnswers(node);
+    if (definitions !== undefined) expectAuditVerifiesUntilTruncated(node);
+    expect((await call(node.rest, 'keys/new', { method: 'PUT', body: 'new' })).status).toBe(201);
+    await node.kill();
+
+    node = await start('', ...args);
+    await expectRecordedAnswers(node);
+    const granted = await senderTo(node.rest)('POST', 'leases', { json: { ttl_seconds: 3_600 } });
+    expect((JSON.parse(granted) as { lease: number }).lease).toBeGreaterThan(lease);
+    await backUp(node.rest);
+    expect((await call(node.rest, `leases/${lease}`, { method: 'DELETE' })).ok).toBe(true);
+    expect((await call(node.rest, 'keys/leased')).status).toBe(404);
+    await untilArchived(node.metrics);
+    await node.stop();
+
+    const fresh = await start('fresh');
+    expect(await restore(fresh.rest)).toMatchObject({ phase: 'done' });
+    await expectCopies(fresh.rest, ADMIN);
+    expect(await (await call(fresh.rest, 'keys/new')).text()).toBe('new');
+  });
+
+  /** Both ways to restore it into a new node. */
+  const RESTORES = {
+    'through the log': async (): Promise<NodeProcess> => {
+      const node = await start('fresh');
+      expect(await restore(node.rest)).toMatchObject({ phase: 'done', keys: restoredKeys });
+      return node;
+    },
+    'from its files': (): Promise<NodeProcess> => {
+      const dataDir = join(directory.path, 'fresh/data');
+      const words = [CLI, 'restore', '--data-dir', dataDir];
+      const output = execFileSync(process.execPath, words, { env: settings(), stdio: 'pipe' });
+      expect(String(output)).toContain(`Restored ${restoredKeys} keys`);
+      return start('fresh');
+    },
+  };
+
+  test.each(Object.entries(RESTORES))(
+    'its backup restores %s, with the log after it, its users and its definitions',
+    async (_, restored) => {
+      const node = await restored();
+      await expectCopies(node.rest, ADMIN);
+      expect((await call(node.rest, 'keys/text', { login: null })).status).toBe(401);
+      for (const list of ['users', 'roles', 'limits']) {
+        const released = answers[`admin/${list}`]?.body as Record<string, unknown>;
+        const restored = await (await call(node.rest, `admin/${list}`)).json();
+        expect(restored).toMatchObject({ [list]: released[list] });
+      }
+      if (definitions === undefined) return;
+      await untilIndexed(node.rest);
+      expect(await readEveryDefinition(node.rest)).toMatchObject(
+        withoutFields(definitions.answers, CHANGED_BY_RESTORE),
+      );
+      if (later === undefined) return;
+      await untilLaterIndexed(node.rest);
+      expect(await readLaterDefinitions(node.rest)).toMatchObject(
+        withoutFields(later.definitions, CHANGED_BY_RESTORE),
+      );
+    },
+  );
+
+  // An export has the same format whether or not its store is encrypted.
+  if (store.kind === 'plain') {
+    test('its export is imported', async () => {
+      const node = await start('fresh');
+      const words = [CLI, 'import', join(directory.path, 'export.jsonl'), '--endpoints', node.rest];
+      execFileSync(process.execPath, words, { env: oldClock, stdio: 'pipe' });
+      const ofOneNamespace = durableKeys.filter((key) => !key.includes('namespace='));
+      await expectCopies(node.rest, null, ofOneNamespace);
+    });
+  }
+});

@@ -1,0 +1,72 @@
+/** The regions that a release has set up continue. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeIndexState } from '../../libs/features/src/indexes/apply/index-state.ts';
+import { Space, System } from '../../libs/state-machine/src/ordered-keys.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+import { withoutFields } from './every-definition.ts';
+import { type Answers, senderTo } from './every-record.ts';
+import {
+  clockAt,
+  fixturePath,
+  NEWEST_RELEASE,
+  recording,
+  RELEASES_WITH_DEFINITIONS,
+  storeSettings,
+  unpack,
+  unpackStore,
+} from './fixtures.ts';
+import { openStore } from './open-store.ts';
+import { PROMOTED, readPromotedStore } from './promoted-store.ts';
+import {
+  agreedFailover,
+  type RegionOptions,
+  startPair,
+  startRegion,
+  startWithFailover,
+  untilCopied,
+} from './regions.ts';
+
+const directory = directoryForEachTest();
+
+// The plain store of a release has the same records, and the other regions are plain in both.
+describe.each(RELEASES_WITH_DEFINITIONS)('%s, encrypted', (release) => {
+  const store = { release, kind: 'encrypted' } as const;
+  const { timeMs, definitions } = recording(store);
+  let options: RegionOptions;
+
+  beforeEach(() => {
+    const dataDir = directory.path;
+    unpackStore(store, dataDir);
+    options = { dataDir, env: clockAt(timeMs), primaryEnv: storeSettings(dataDir, store.kind) };
+  });
+
+  test('its standby follows again, with the same lock at the witness', async () => {
+    const { primary, standby } = await startWithFailover(options);
+    expect(await agreedFailover(primary, standby)).toMatchObject(definitions!.regions);
+    await senderTo(primary.rest)('PUT', 'keys/new', { body: 'new' });
+    await untilCopied(standby, 'new');
+  });
+
+  test('the backlog of its active-active namespace reaches the other region', async () => {
+    const { peer } = await startPair(options, 'partner');
+    await untilCopied(peer, 'unsent', 'carts');
+  });
+});
+
+test(`${NEWEST_RELEASE}: an inherited index stays unique, and a namespace from an older disk stays stopped`, async () => {
+  const dataDir = directory.path;
+  unpack(fixturePath(NEWEST_RELEASE, 'promoted-store.tar.zst'), dataDir);
+  const segments = await openStore(join(dataDir, PROMOTED, 'data/standalone'), undefined);
+  const from = Uint8Array.of(Space.system, System.indexState);
+  const to = Uint8Array.of(Space.system, System.indexState + 1);
+  const indexes = Array.from(segments.scan({ from, to }), ({ value }) => decodeIndexState(value));
+  await segments.close();
+  expect(indexes).toMatchObject([{ phase: 'ready', isInherited: true }]);
+
+  const recorded = readFileSync(fixturePath(NEWEST_RELEASE, 'promoted-recording.json'), 'utf8');
+  const { rest } = await startRegion({ dataDir }, PROMOTED);
+  const answers = await readPromotedStore(rest);
+  expect(answers).toMatchObject(withoutFields(JSON.parse(recorded) as Answers, /^detail$/));
+  expect(JSON.stringify(answers)).toContain('an older copy of its disk');
+});
