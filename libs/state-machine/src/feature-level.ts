@@ -27,7 +27,7 @@
  * 21: a promoted standby keeps the indexes that it is building unique; active-active notices an older disk.
  * 22: indexes on array elements and without case; a new index counts the keys that it leaves out.
  * 23: schemas that the gateways of earlier levels cannot enforce.
- * 24: a lease can be imported with its remaining time.
+ * 24: a lease can be imported with its remaining time. Commit f2b7a88e.
  */
 export const FEATURE_LEVEL = 24;
 
