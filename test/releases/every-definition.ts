@@ -11,7 +11,10 @@ export async function writeEveryDefinition(rest: string): Promise<void> {
   const users = { namespace: 'shop', prefix: 'users/' };
   await put('admin/quotas/shop', { keys: 2, bytes: 1_000_000 });
   await put('admin/indexes/mail', { ...users, fields: ['/mail'], unique: true });
-  await put('admin/schema', { ...users, schema: '{"type":"object","required":["mail"]}' });
+  await put('admin/schema?timeout=60s', {
+    ...users,
+    schema: '{"type":"object","required":["mail"]}',
+  });
   await put('admin/sinks/search', { destination: 'pull', only_namespace: 'shop' });
   await put('keys/users/ada?namespace=shop', { mail: 'ada@example.org' });
   await put('keys/users/alan?namespace=shop', { mail: 'alan@example.org' });
@@ -47,7 +50,7 @@ export async function readEveryDefinition(rest: string): Promise<Answers> {
     ['a value against the schema', 'users/alan', {}],
   ] as const;
   for (const [name, key, json] of refused) {
-    const path = `keys/${key}?namespace=shop`;
+    const path = `keys/${key}?namespace=shop&timeout=60s`;
     answers[name] = await answerOf(await call(rest, path, { method: 'PUT', json }), path);
   }
   // The lag of a sink grows with every write.

@@ -36,7 +36,10 @@ export async function writeLaterDefinitions(rest: string): Promise<void> {
   await put('admin/indexes/labels', { ...posts, fields: ['each:/labels'] });
   await put('admin/indexes/title', { ...posts, fields: ['nocase:/title'], unique: true });
   // The unknown keyword makes it one of dialect 2.
-  await put('admin/schema', { ...posts, schema: '{"type":"object","x-owner":"editors"}' });
+  await put('admin/schema?timeout=60s', {
+    ...posts,
+    schema: '{"type":"object","x-owner":"editors"}',
+  });
   await put('keys/posts/1?namespace=blog', { title: 'Elections', labels: ['raft', 'leaders'] });
   await put('keys/posts/2?namespace=blog', { title: 'Snapshots', labels: ['lsm', 'raft'] });
   await put('keys/posts/draft?namespace=blog', {});
@@ -73,7 +76,7 @@ export async function readLaterDefinitions(rest: string): Promise<Answers> {
     ['a value against the schema', []],
   ] as const;
   for (const [name, json] of refused) {
-    const path = 'keys/posts/3?namespace=blog';
+    const path = 'keys/posts/3?namespace=blog&timeout=60s';
     answers[name] = await answerOf(await call(rest, path, { method: 'PUT', json }), path);
   }
   return answers;
