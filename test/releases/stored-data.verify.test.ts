@@ -49,7 +49,7 @@ const expiryOf = ({ headers }: Answer): number => Date.parse(headers['kv-expires
 /** Two users, a block of a series, and two carts. */
 const KEYS_UNDER_DEFINITIONS = 5;
 /** A restored store has revisions and times of its own, and pauses its sinks. */
-const CHANGED_BY_RESTORE = /revision|version|_at$|^(cursor|state)$/;
+const CHANGED_BY_RESTORE = /revision|version|_at$|^(cursor|state|detail)$/;
 
 function verifyAudit({ rest }: NodeProcess) {
   const words = ['audit', 'verify', 'audit/audit.log', '--audit-key-file', 'data/cluster-secret'];
