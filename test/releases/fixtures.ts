@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { root } from '../support/node-process.ts';
 import type { Answers } from './every-record.ts';
+import { shortenSessions } from './short-sessions.ts';
 
 /** The highest feature level of each release. */
 export const RELEASED_LEVELS = {
@@ -118,6 +119,7 @@ export function releasedPackage(release: Release): string {
       recursive: true,
     });
   }
+  shortenSessions(unpacked);
   try {
     renameSync(unpacked, installed);
   } catch (error) {

@@ -31,7 +31,7 @@ test('a cluster that is upgraded in part is taken back, with all that was writte
   expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: 1, keys: 4 });
 });
 
-/** The gateway is new from the beginning: the session of an old one would live for a minute after it. */
+/** The gateway is new from the beginning: the session of an old one would outlive it. */
 test('the feature level rises with the last process that is upgraded', async () => {
   const current = ['gateway-1'];
   const mixed = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1, current });

@@ -26,7 +26,7 @@ import {
 } from './later-records.ts';
 
 /**
- * A session that no gateway claims holds the feature level back until it expires after 60 s. An upgrade leaves such
+ * A session that no gateway claims holds the feature level back until it expires (`short-sessions.ts`). An upgrade leaves such
  * sessions, and so does the start of 540eda48 when the answer to a registration is lost.
  */
 const LEVEL_RISES_MS = 180_000;

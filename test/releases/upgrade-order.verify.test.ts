@@ -1,6 +1,6 @@
 /**
  * 66b2b92 is upgraded to this build, one process at a time, in either order and with kills, while clients write. An old
- * gateway's session lives for a minute after it: so long the feature level waits.
+ * gateway's session outlives it, and the feature level waits until that session expires.
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
