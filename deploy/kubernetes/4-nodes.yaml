@@ -60,6 +60,11 @@ spec:
             - name: KVSTORE_LINK_ADDRESS
               value: $(KVSTORE_GATEWAY_NAME).kvstore
             - { name: KVSTORE_WAIT_FOR_INIT, value: "true" }
+            # For `kubectl exec POD -- kvstore …`.
+            - { name: KVSTORE_TOKEN_FILE, value: /run/kvstore/secrets/token }
+            - name: KVSTORE_ENDPOINTS
+              value: https://$(KVSTORE_GATEWAY_NAME).kvstore.kvstore.svc:8080
+            - { name: KVSTORE_CA_FILE, value: /run/kvstore/tls/ca.crt }
           ports:
             - { name: https, containerPort: 8080 }
             - { name: grpc, containerPort: 9090 }

@@ -104,7 +104,7 @@ export class Pods {
       NODE_OPTIONS: `--require ${join(this.#folder, 'resolver.cjs')}`,
       POD_NAMES: join(this.#folder, 'names', namespace),
       AWS_EC2_METADATA_DISABLED: 'true',
-      ...variablesOf(container, name),
+      ...variablesOf(container, name, mounts),
     };
     // The image has a link from the one folder to the other.
     const localized = (words: readonly string[]) =>
@@ -218,16 +218,24 @@ export class PodProcess {
 }
 
 function withFolders(text: string, mounts: ReadonlyMap<string, string>): string {
-  const paths = new RegExp(`(?<=[ =])(${[...mounts.keys()].join('|')})\\b`, 'g');
+  if (mounts.size === 0) return text;
+  const paths = new RegExp(`(?<=^|[ =])(${[...mounts.keys()].join('|')})\\b`, 'g');
   return text.replaceAll(paths, (path) => mounts.get(path)!);
 }
 
-function variablesOf({ env = [] }: Container, pod: string): Record<string, string> {
+function variablesOf(
+  { env = [] }: Container,
+  pod: string,
+  mounts: ReadonlyMap<string, string>,
+): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const { name, value, valueFrom } of env) {
     const text = valueFrom?.fieldRef?.fieldPath === 'metadata.name' ? pod : value;
     if (text === undefined) throw new Error(`the source of ${name} is not supported`);
-    variables[name] = text.replaceAll(/\$\((\w+)\)/g, (_, other: string) => variables[other]!);
+    variables[name] = withFolders(text, mounts).replaceAll(
+      /\$\((\w+)\)/g,
+      (_, other: string) => variables[other]!,
+    );
   }
   return variables;
 }

@@ -1,14 +1,11 @@
 /** What docs/operate/kubernetes.md does with the pods of the plain manifests, without Kubernetes. */
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { parse, stringify } from 'yaml';
 import { eventually } from '@kvstore/testing';
-import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { manifest } from './manifests.ts';
 import { type CertificateSpec, type PodProcess, Pods } from './pods.ts';
@@ -21,9 +18,6 @@ const secrets = { 'cluster-secret': randomUUID(), token: randomUUID() };
 const tls = pods.issue(manifest<{ spec: CertificateSpec }>('Certificate').spec);
 /** Of the ConfigMap: pods read it when they start. */
 let config: string;
-
-writeFileSync(join(directory.path, 'ca.crt'), tls['ca.crt']!);
-writeFileSync(join(directory.path, 'token'), secrets.token);
 
 beforeEach(() => {
   config = manifest<ConfigMap>('ConfigMap').data!['kvstore.yaml']!;
@@ -39,7 +33,8 @@ async function loseVolume(pod: string): Promise<void> {
 
 function start(name: string): void {
   const { serviceName: subdomain, template } = manifest<StatefulSet>('StatefulSet').spec!;
-  const pod = { metadata: { name }, spec: { ...template.spec!, hostname: name, subdomain } };
+  const metadata = { name, namespace: 'kvstore' };
+  const pod = { metadata, spec: { ...template.spec!, hostname: name, subdomain } };
   const volumes = {
     data: { claim: name },
     config: { files: { 'kvstore.yaml': config } },
@@ -49,14 +44,9 @@ function start(name: string): void {
   running[name] = pods.start(pod, volumes);
 }
 
-async function kvstore(pod: string, ...words: readonly string[]): Promise<string> {
-  const program = join(root, 'dist/cli/main.js');
-  const env = {
-    KVSTORE_ENDPOINTS: `https://${running[pod]!.address}:${running[pod]!.portOf('https')}`,
-    KVSTORE_CA_FILE: join(directory.path, 'ca.crt'),
-    KVSTORE_TOKEN_FILE: join(directory.path, 'token'),
-  };
-  return (await promisify(execFile)(process.execPath, [program, ...words], { env })).stdout;
+/** As `kubectl exec`. The variables of the pod name the endpoint, the token and the certificate authority. */
+function kvstore(pod: string, ...words: readonly string[]): Promise<string> {
+  return running[pod]!.kvstore(words);
 }
 
 function until(condition: () => Promise<boolean>): Promise<void> {

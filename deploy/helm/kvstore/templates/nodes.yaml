@@ -95,6 +95,17 @@ spec:
             - name: KVSTORE_INITIAL_CLUSTER
               valueFrom: { configMapKeyRef: { name: {{ $name }}-members, key: nodes } }
             {{- end }}
+            # For `kubectl exec POD -- kvstore …`.
+            - { name: KVSTORE_TOKEN_FILE, value: /run/kvstore/secrets/token }
+            {{- if .Values.tls.clients }}
+            - name: KVSTORE_ENDPOINTS
+              value: https://$(KVSTORE_GATEWAY_NAME).{{ $name }}.{{ .Release.Namespace }}.svc:8080
+            - { name: KVSTORE_CA_FILE, value: /run/kvstore/tls/ca.crt }
+            {{- end }}
+            {{- if include "kvstore.needsCertificate" . }}
+            - { name: KVSTORE_CERT_FILE, value: /run/kvstore/tls/tls.crt }
+            - { name: KVSTORE_KEY_FILE, value: /run/kvstore/tls/tls.key }
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
