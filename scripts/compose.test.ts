@@ -1,6 +1,6 @@
 /**
- * docker-compose.yml, the Dockerfile and deploy/ cannot run in a test; that they fit the code can
- * be checked. `REWRITE=1` writes the accounts in deploy/nats/nats.conf again.
+ * Checks without an engine that the Compose files and deploy/nats fit the code; test/compose runs
+ * them. `REWRITE=1` writes the accounts in deploy/nats/nats.conf again.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -22,7 +22,6 @@ import { generateSecrets } from './compose-secrets.ts';
 import { NODE_SUFFIXES } from './compose-settings.ts';
 import { NatsClient } from '../apps/supervisor/src/nats/nats-client.test-support.ts';
 import { planPorts } from '../apps/supervisor/src/cluster/port-plan.ts';
-import { isInContext } from '../test/compose/build-context.ts';
 import { servicesOf } from '../test/compose/services.ts';
 
 interface Service {
@@ -33,7 +32,6 @@ interface Service {
   readonly profiles?: readonly string[];
   readonly ports?: readonly string[];
   readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
-  readonly healthcheck?: { readonly test: readonly string[] };
 }
 
 interface Compose {
@@ -120,13 +118,6 @@ test.each(apps)('%s has an environment that its configuration accepts', async (n
   for (const url of config.natsUrl) expect(Object.keys(services)).toContain(new URL(url).hostname);
 });
 
-test.each(apps)('%s runs an app that exists and that the image has built', (name, { command }) => {
-  const [entry] = command;
-  expect(entry).toBe(`apps/${roleOf(name)}/dist/main.js`);
-  expect(existsSync(join(root, `apps/${roleOf(name)}/src/main.ts`))).toBe(true);
-  expect(/for app in (.*);/.exec(read('Dockerfile'))?.[1]?.split(' ')).toContain(roleOf(name));
-});
-
 test.each(apps)('%s has certificates in docker-compose.tls.yml', (name) => {
   const variables = servicesOf(root, 'docker-compose.tls.yml')[name]?.environment ?? {};
   expect(variables).toHaveProperty('KVSTORE_NATS_TLS_CERT_FILE');
@@ -184,17 +175,6 @@ test('what is mounted exists: a volume that is declared, or a file of the reposi
   expect([...new Set(sources.filter((source) => !source.startsWith('./')))].sort()).toEqual(
     Object.keys(volumes).sort(),
   );
-});
-
-test('whoever is waited for until it is healthy has a health check', () => {
-  const waits = Object.values(services).flatMap(({ depends_on: on }) => Object.entries(on ?? {}));
-  expect(waits.length).toBeGreaterThan(0);
-  for (const [name, { condition }] of waits) {
-    if (name === 'init') continue;
-    const isJob = name === 'secrets';
-    expect(condition).toBe(isJob ? 'service_completed_successfully' : 'service_healthy');
-    if (!isJob) expect(services[name]!.healthcheck?.test[0]).toBe('CMD');
-  }
 });
 
 test('the published ports are those of the gateways, for this machine only', async () => {
@@ -311,26 +291,6 @@ test('secrets are made once, and no two are the same', () => {
   expect(all()).toEqual(before);
 });
 
-test('what runs in the first service is in the image', () => {
-  const [script, , configuration] = services['secrets']!.command;
-  expect(read('Dockerfile')).toContain(`COPY ${script} scripts/`);
-  expect(existsSync(join(root, script!))).toBe(true);
-  expect(join(root, configuration!)).toBe(NATS_CONFIG);
-});
-
-test('the consumer starts only with its profile, is in the image, and reaches a gateway', () => {
-  const { profiles, command, environment } = services['consumer']!;
-  expect([profiles, command]).toEqual([['consumer'], ['examples/nest-consumer.mjs']]);
-  expect(read('Dockerfile')).toMatch(
-    /build-example.mjs (\S+)$.*^COPY --from=build \/app\/\1 examples$/ms,
-  );
-  const port = services['gateway-1']!.environment!['KVSTORE_HTTP_PORT'];
-  expect(environment).toEqual({
-    KVSTORE_ENDPOINTS: `http://gateway-1:${port}`,
-    KVSTORE_AUTH_TOKEN: null,
-  });
-});
-
 test('the image has the Node.js that the workspace needs', () => {
   const major = /need = \[(\d+),/.exec(read('scripts/guard.cjs'))?.[1];
   const bases = [...read('Dockerfile').matchAll(/^FROM (\S+)/gm)].map(([, base]) => base);
@@ -340,20 +300,4 @@ test('the image has the Node.js that the workspace needs', () => {
 test('the image installs its dependencies before it copies the sources', () => {
   const [before] = /AS build$.*?^RUN npm ci/ms.exec(read('Dockerfile'))!;
   expect(before.match(/^COPY .*/gm)).toEqual(['COPY --from=manifests /manifests ./']);
-});
-
-test('the build context has the sources, and no data, backups or secrets', () => {
-  const source = 'apps/console/src/backups/restore.tsx';
-  const paths = [
-    source,
-    '.env',
-    'backups/manifest.json',
-    'any-name/cluster-secret',
-    'kvstore.yaml',
-    'kvstore.token',
-    'deploy/proxy/server.key',
-    'deploy/nats/secrets/nats.conf',
-    'apps/gateway/.env',
-  ];
-  expect(paths.filter(isInContext)).toEqual([source]);
 });

@@ -5,34 +5,22 @@ import { join } from 'node:path';
 import { needs } from '@kvstore/testing';
 import { directoriesOf, findExecutable } from '../../apps/supervisor/src/processes/executables.ts';
 
-export interface Mount {
-  readonly type: 'bind' | 'volume';
-  readonly source: string;
-  readonly target: string;
-  readonly read_only?: boolean;
-}
-
 interface Port {
   readonly host_ip: string;
   readonly published: string;
   readonly target: number;
 }
 
-export interface ResolvedService {
+interface ResolvedService {
   readonly image: string;
   readonly command?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
-  readonly volumes?: readonly Mount[];
-  readonly secrets?: readonly { readonly source: string; readonly target: string }[];
   readonly ports?: readonly Port[];
-  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
-  readonly healthcheck?: { readonly test: readonly string[] };
 }
 
-export interface ComposeConfig {
+interface ComposeConfig {
   /** Only those that `up` starts. */
   readonly services: Readonly<Record<string, ResolvedService>>;
-  readonly secrets?: Readonly<Record<string, { readonly file: string }>>;
 }
 
 const root = join(import.meta.dirname, '../..');
