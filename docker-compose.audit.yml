@@ -1,5 +1,6 @@
 # Adds an audit log to docker-compose.yml. docs/operate/audit.md has the options.
-#   docker compose -f docker-compose.yml -f docker-compose.audit.yml up --build
+#   echo COMPOSE_FILE=docker-compose.yml:docker-compose.audit.yml >> .env
+#   docker compose up --detach --wait
 # Each gateway writes a file of its own, such as audit.gateway-1.log, into the volume `audit`.
 x-audited: &audited
   environment:
@@ -8,6 +9,8 @@ x-audited: &audited
   volumes: ['audit:/var/log/kvstore']
 
 services:
+  secrets:
+    environment: { OVERLAY_AUDIT: docker-compose.audit.yml }
   gateway-1: *audited
   gateway-2: *audited
   gateway-3: *audited

@@ -1,8 +1,8 @@
 # Adds encryption at rest to docker-compose.yml: see docs/operate/encryption.md.
 #   openssl rand -base64 32 > encryption.key
 #   openssl rand -base64 32 > backup.key
-#   export COMPOSE_FILE=docker-compose.yml:docker-compose.encryption.yml
-#   docker compose up --build --detach
+#   echo COMPOSE_FILE=docker-compose.yml:docker-compose.encryption.yml >> .env
+#   docker compose up --detach --wait
 # The keys stay on the host, outside the volumes. The user 1000 must be able to read them.
 
 x-service-encryption: &service
@@ -15,6 +15,8 @@ x-gateway-encryption: &gateway
   environment: *environment
 
 services:
+  secrets:
+    environment: { OVERLAY_ENCRYPTION: docker-compose.encryption.yml }
   consensus-1: *service
   consensus-2: *service
   consensus-3: *service

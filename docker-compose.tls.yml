@@ -1,6 +1,6 @@
 # Adds TLS to docker-compose.yml: for clients, and between all containers.
-#   export COMPOSE_FILE=docker-compose.yml:docker-compose.tls.yml
-#   docker compose up --build --detach
+#   echo COMPOSE_FILE=docker-compose.yml:docker-compose.tls.yml >> .env
+#   docker compose up --detach --wait
 #   docker compose cp gateway-1:/secrets/tls/ca.crt .
 #   curl --cacert ca.crt https://127.0.0.1:8080/api/v1/keys
 # The authority and its certificates are made into the volume of the secrets.
@@ -24,9 +24,14 @@ x-gateway-tls: &gateway
     KVSTORE_TLS_KEY_FILE: /secrets/tls/gateway.key
 
 services:
+  secrets:
+    environment: { OVERLAY_TLS: docker-compose.tls.yml }
+
   certificates:
-    image: kvstore
+    image: ${KVSTORE_IMAGE-kvstore}
     pull_policy: never
+    logging: { driver: json-file, options: { max-size: 10m, max-file: '3' } }
+    healthcheck: { disable: true }
     depends_on:
       secrets: { condition: service_completed_successfully }
     command:

@@ -1,5 +1,5 @@
 # A cluster of three nodes in containers, with three nats-servers and one gateway:
-#   docker compose up --build
+#   docker compose up
 #   curl -X PUT --data-binary "hello" -H "content-type: text/plain" http://127.0.0.1:8080/api/v1/keys/greeting
 # `docker compose down` keeps the data, `down --volumes` removes it. Secrets are generated once, into
 # a volume, by the first service. Ports are published to this machine only.
@@ -14,53 +14,86 @@ x-environment: &environment
   KVSTORE_NATS_URL: nats://nats-1:4222,nats://nats-2:4222,nats://nats-3:4222
   KVSTORE_HOST: 0.0.0.0
   KVSTORE_METRICS_PORT: 2112
+  # Only the containers share this network, and its ports are published on 127.0.0.1.
+  KVSTORE_ISOLATED_NETWORK: 'true'
 
-x-service: &service
-  image: kvstore
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 10m, max-file: '3' }
+
+x-image: &image
+  image: ${KVSTORE_IMAGE-kvstore}
   # The first service builds it; there is none to pull.
   pull_policy: never
+  logging: *logging
+
+# Every check costs the engine a process, so checks are frequent only until the first one passes.
+x-healthcheck: &healthcheck
+  start_period: 1m
+  start_interval: 2s
+  interval: 30s
+  timeout: 5s
+  retries: 2
+
+# Requests the path $0 from the metrics port, and looks for the pattern $1 in the answer.
+# Bash starts much faster than Node.js, and the image has no curl.
+x-probe: &probe 'exec 3<>/dev/tcp/127.0.0.1/2112 && printf "GET $$0 HTTP/1.0\r\n\r\n" >&3 && grep -q "$$1" <&3'
+
+# Two nats-servers are enough, so a broken one only delays the start.
+x-after-nats: &after-nats
+  secrets: { condition: service_completed_successfully }
+  nats-1: { condition: service_healthy, required: false }
+  nats-2: { condition: service_healthy, required: false }
+  nats-3: { condition: service_healthy, required: false }
+
+x-service: &service
+  <<: *image
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
-  depends_on:
-    secrets: { condition: service_completed_successfully }
-    nats-1: { condition: service_healthy }
-    nats-2: { condition: service_healthy }
-    nats-3: { condition: service_healthy }
+  # `up` prints the summary of `init` instead. `docker compose logs` has every line.
+  attach: false
+  depends_on: *after-nats
   healthcheck:
-    test:
-      - CMD
-      - node
-      - -e
-      - "fetch('http://127.0.0.1:2112/metrics').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
-    interval: 5s
-    timeout: 3s
-    start_period: 30s
+    <<: *healthcheck
+    test: ['CMD', 'bash', '-c', *probe, '/livez', '^HTTP/1.1 200']
+
+x-consensus: &consensus
+  <<: *service
+  command: ['apps/consensus/dist/main.js']
+  # This metric appears once the node takes part in the cluster. One that has lost its volume never does.
+  healthcheck:
+    <<: *healthcheck
+    test: ['CMD', 'bash', '-c', *probe, '/metrics', '^kvstore_raft_members']
 
 x-nats: &nats
   image: nats:2.12-alpine
+  logging: *logging
   # A new name restarts them, because one that began with an earlier nats.conf lacks its users.
   labels: { kvstore.nodes: *nodes }
   restart: unless-stopped
+  attach: false
   depends_on:
     secrets: { condition: service_completed_successfully }
   healthcheck:
+    <<: *healthcheck
     test: ['CMD', 'wget', '-q', '-O', '-', 'http://127.0.0.1:8222/healthz?js-enabled-only=true']
-    interval: 2s
-    timeout: 2s
-    start_period: 30s
 
 services:
   secrets:
+    <<: *image
     build: .
-    image: kvstore
-    pull_policy: never
+    # Every `up` builds, because this file needs the image of the same commit. Without changes, the cache answers.
+    pull_policy: build
+    healthcheck: { disable: true }
     command: ['scripts/compose-secrets.ts', '/secrets', 'deploy/nats/nats.conf']
     # It checks the settings first: all of `.env`, for misspelt names, and these also when the shell sets them.
     env_file: [{ path: .env, required: false }]
     environment:
       # One in `.env` is meant for another program.
       NODE_OPTIONS: ''
+      OPTIONAL_GATEWAYS: gateway-2,gateway-3
+      COMPOSE_FILE:
       KVSTORE_AUTH_TOKEN:
       KVSTORE_NODE_1:
       KVSTORE_NODE_2:
@@ -99,8 +132,7 @@ services:
       - nats-3:/data
 
   consensus-1:
-    <<: *service
-    command: ['apps/consensus/dist/main.js']
+    <<: *consensus
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_1-node-1}
@@ -111,8 +143,7 @@ services:
       KVSTORE_WAIT_FOR_INIT: 'true'
     volumes: ['secrets:/secrets:ro', 'node-1:/data']
   consensus-2:
-    <<: *service
-    command: ['apps/consensus/dist/main.js']
+    <<: *consensus
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_2-node-2}
@@ -123,8 +154,7 @@ services:
       KVSTORE_WAIT_FOR_INIT: 'true'
     volumes: ['secrets:/secrets:ro', 'node-2:/data']
   consensus-3:
-    <<: *service
-    command: ['apps/consensus/dist/main.js']
+    <<: *consensus
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_3-node-3}
@@ -164,34 +194,34 @@ services:
     volumes: ['secrets:/secrets:ro', 'node-3:/data']
 
   # Runs `kvstore init` until the store exists, and never again while its volume is kept.
-  # It also replaces the member of a node that `.env` gives a new name.
+  # It also prints the URLs, and replaces the member of a node that `.env` gives a new name.
   init:
     <<: *service
+    attach: true
     command: ['scripts/compose-init.ts', '/data/founded', 'http://gateway-1:2112/readyz', *nodes]
     env_file: [deploy/compose/gateway.env]
     environment:
       KVSTORE_ENDPOINTS: http://gateway-1:8080
+      PUBLISHED_HTTP_PORT: ${KVSTORE_HTTP_PORT-8080}
+      PUBLISHED_GRPC_PORT: ${KVSTORE_GRPC_PORT-9090}
     volumes: ['secrets:/secrets:ro', 'init:/data']
     healthcheck:
+      <<: *healthcheck
       test: ['CMD', 'test', '-e', '/data/founded']
-      interval: 5s
-      timeout: 3s
       start_period: 3m
 
   gateway-1: &gateway
     <<: *service
     command: ['apps/gateway/dist/main.js']
+    # It waits for no node to be healthy: it serves as soon as two of them are.
     depends_on:
-      secrets: { condition: service_completed_successfully }
-      nats-1: { condition: service_healthy }
-      nats-2: { condition: service_healthy }
-      nats-3: { condition: service_healthy }
-      consensus-1: { condition: service_healthy }
-      consensus-2: { condition: service_healthy }
-      consensus-3: { condition: service_healthy }
-      storage-1: { condition: service_healthy }
-      storage-2: { condition: service_healthy }
-      storage-3: { condition: service_healthy }
+      <<: *after-nats
+      consensus-1: { condition: service_started }
+      consensus-2: { condition: service_started }
+      consensus-3: { condition: service_started }
+      storage-1: { condition: service_started }
+      storage-2: { condition: service_started }
+      storage-3: { condition: service_started }
       init: { condition: service_started }
     env_file: [deploy/compose/gateway.env]
     environment:
@@ -207,15 +237,9 @@ services:
       - '127.0.0.1:${KVSTORE_GRPC_PORT-9090}:9090'
       - '127.0.0.1:${KVSTORE_METRICS_PORT-2112}:2112'
     healthcheck:
-      test:
-        - CMD
-        - node
-        - -e
-        - "fetch('http://127.0.0.1:2112/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
-      interval: 5s
-      timeout: 3s
-      start_period: 30s
-  # Not started by `up` alone: docker compose up --detach gateway-2
+      <<: *healthcheck
+      test: ['CMD', 'bash', '-c', *probe, '/readyz', '^HTTP/1.1 200']
+  # gateway-2 and gateway-3 start with COMPOSE_PROFILES=gateways in `.env`.
   gateway-2:
     <<: *gateway
     profiles: ['gateways']
@@ -246,7 +270,7 @@ services:
       - '127.0.0.1:${KVSTORE_GATEWAY_3_GRPC_PORT-9092}:9090'
       - '127.0.0.1:${KVSTORE_GATEWAY_3_METRICS_PORT-2114}:2112'
 
-  # Not started by `up` alone: docker compose up --detach backup-1
+  # Starts with COMPOSE_PROFILES=backups in `.env`.
   # A volume on the same disk does not outlive it: mount a folder of another machine at /backups.
   backup-1:
     <<: *service
@@ -260,15 +284,15 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/backup-backup-1
     volumes: ['secrets:/secrets:ro', 'backup-1:/data', 'backups:/backups']
 
-  # A NestJS microservice that prints every change: docker compose --profile consumer up
+  # A NestJS microservice that prints every change. It starts with COMPOSE_PROFILES=consumer in `.env`.
   # Its source is clients/typescript/examples/nest-consumer.ts.
   consumer:
-    image: kvstore
-    pull_policy: never
+    <<: *image
     profiles: ['consumer']
     init: true
     restart: unless-stopped
     command: ['examples/nest-consumer.mjs']
+    healthcheck: { disable: true }
     depends_on:
       gateway-1: { condition: service_healthy }
     environment:

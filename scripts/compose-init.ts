@@ -3,6 +3,8 @@
  * again. So nodes that have lost their volumes found no second store. If a node has a new name, it adds that member, and removes the
  * node's former one once the new one votes.
  *
+ * Its output is all that `docker compose up` shows of a start: the URLs, and after a minute the services that are not healthy.
+ *
  * It then stays idle, because `docker compose up --wait` fails when a container exits that no other one waits for. The gateway cannot
  * wait for it, since it carries out the command. It imports nothing of the workspace, so that the image can run it as it is.
  */
@@ -17,7 +19,9 @@ interface Member {
 }
 
 const ANSWER_MS = 2_000;
-const PAUSE_MS = 2_000;
+const PAUSE_MS = 1_000;
+/** Services start side by side, so failures are expected for this long. */
+const START_MS = 60_000;
 const IDLE_MS = 3_600_000;
 
 const [record, readiness, nodes] = process.argv.slice(2);
@@ -26,25 +30,76 @@ if (record === undefined || readiness === undefined || nodes === undefined) {
   process.exit(1);
 }
 process.on('SIGTERM', () => process.exit(0));
-if (existsSync(record)) {
-  process.stdout.write(
-    'kvstore: the store was founded before. If all nodes have lost their volumes, `docker compose exec init kvstore init` founds an empty one.\n',
-  );
-} else {
-  await untilDone(async () => (await isReady(readiness)) || (await change('init')));
+const wasFounded = existsSync(record);
+setTimeout(() => void reportUnhealthy(readiness), START_MS);
+if (!wasFounded) {
+  await untilDone(() => found(readiness));
   writeFileSync(record, `${new Date().toISOString()}\n`, { flush: true });
 }
+await untilDone(() => isReady(readiness));
 for (const node of nodes.split(',')) {
   if (node !== firstNameOf(node)) await untilDone(() => replaceWith(node));
 }
+printUrls();
 setInterval(() => undefined, IDLE_MS);
+
+/** Resolves with true when a store exists. */
+async function found(url: string): Promise<boolean> {
+  const answer = await get(url);
+  return answer !== undefined && (answer.ok || (await change('init')));
+}
 
 /** Needs no credentials, so it also finds a store whose token or certificate only an override file knows. */
 async function isReady(url: string): Promise<boolean> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
-  const answer = await fetch(url, { signal }).catch(() => undefined);
-  await answer?.body?.cancel();
-  return answer?.ok === true;
+  return (await get(url))?.ok === true;
+}
+
+/** Resolves with undefined if nothing answers. */
+async function get(url: string): Promise<{ ok: boolean; text: string } | undefined> {
+  try {
+    const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS) });
+    return { ok: answer.ok, text: await answer.text() };
+  } catch {
+    return undefined;
+  }
+}
+
+function printUrls(): void {
+  const { KVSTORE_ENDPOINTS, PUBLISHED_HTTP_PORT, PUBLISHED_GRPC_PORT } = process.env;
+  // A Compose file of an earlier version does not pass the ports.
+  if (PUBLISHED_HTTP_PORT === undefined) return;
+  const scheme = KVSTORE_ENDPOINTS?.startsWith('https:') ? 'https' : 'http';
+  const origin = `${scheme}://127.0.0.1:${PUBLISHED_HTTP_PORT}`;
+  const lines = [
+    'KVStore is ready. The logs of its services: docker compose logs',
+    `  Console  ${origin}`,
+    `  REST     ${origin}/api/v1/keys`,
+    `  GraphQL  ${origin}/graphql`,
+    `  gRPC     127.0.0.1:${PUBLISHED_GRPC_PORT}`,
+  ];
+  process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+/** Asks what the health checks of docker-compose.yml ask, because a container cannot see their results. */
+async function reportUnhealthy(gatewayReadiness: string): Promise<void> {
+  const unhealthy: string[] = [];
+  for (const number of [1, 2, 3]) {
+    const metrics = await get(`http://consensus-${number}:2112/metrics`);
+    if (!metrics?.text.includes('kvstore_raft_members')) unhealthy.push(`consensus-${number}`);
+    const isLive = await isReady(`http://storage-${number}:2112/livez`);
+    if (!isLive) unhealthy.push(`storage-${number}`);
+  }
+  const serves = await isReady(gatewayReadiness);
+  if (!serves) unhealthy.push('gateway-1');
+  if (unhealthy.length === 0) return;
+  process.stderr.write(
+    `kvstore: warning: some services are not healthy. To see why: docker compose logs ${unhealthy.join(' ')}\n`,
+  );
+  if (wasFounded && !serves) {
+    process.stderr.write(
+      'kvstore: the store was founded before. If all nodes have lost their volumes, `docker compose exec init kvstore init` founds an empty one.\n',
+    );
+  }
 }
 
 /** Takes one step. Resolves with true when none is left. */
@@ -76,11 +131,16 @@ async function kvstore(...words: readonly string[]): Promise<string> {
 
 /** It never gives up: nothing else would found the store. */
 async function untilDone(attempt: () => Promise<boolean>): Promise<void> {
+  let reported: string | undefined;
   for (;;) {
     try {
       if (await attempt()) return;
     } catch (error) {
-      process.stderr.write((error as { readonly stderr?: string }).stderr || `${String(error)}\n`);
+      const message = (error as { readonly stderr?: string }).stderr || `${String(error)}\n`;
+      if (performance.now() > START_MS && message !== reported) {
+        reported = message;
+        process.stderr.write(message);
+      }
     }
     await pause(PAUSE_MS);
   }

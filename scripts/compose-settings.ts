@@ -2,13 +2,13 @@
  * Checks the settings of `.env` before any server of docker-compose.yml starts. Compose itself ignores a misspelt name,
  * and publishes a random port for an empty one. The gateway checks the origins of CORS.
  */
-type Variables = Readonly<Record<string, string | undefined>>;
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
 const NODE_NAME = /^KVSTORE_NODE_([123])$/;
 /** deploy/nats/nats.conf has the users of these names. */
 export const NODE_SUFFIXES = ['', 'b', 'c', 'd'];
-const OTHER_NAMES = ['KVSTORE_AUTH_TOKEN', 'KVSTORE_CORS_ORIGINS'];
+const OTHER_NAMES = ['KVSTORE_AUTH_TOKEN', 'KVSTORE_CORS_ORIGINS', 'KVSTORE_IMAGE'];
 const PORT_MAX = 65_535;
 /** What a gateway accepts. A running one would keep its former token in place of any other. */
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
