@@ -38,7 +38,9 @@ describe('the Compose files', () => {
     GATEWAYS.flatMap((_, i) => PORTS.map((port) => `127.0.0.1:${port + i + offset}:${port}`));
 
   function runFirstService(services = resolve()) {
-    const { command = [], environment: env } = services['secrets']!;
+    const { command = [], environment } = services['secrets']!;
+    // Outside Docker, the names of the gateways would be sent to this machine's DNS server.
+    const env = { ...environment, OPTIONAL_GATEWAYS: undefined };
     const words = command.map((word) => (word === '/secrets' ? directory.path : word));
     const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env });
     const file = join(directory.path, 'auth-token');
@@ -102,6 +104,27 @@ describe('the Compose files', () => {
     const named = stderr.match(/(?<=KVSTORE_)\w+/g);
     expect(named).toEqual(['AUTH_TOKEN', 'GRPC_PORT', 'HTTP_PORT', 'TOKEN']);
     expect(stderr).not.toContain(TOKEN);
+  });
+
+  test.each(OVERLAYS)('after a start with %s, only COMPOSE_FILE can drop it', (overlay) => {
+    const both = `docker-compose.yml:${overlay}`;
+    expect(runFirstService(resolve({ COMPOSE_FILE: both })).status).toBe(0);
+    const stderr = expect.stringContaining(`Put COMPOSE_FILE=${both} into .env`);
+    expect(runFirstService()).toMatchObject({ status: 1, stderr });
+    expect(runFirstService(resolve({ COMPOSE_FILE: 'docker-compose.yml' })).status).toBe(0);
+    expect(runFirstService().status).toBe(0);
+  });
+
+  test('every service limits its log, and all but the nats-servers take the image of .env', () => {
+    write('.env', 'KVSTORE_IMAGE=second');
+    const services = resolve({ COMPOSE_FILE: ['docker-compose.yml', ...OVERLAYS].join(':') });
+    for (const [name, service] of Object.entries(services)) {
+      expect({ name, ...service }).toMatchObject({
+        name,
+        image: name.startsWith('nats-') ? expect.stringMatching(/^nats:/) : 'second',
+        logging: { options: { 'max-size': '10m', 'max-file': '3' } },
+      });
+    }
   });
 
   test('a node takes only a name that has users in NATS', () => {

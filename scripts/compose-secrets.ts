@@ -7,7 +7,8 @@
  *   nats/<user>      the NATS password of one process; all gateways have that of the first
  *   nats.conf        the same passwords, and the routes, as variables for deploy/nats/nats.conf
  *
- * `auth-token` is not generated: each run copies it from KVSTORE_AUTH_TOKEN, or removes it.
+ * `auth-token` is not generated: each run copies it from KVSTORE_AUTH_TOKEN, or removes it. `overlays` lists the
+ * overlay files of the last start.
  *
  * It reads the NATS users from the configuration that uses them. It imports nothing of the
  * workspace, so that the image can run it as it is.
@@ -15,6 +16,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkOpenGateways, checkOverlays, overlaysOf } from './compose-protection.ts';
 import { checkSettings, unknownSettings } from './compose-settings.ts';
 
 const SECRET_BYTES = 32;
@@ -76,7 +78,16 @@ if (process.argv[1] === import.meta.filename) {
     process.stderr.write('usage: node compose-secrets.ts DIRECTORY NATS_CONFIGURATION\n');
     process.exit(1);
   }
-  const faults = checkSettings(process.env);
+  const tokenFile = join(directory, 'auth-token');
+  const overlaysFile = join(directory, 'overlays');
+  const token = process.env['KVSTORE_AUTH_TOKEN'];
+  const isTokenNew = token !== undefined && !existsSync(tokenFile);
+  const earlierOverlays = existsSync(overlaysFile) ? readFileSync(overlaysFile, 'utf8') : '';
+  const faults = [
+    ...checkSettings(process.env),
+    ...checkOverlays(process.env, earlierOverlays.match(/.+/g) ?? []),
+    ...(isTokenNew ? await checkOpenGateways(process.env) : []),
+  ];
   for (const fault of faults) process.stderr.write(`kvstore: CONFIGURATION: ${fault}\n`);
   for (const name of unknownSettings(process.env)) {
     process.stderr.write(
@@ -85,7 +96,7 @@ if (process.argv[1] === import.meta.filename) {
   }
   if (faults.length > 0) process.exit(1);
   generateSecrets(directory, natsConfiguration);
-  const token = process.env['KVSTORE_AUTH_TOKEN'];
-  if (token === undefined) rmSync(join(directory, 'auth-token'), { force: true });
-  else replace(join(directory, 'auth-token'), token);
+  replace(overlaysFile, overlaysOf(process.env).join('\n'));
+  if (token === undefined) rmSync(tokenFile, { force: true });
+  else replace(tokenFile, token);
 }
