@@ -1,0 +1,95 @@
+/** Clusters that the released Compose files have started, upgraded to this checkout while a client writes. */
+import { createInterface } from 'node:readline';
+import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
+import { Project } from './project.ts';
+import { Writer } from './writer.ts';
+
+const engine = usePrivateEngine('default-names');
+let project: Project | undefined;
+let writer: Writer | undefined;
+
+afterEach(async () => {
+  await writer?.stop();
+  await project?.remove();
+  [project, writer] = [undefined, undefined];
+}, ENGINE_TEST_MS);
+
+async function startRelease(commit: string, ...settings: readonly string[]) {
+  project = Project.withDefaultNames(engine, commit);
+  project.set(...settings);
+  await project.compose('up', '--build', '--detach');
+  await project.untilReady();
+  writer = new Writer(engine, project);
+  await writer.untilWritten();
+  return { cluster: project, client: writer };
+}
+
+async function expectUpgraded(cluster: Project, client: Writer): Promise<void> {
+  await client.untilWritten();
+  expect(await client.lostKeys()).toEqual([]);
+  const image = await engine.docker('image', 'inspect', '--format={{.Id}}', 'kvstore');
+  const containers = Object.values(await cluster.containers());
+  const ours = containers.filter(({ Service }) => !Service.startsWith('nats-')).map(({ ID }) => ID);
+  expect(await engine.docker('inspect', '--format={{.Image}}', ...ours)).toBe(
+    image.repeat(ours.length),
+  );
+  await until('no process holds the feature level back', async () => {
+    const { body } = await cluster.request('http://127.0.0.1:8080/api/v1/admin/status');
+    return body.includes('"upgrade_pending":[]');
+  });
+}
+
+/** When the servers of the project stopped, and when they became healthy. */
+async function eventsDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
+  const format = '--format={{.Action}} {{index .Actor.Attributes "com.docker.compose.service"}}';
+  const filters = ['label=com.docker.compose.project=kvstore', 'event=die', 'event=health_status'];
+  const events = engine.spawn([
+    'docker',
+    'events',
+    format,
+    ...filters.map((each) => `--filter=${each}`),
+  ]);
+  const steps: string[] = [];
+  createInterface(events.stdout).on('line', (step) => steps.push(step));
+  try {
+    await action();
+  } finally {
+    events.kill();
+  }
+  return steps.filter((step) => !step.endsWith(' secrets'));
+}
+
+test.each(['540eda48', '2176e1d4', 'f2b7a88e'])(
+  '`git pull && docker compose up` upgrades a cluster of %s, and loses no write',
+  async (commit) => {
+    const { cluster, client } = await startRelease(
+      commit,
+      'KVSTORE_CORS_ORIGINS=http://127.0.0.1:3000',
+    );
+    cluster.pull();
+    await cluster.up();
+    await expectUpgraded(cluster, client);
+  },
+  ENGINE_TEST_MS,
+);
+
+test(
+  'a rolling upgrade from f2b7a88e stops one container at a time, and leaves nothing for `up`',
+  async () => {
+    const { cluster, client } = await startRelease('f2b7a88e');
+    await cluster.compose('up', '--detach', '--wait', 'gateway-2');
+    cluster.pull();
+    const steps = await eventsDuring(() => cluster.shell('deploy/compose/rolling-upgrade.sh'));
+    const stopped = steps.flatMap((step) => /^die (.*)/.exec(step)?.[1] ?? []);
+    expect(stopped).toHaveLength(12);
+    expect(steps).toEqual(
+      stopped.flatMap((name) => [`die ${name}`, `health_status: healthy ${name}`]),
+    );
+    await expectUpgraded(cluster, client);
+
+    const upgraded = await cluster.containerIds();
+    await cluster.up();
+    expect(await cluster.containerIds()).toEqual(upgraded);
+  },
+  ENGINE_TEST_MS,
+);
