@@ -51,7 +51,7 @@ x-service: &service
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
-  # `up` prints the summary of `init` instead. `docker compose logs` has every line.
+  # `up` prints the summary of `init` instead. `docker compose logs SERVICE` has every line.
   attach: false
   depends_on: *after-nats
   healthcheck:

@@ -71,7 +71,7 @@ function printUrls(): void {
   const scheme = KVSTORE_ENDPOINTS?.startsWith('https:') ? 'https' : 'http';
   const origin = `${scheme}://127.0.0.1:${PUBLISHED_HTTP_PORT}`;
   const lines = [
-    'KVStore is ready. The logs of its services: docker compose logs',
+    'KVStore is ready. For the log of a service: docker compose logs gateway-1',
     `  Console  ${origin}`,
     `  REST     ${origin}/api/v1/keys`,
     `  GraphQL  ${origin}/graphql`,
