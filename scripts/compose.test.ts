@@ -45,11 +45,14 @@ const ACCOUNTS = /^accounts \{$.*?^\}$/ms;
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
-  parse(text: string, options: { readonly merge: boolean }): unknown;
+  parse(
+    text: string,
+    options: { readonly merge: boolean; readonly maxAliasCount: number },
+  ): unknown;
 };
 const { services, volumes } = parse(
   read('docker-compose.yml').replaceAll(/\$\{KVSTORE_NODE_\d-(.*?)\}/g, '$1'),
-  { merge: true },
+  { merge: true, maxAliasCount: -1 },
 ) as Compose;
 const apps = Object.entries(services).filter(
   ([name]) => !/^(nats-|secrets|init|consumer)/.test(name),

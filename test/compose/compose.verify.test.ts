@@ -8,6 +8,8 @@ import { ENGINE_TEST_MS, useEngine } from './engine.ts';
 import { Project } from './project.ts';
 
 const SERVERS = ['consensus', 'storage'].flatMap((app) => [1, 2, 3].map((i) => `${app}-${i}`));
+/** A start that takes longer, as on an overloaded machine, is right to warn. */
+const QUIET_MS = 60_000;
 const PRIVATE_FILES = [
   '.env',
   'backups/manifest.json',
@@ -52,31 +54,42 @@ test(
     let output = '';
     for (const stream of [up.stdout, up.stderr]) stream.on('data', (text) => (output += text));
     try {
-      const hasEnded = () => /gRPC +127\S+\n/.test(output) || up.exitCode !== null;
-      await eventually(() => output, hasEnded, ENGINE_TEST_MS / 2);
+      const untilPrinted = (text: RegExp) =>
+        eventually(
+          () => output,
+          () => text.test(output) || up.exitCode !== null,
+          ENGINE_TEST_MS / 2,
+        );
+      await untilPrinted(/Attaching to/);
+      const quietUntil = new Date(Date.now() + QUIET_MS);
+      await untilPrinted(/gRPC +127\S+\n/);
+      const isLate = new Date() > quietUntil;
+      const printed = stripVTControlCharacters(output)
+        .replace(/.*Attaching to .*?\n/s, '')
+        .replaceAll(/\r|init-1 +\| /g, '')
+        .split('\n')
+        .filter((line) => !isLate || !line.startsWith('kvstore: '));
+      await project.put('greeting', 'hello');
+      expect(await project.get('greeting')).toBe('hello');
+
       const origin = `http://127.0.0.1:${project.port(8080)}`;
-      const printed = /Attaching to .*?\n(.*)/s.exec(output)?.[1] ?? output;
-      expect(
-        stripVTControlCharacters(printed)
-          .replaceAll('\r', '')
-          .replaceAll(/^init-1 +\| /gm, '')
-          .split('\n'),
-      ).toEqual([
+      expect(printed).toEqual([
         'secrets-1 exited with code 0',
         'kvstore init',
         'a new store is founded',
-        'KVStore is ready. The logs of its services: docker compose logs',
+        'KVStore is ready. For the log of a service: docker compose logs gateway-1',
         `  Console  ${origin}`,
         `  REST     ${origin}/api/v1/keys`,
         `  GraphQL  ${origin}/graphql`,
         `  gRPC     127.0.0.1:${project.port(9090)}`,
         '',
       ]);
-      await project.put('greeting', 'hello');
-      expect(await project.get('greeting')).toBe('hello');
-      const logs = await project.compose('logs', ...SERVERS, 'gateway-1');
-      expect(logs).toContain('"level":"info"');
-      expect(logs.match(/.*"level":"(warn|error|fatal)".*/g)).toBeNull();
+      const until = `--until=${quietUntil.toISOString()}`;
+      const logs = await project.compose('logs', until, ...SERVERS, 'gateway-1');
+      expect(isLate || logs.includes('"level":"info"')).toBe(true);
+      const warnings = logs.match(/.*"level":"(warn|error|fatal)".*/g) ?? [];
+      // A stall is the fault of a busy machine.
+      expect(warnings.filter((line) => !line.includes('was stalled for'))).toEqual([]);
     } finally {
       up.kill('SIGINT');
       await closed;

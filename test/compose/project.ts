@@ -115,7 +115,9 @@ export class Project {
   /** `docker compose up --detach --wait`. A failure has the last lines of the logs. */
   async up(): Promise<void> {
     const { code, stderr } = await this.tryCompose('up', '--detach', '--wait');
-    if (code !== 0) throw new Error(`${stderr}\n${await this.compose('logs', '--tail=10')}`);
+    if (code === 0) return;
+    const services = Object.keys(await this.containers());
+    throw new Error(`${stderr}\n${await this.compose('logs', '--tail=10', ...services)}`);
   }
 
   /** Starts `docker compose up` in the foreground. SIGINT stops the cluster, as Ctrl-C does. */

@@ -18,7 +18,10 @@ type Services = Readonly<Record<string, Service>>;
 
 export function servicesOf(root: string, file: string): Services {
   const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
-    parse(text: string, options: { readonly merge: boolean }): { readonly services: Services };
+    parse(
+      text: string,
+      options: { readonly merge: boolean; readonly maxAliasCount: number },
+    ): { readonly services: Services };
   };
-  return parse(readFileSync(join(root, file), 'utf8'), { merge: true }).services;
+  return parse(readFileSync(join(root, file), 'utf8'), { merge: true, maxAliasCount: -1 }).services;
 }

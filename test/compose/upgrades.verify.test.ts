@@ -14,9 +14,8 @@ afterEach(async () => {
   [project, writer] = [undefined, undefined];
 }, ENGINE_TEST_MS);
 
-async function startRelease(commit: string, ...settings: readonly string[]) {
+async function startRelease(commit: string) {
   project = Project.withDefaultNames(engine, commit);
-  project.set(...settings);
   await project.compose('up', '--build', '--detach');
   await project.untilReady();
   writer = new Writer(engine, project);
@@ -62,10 +61,7 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
 test.each(['540eda48', '2176e1d4', 'f2b7a88e'])(
   '`git pull && docker compose up` upgrades a cluster of %s, and loses no write',
   async (commit) => {
-    const { cluster, client } = await startRelease(
-      commit,
-      'KVSTORE_CORS_ORIGINS=http://127.0.0.1:3000',
-    );
+    const { cluster, client } = await startRelease(commit);
     cluster.pull();
     await cluster.up();
     await expectUpgraded(cluster, client);
@@ -77,6 +73,7 @@ test(
   'a rolling upgrade from f2b7a88e stops one container at a time, and leaves nothing for `up`',
   async () => {
     const { cluster, client } = await startRelease('f2b7a88e');
+    cluster.set('KVSTORE_GATEWAY_2_GRPC_PORT=19091');
     await cluster.compose('up', '--detach', '--wait', 'gateway-2');
     cluster.pull();
     const steps = await eventsDuring(() => cluster.shell('deploy/compose/rolling-upgrade.sh'));
