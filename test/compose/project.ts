@@ -151,12 +151,12 @@ export class Project {
 
   async put(key: string, value: string): Promise<void> {
     const put = ['-X', 'PUT', '-H', 'content-type: text/plain', '-d', value];
-    const { status, body } = await this.request(`${KEYS}/${key}`, ...put);
+    const { status, body } = await this.#retried(`${KEYS}/${key}`, ...put);
     if (status !== 200 && status !== 201) throw new Error(`put ${key}: ${status} ${body}`);
   }
 
   async get(key: string): Promise<string> {
-    return (await this.request(`${KEYS}/${key}`)).body;
+    return (await this.#retried(`${KEYS}/${key}`)).body;
   }
 
   untilReady(): Promise<void> {
@@ -202,6 +202,16 @@ export class Project {
     } finally {
       this.#folder.remove();
     }
+  }
+
+  /** Repeats a request that may be retried, as clients do: a busy machine causes elections. */
+  async #retried(url: string, ...curlOptions: readonly string[]): Promise<Answer> {
+    let answer: Answer = { status: 0, body: '' };
+    await until(`${url} is served`, async () => {
+      answer = await this.request(url, ...curlOptions);
+      return answer.status !== 503 && answer.status !== 504;
+    });
+    return answer;
   }
 
   #options() {
