@@ -11,11 +11,14 @@ matching() {
   printf '%s\n' "$configured" "$running" | grep -E "$1" | sort -u
 }
 
-# These two exit. They are replaced as well, or the next `up` would restart all that depends on them.
-for service in secrets $(matching '^certificates$'); do
-  docker compose up --no-deps --exit-code-from "$service" "$service"
+# The two services that exit are replaced as well, or the next `up` would restart all that depends on them.
+docker compose up --exit-code-from secrets secrets
+for service in $(matching '^certificates$'); do
+  docker compose rm --force "$service"
 done
 for service in $(matching '^nats-') $(matching '^(consensus|storage)-') $(matching '^(init$|backup-)') \
   $(matching '^gateway-') $(matching '^consumer$'); do
-  docker compose up --no-deps --detach --wait "$service"
+  # Not `up --no-deps`: Compose 2.26 then records another configuration, which the next `up` replaces.
+  docker compose rm --stop --force "$service"
+  docker compose up --no-recreate --no-build --detach --wait "$service"
 done
