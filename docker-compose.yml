@@ -292,7 +292,6 @@ services:
     init: true
     restart: unless-stopped
     command: ['examples/nest-consumer.mjs']
-    healthcheck: { disable: true }
     depends_on:
       gateway-1: { condition: service_healthy }
     environment:
