@@ -55,7 +55,15 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
   } finally {
     events.kill();
   }
-  return steps.filter((step) => !step.endsWith(' secrets'));
+  // On a busy machine, the checks of the other containers come and go meanwhile.
+  let awaited: string | undefined;
+  return steps.filter((step) => {
+    if (step.endsWith(' secrets')) return false;
+    const stopped = /^die (.*)/.exec(step)?.[1];
+    if (stopped === undefined && step !== `health_status: healthy ${awaited}`) return false;
+    awaited = stopped;
+    return true;
+  });
 }
 
 test.each(['540eda48', '2176e1d4', 'f2b7a88e'])(

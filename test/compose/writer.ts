@@ -3,7 +3,7 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { eventually } from '@kvstore/testing';
-import type { Engine } from './engine.ts';
+import { type Engine, until } from './engine.ts';
 import { KEYS, type Project } from './project.ts';
 
 const WRITE_MS = 180_000;
@@ -11,12 +11,13 @@ const WRITE_MS = 180_000;
 const PROGRAM = `
   process.stdin.on('end', () => process.exit()).resume();
   for (let number = 1; ; number++) {
+    const key = 'written/' + Math.floor(number / 500) + '/' + number;
     for (let isDone = false; !isDone; await new Promise((resolve) => setTimeout(resolve, 100))) {
       const request = { method: 'PUT', body: 'x', signal: AbortSignal.timeout(2000) };
-      const write = (keys) => fetch(keys + '/written/' + number, request).then((answer) => answer.text().then(() => answer.ok), () => false);
+      const write = (keys) => fetch(keys + '/' + key, request).then((answer) => answer.text().then(() => answer.ok), () => false);
       for (const keys of process.argv.slice(1)) isDone ||= await write(keys);
     }
-    console.log('written/' + number);
+    console.log(key);
   }`;
 
 export class Writer {
@@ -59,7 +60,15 @@ export class Writer {
   /** The acknowledged keys that the store lacks. */
   async lostKeys(): Promise<readonly string[]> {
     const acknowledged = [...this.#acknowledged];
-    const { body } = await this.#project.request(`${KEYS}?prefix=written/&limit=10000`);
-    return acknowledged.filter((key) => !body.includes(`"${key}"`));
+    const found = new Set<string>();
+    // Each prefix has fewer keys than a page of a listing.
+    for (const batch of new Set(acknowledged.map((key) => key.replace(/\d+$/, '')))) {
+      await until(`${batch} is listed`, async () => {
+        const { status, body } = await this.#project.request(`${KEYS}?prefix=${batch}&limit=1000`);
+        for (const key of body.match(/(?<=")written\/[\d/]+(?=")/g) ?? []) found.add(key);
+        return status === 200;
+      });
+    }
+    return acknowledged.filter((key) => !found.has(key));
   }
 }
