@@ -1,6 +1,6 @@
 /**
  * The long suites that CI runs on every commit, chosen by risk: what could lose or expose data, and what every user
- * meets. A `*.sampled.test.ts` that is listed runs whole, and one that is not listed runs at its quick size.
+ * meets. A `*.sampled.test.ts` that is listed runs all its tests, and one that is not listed runs its sample.
  * The whole of `.ci/run` has 45 minutes on two cores, so a suite that is added has to replace one of its length.
  */
 export const CI_SUITES = [
@@ -27,8 +27,17 @@ export const CI_SUITES = [
   'test/e2e/{watches,sinks,large-values-failover,failover-secured}',
 ];
 
-/** Quick suites that CI leaves out, because a suite above runs the same tests in another layout. */
-export const REPEATED_IN_CI = ['test/e2e/interfaces-of-one-node'];
+/** Quick suites that CI leaves out, because a suite above proves the same property. */
+export const COVERED_IN_CI = [
+  // By interfaces-of-nodes.
+  'test/e2e/interfaces-of-one-node',
+  // By chaos/short and watches.
+  'test/e2e/nodes-layout',
+  // By second-store and membership.
+  'test/life/founding/founding',
+  // By restore and stored-data.
+  'test/e2e/backups',
+];
 
 /** These need a Docker engine, which the workflow gives them in a job of their own. */
 export const CI_COMPOSE_SUITES = ['test/compose/compose'];

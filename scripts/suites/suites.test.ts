@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { CI_SELECTIONS, REPEATED_IN_CI } from './ci.ts';
+import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
 import { GROUPS } from './groups.ts';
 import {
@@ -39,7 +39,7 @@ test('every test file is run by npm test, by test:e2e or by verify alone', () =>
 
 test('CI runs every quick suite once: as a sample, or whole', () => {
   const inCi = [...unitSuites(true), ...endToEndSuites(true), ...longSuitesNamed('ci')];
-  const isQuick = (file: string) => !file.includes('.verify.') && !matches(file, REPEATED_IN_CI);
+  const isQuick = (file: string) => !file.includes('.verify.') && !matches(file, COVERED_IN_CI);
   expect(inCi.filter(isQuick).sort()).toEqual(files.filter(isQuick));
 });
 
@@ -67,7 +67,7 @@ test('a suite that is renamed does not drop out of a list unnoticed', () => {
   const unused = (patterns: readonly string[], among: readonly string[]) =>
     patterns.flatMap(alternatives).filter((each) => !among.some((file) => matches(file, [each])));
   expect(unused([...CI_SELECTIONS.values()].flat(), long)).toEqual([]);
-  expect(unused([...END_TO_END, ...ALSO_UNITS, ...REPEATED_IN_CI], files)).toEqual([]);
+  expect(unused([...END_TO_END, ...ALSO_UNITS, ...COVERED_IN_CI], files)).toEqual([]);
 });
 
 test('CI runs suites of every group, and the nightly workflow runs all groups', () => {

@@ -4,7 +4,7 @@
  */
 import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
-import { CI_SELECTIONS, REPEATED_IN_CI } from './ci.ts';
+import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { END_TO_END, ALSO_UNITS } from './end-to-end.ts';
 import { GROUPS } from './groups.ts';
 
@@ -50,7 +50,7 @@ function quickSuites(isCi: boolean): string[] {
   const quick = testFiles().filter((file) => !file.endsWith('.verify.test.ts'));
   if (!isCi) return quick;
   const whole = longSuitesNamed('ci');
-  return quick.filter((file) => !whole.includes(file) && !matches(file, REPEATED_IN_CI));
+  return quick.filter((file) => !whole.includes(file) && !matches(file, COVERED_IN_CI));
 }
 
 function isEndToEnd(file: string): boolean {

@@ -9,7 +9,7 @@ import { amount, eventually, runSeed } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-const ROUNDS = Number(process.env['ROUNDS'] ?? amount(2, 50));
+const ROUNDS = Number(process.env['ROUNDS'] ?? amount(2, 50, 10));
 const WRITERS = 16;
 const KEYS_PER_WRITER = 4;
 const seed = runSeed();

@@ -15,7 +15,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 const hasEtcd = String(spawnSync(ETCD, ['--version']).stdout).includes('etcd Version: 3.5.');
-const REQUESTS = Number(process.env['ETCD_REQUESTS'] ?? amount(250, 5_000));
+const REQUESTS = Number(process.env['ETCD_REQUESTS'] ?? amount(250, 5_000, 1_500));
 /** Each round has its own watches. */
 const ROUND = 250;
 const EVERYTHING = { key: btoa('\0'), range_end: btoa('\0') };

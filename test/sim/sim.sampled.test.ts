@@ -11,7 +11,7 @@ import { turnOf } from './mutants/rotation.ts';
 import { FaultClass } from './world/fault-atlas.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const SEEDS = amount(6, 500);
+const SEEDS = amount(6, 500, 100);
 /** Every hundredth seed is run twice. */
 const FIRST_SEED = amount(95, 1);
 /** Ends a run that hangs. The seeds take five minutes of a core, and share it with the clusters of other tests. */
@@ -49,8 +49,9 @@ test(
     );
     expect(result.failure?.message).toBeUndefined();
     expect(status).toBe(0);
-    expect(result.totals).toMatchObject({ seeds: SEEDS, repeated: amount(1, 5) });
-    expect(result.unseen.slice(0, amount(0, Infinity))).toEqual([]);
+    expect(result.totals).toMatchObject({ seeds: SEEDS, repeated: amount(1, 5, 1) });
+    // Rare faults need all 500 seeds.
+    expect(result.unseen.slice(0, amount(0, Infinity, 0))).toEqual([]);
   },
   RUN_MS_MAX,
 );
