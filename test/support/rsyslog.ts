@@ -41,7 +41,13 @@ export async function startRsyslog(folder: string, clientName?: string) {
     ${input('tls', 'imtcp', tls, `streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="${authMode}"`)}
     `,
   );
-  const child = spawn(copyOfRsyslogd(folder), ['-n', '-f', config, '-i', join(folder, 'rsyslog.pid')]);
+  const child = spawn(copyOfRsyslogd(folder), [
+    '-n',
+    '-f',
+    config,
+    '-i',
+    join(folder, 'rsyslog.pid'),
+  ]);
   let output = '';
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const stop = async (): Promise<void> => {
