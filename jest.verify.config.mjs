@@ -8,8 +8,8 @@ process.env['EVIDENCE'] = 'long';
 
 export default {
   ...quick,
-  // Most of them run clusters of their own.
-  maxWorkers: '100%',
+  // Most of them run clusters of their own. Those of CI also wait for elections, which leaves room for more.
+  maxWorkers: process.env['KV_CI'] === '1' ? '150%' : '100%',
   testMatch: ['**/*.{verify,sampled}.test.ts'],
   testPathIgnorePatterns: ['/node_modules/'],
 };

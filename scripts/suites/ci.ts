@@ -7,24 +7,22 @@ export const CI_SUITES = [
   // Data safety.
   'test/sim/sim',
   'libs/raft/src/cluster',
-  'libs/disk/src/log-crash',
-  'libs/sqlite/src/{kill,snapshot}',
-  'test/integration/{forced-faults,snapshot-kills}',
+  'libs/sqlite/src/snapshot',
+  'test/integration/forced-faults',
   'test/e2e/{disk-full,durability,older-copy,transfers}',
   'test/chaos/short',
   // Members, backups and recovery.
-  'test/e2e/{membership,second-store,backup-damage,recover,restore,restore-files}',
+  'test/e2e/{membership,second-store,backup-damage,recover,restore}',
   // Access and encryption.
-  'test/e2e/{access,encryption,open-gateway}',
+  'test/e2e/{access,encryption}',
   // The stored data of every release, and an upgrade from the newest one.
   'test/releases/{stored-*,upgrade-from-newest}',
-  // The package and its pods.
+  // The package.
   'test/e2e/{loaded-code,package}',
-  'test/deploy/pods',
   // Protocols and clients.
-  'test/e2e/{interfaces-of-nodes,client-go,client-python,etcd-differential}',
-  // Delivery of changes, large values and regions, each through kills.
-  'test/e2e/{watches,sinks,large-values-failover,failover-secured}',
+  'test/e2e/{interfaces-of-nodes,client-python,etcd-differential}',
+  // Delivery of changes and regions, each through kills.
+  'test/e2e/{watches,sinks,failover-secured}',
 ];
 
 /** Quick suites that CI leaves out, because a suite above proves the same property. */

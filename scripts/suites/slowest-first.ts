@@ -3,10 +3,11 @@ import { matches } from './suites.ts';
 
 const SLOWEST = [
   'test/{sim,smoke,life,chaos,compose}/*',
-  'test/e2e/{durability,interfaces-*,package,spark}',
-  'test/releases/upgrade-*',
+  'test/e2e/{cluster,durability,interfaces-*,membership,package,second-store,sinks,spark,transfers,watches}',
+  'test/releases/{stored,upgrade}-*',
   'apps/gateway/test/conformance/*',
   'libs/disk/src/conformance',
+  'scripts/{layers,reference}',
 ];
 
 export function slowestFirst<T>(tests: readonly T[], fileOf: (test: T) => string): T[] {

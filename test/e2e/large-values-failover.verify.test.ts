@@ -1,11 +1,11 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
-import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { largeValue, MIB, sumOf } from '../support/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-test.each(eachLayout({ inCi: 'nodes' }))(
+test.each(EACH_LAYOUT)(
   '%s: a value of 16 MiB comes back byte for byte, over a change of the leader',
   async (_layout, flags) => {
     const cluster = await ClusterProcess.start({

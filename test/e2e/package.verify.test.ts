@@ -1,6 +1,7 @@
 /**
  * `npm install` of the packed repository, and of the repository itself, into an empty folder gives a whole node, and a cluster.
  * The packed one also runs on the oldest Node.js that the launcher accepts, if `KV_OLDEST_NODE` names its binary.
+ * CI takes only the packed one, and starts its servers on the oldest Node.js.
  */
 import { execFile } from 'node:child_process';
 import {
@@ -17,6 +18,7 @@ import {
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { IS_CI } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { testExamples } from '../package/examples.ts';
 import { brokenLinks, namedPages } from '../package/manual.ts';
@@ -75,7 +77,10 @@ const workspace = temporaryDirectory();
 beforeAll(() => installTools(workspace.path, run), INSTALL_MS);
 afterAll(() => workspace.remove());
 
-describe.each(Object.entries(packages))('from the %s', (kind, make) => {
+const KINDS = Object.entries(packages).filter(([kind]) => !IS_CI || kind === 'tarball');
+const NODES_OF_TARBALL = IS_CI ? [OLDEST] : [PINNED, OLDEST];
+
+describe.each(KINDS)('from the %s', (kind, make) => {
   const directory = join(workspace.path, kind);
   const project = join(directory, 'project');
   let address: string;
@@ -124,7 +129,7 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
     testRuntimes(project, run);
   }
 
-  for (const { name, binary, version } of kind === 'tarball' ? [PINNED, OLDEST] : [PINNED]) {
+  for (const { name, binary, version } of kind === 'tarball' ? NODES_OF_TARBALL : [PINNED]) {
     const PATH = [dirname(binary ?? ''), env['PATH']].join(delimiter);
     const run = runWith(PATH);
     (binary === undefined ? describe.skip : describe)(`on ${name}`, () => {

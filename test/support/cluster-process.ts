@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, needsNatsServer } from '@kvstore/testing';
+import { eventually, IS_CI, needsNatsServer } from '@kvstore/testing';
 import { root } from './node-process.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
@@ -29,7 +29,7 @@ export const EACH_LAYOUT = Object.entries(LAYOUTS) as readonly (readonly [
 
 /** `EACH_LAYOUT` for a suite that runs on every commit: there it takes one layout, and in its group both. */
 export function eachLayout({ inCi }: { readonly inCi: Layout }): typeof EACH_LAYOUT {
-  return EACH_LAYOUT.filter(([layout]) => process.env['KV_CI'] !== '1' || layout === inCi);
+  return EACH_LAYOUT.filter(([layout]) => !IS_CI || layout === inCi);
 }
 
 export interface ClusterFile {

@@ -3,12 +3,13 @@
  * `npm run verify`. Files that use this are named `*.sampled.test.ts`.
  */
 const isLong = process.env['EVIDENCE'] === 'long';
-const isCi = process.env['KV_CI'] === '1';
+/** Whether this is the run of every commit, which leaves some variants of a suite to its group. */
+export const IS_CI = process.env['KV_CI'] === '1';
 
 /** `inCi` is for a suite that CI runs on each commit, and that has no time there for all cases. */
 export function amount(sample: number, all: number, inCi = all): number {
   if (!isLong) return sample;
-  return isCi ? inCi : all;
+  return IS_CI ? inCi : all;
 }
 
 /** In the long run all cases, otherwise about `sample` of them, evenly spread. */

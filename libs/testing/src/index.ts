@@ -24,7 +24,7 @@ export type { HostileDecoder } from './hostile-bytes.ts';
 export { MemoryEngineFiles, MemoryIncomingFiles } from './engine-files-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
 export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
-export { amount, longTest, some } from './evidence.ts';
+export { amount, IS_CI, longTest, some } from './evidence.ts';
 export { NatsServer } from './nats-server.ts';
 export type { NatsServerOptions } from './nats-server.ts';
 export { needs, needsLinux, needsNatsServer, needsRootOnLinux } from './requirements.ts';
