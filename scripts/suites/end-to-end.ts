@@ -5,18 +5,26 @@ export const END_TO_END = [
   // A whole gateway, through its ports.
   'apps/gateway/test/**',
   'apps/gateway/src/{graphql,grpc,http,tls}/**',
+  'apps/standalone/src/accept-invitation',
   // Child processes.
   'apps/recover/**',
   'apps/supervisor/src/{cluster/run-cluster,files/cluster-file,kept-build/*}',
+  'libs/lifecycle/src/logs/log-rotation',
   'scripts/{jest/*,layers,reference,compose*}',
   // Adapters on real servers, sockets and disks.
   'libs/backup/src/{restore,scratch,target}/**',
   'libs/bus/src/{joined-bus,links/*,mesh/*,nats/*}',
   'libs/disk/src/conformance',
   'libs/event-log/**',
+  'libs/features/src/sinks/worker/destinations/*',
+  'libs/grpc/src/grpc/{decompress,rpc-server,stream-call}',
+  'libs/grpc/src/http2/slow-peer',
   'libs/identity/src/ldap-login',
+  'libs/nest-kit/src/http/hot-edge-differential',
   'libs/sqlite/**',
   'libs/testing/src/ordered-store*',
+  // Fuzzing of decoders.
+  'libs/**/hostile-bytes',
 ];
 
 /** Exceptions from that list: the simulator, and one pass through a real node and a real cluster. */
