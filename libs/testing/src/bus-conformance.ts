@@ -265,21 +265,25 @@ export function busConformance(
     });
 
     test('each request has a time of its own', async () => {
+      const kept: BusMessage[] = [];
+      b.subscribe('slow', (message) => void kept.push(message));
       b.subscribe('silent', () => undefined);
       await pair.settle();
-      const ended: number[] = [];
+      const patient = a.request('slow', X, TIMEOUT_MS);
       const startMs = performance.now();
       await Promise.all(
-        [150, 20, 80].map((timeoutMs) =>
-          a.request('silent', X, timeoutMs).catch((error: BusError) => {
-            expect(error.code).toBe('TIMEOUT');
-            // Why a millisecond less: timers may fire that much too early.
-            expect(performance.now() - startMs).toBeGreaterThanOrEqual(timeoutMs - 1);
-            ended.push(timeoutMs);
-          }),
-        ),
+        [150, 20, 80].map(async (timeoutMs) => {
+          await expect(a.request('silent', X, timeoutMs)).rejects.toMatchObject({
+            code: 'TIMEOUT',
+          });
+          // Why a millisecond less: timers may fire that much too early.
+          expect(performance.now() - startMs).toBeGreaterThanOrEqual(timeoutMs - 1);
+        }),
       );
-      expect(ended).toEqual([20, 80, 150]);
+      // The earlier request, which has more time, has neither held these back nor ended with them.
+      await eventually('the request arrived', () => kept.length === 1);
+      kept[0]?.respond(Buffer.from('in time'));
+      expect(textOf(await patient)).toBe('in time');
     });
 
     test('a request whose handler is gone before it answers times out', async () => {
