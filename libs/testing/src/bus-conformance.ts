@@ -2,14 +2,7 @@
  * Tests for every `Bus`. They use two handles on one transport, so that messages pass between
  * processes.
  */
-import {
-  type Bus,
-  type BusError,
-  type BusMessage,
-  Limits,
-  type Payload,
-  payloadBytes,
-} from '@kvstore/contract';
+import { type Bus, type BusMessage, Limits, type Payload, payloadBytes } from '@kvstore/contract';
 import { eventually } from './local-cluster.ts';
 
 export interface BusPair {
