@@ -43,6 +43,12 @@ test('CI runs every quick suite once: as a sample, or whole', () => {
   expect(inCi.filter(isQuick).sort()).toEqual(files.filter(isQuick));
 });
 
+test('a quick suite that CI leaves out is also a long one, so that its group runs it', () => {
+  const leftOut = files.filter((file) => matches(file, COVERED_IN_CI));
+  expect(leftOut).toHaveLength(COVERED_IN_CI.length);
+  expect(leftOut.filter((file) => !long.includes(file))).toEqual([]);
+});
+
 test('CI runs a suite in one layout, and covers both', () => {
   const sources = longSuitesNamed('ci').map((file) => ({ file, source: read(file) }));
   const inBoth = sources.filter(({ source }) => source.includes('EACH_LAYOUT'));
@@ -67,7 +73,7 @@ test('a suite that is renamed does not drop out of a list unnoticed', () => {
   const unused = (patterns: readonly string[], among: readonly string[]) =>
     patterns.flatMap(alternatives).filter((each) => !among.some((file) => matches(file, [each])));
   expect(unused([...CI_SELECTIONS.values()].flat(), long)).toEqual([]);
-  expect(unused([...END_TO_END, ...ALSO_UNITS, ...COVERED_IN_CI], files)).toEqual([]);
+  expect(unused([...END_TO_END, ...ALSO_UNITS], files)).toEqual([]);
 });
 
 test('CI runs suites of every group, and the nightly workflow runs all groups', () => {
