@@ -37,10 +37,10 @@ export const COVERED_IN_CI = [
   'test/e2e/backups',
 ];
 
-/** These need a Docker engine, which the workflow gives them in a job of their own. */
+/** Suites that need a Docker engine. The workflow runs them in a separate job. */
 export const CI_COMPOSE_SUITES = ['test/compose/compose'];
 
-/** The names by which `npm run verify` takes them. */
+/** The selections of CI, by their names in `npm run verify`. */
 export const CI_SELECTIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['ci', CI_SUITES],
   ['ci-compose', CI_COMPOSE_SUITES],

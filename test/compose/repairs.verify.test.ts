@@ -1,4 +1,4 @@
-/** What breaks in a Compose cluster, and the manual's recipes for it. Each test continues with the cluster of the one before. */
+/** Faults of a Compose cluster, and the manual's recipes for them. Each test continues with the cluster of the one before. */
 import { ENGINE_TEST_MS, until, useEngine } from './engine.ts';
 import { Project } from './project.ts';
 

@@ -26,7 +26,7 @@ export class Writer {
   readonly #closed: Promise<unknown>;
   readonly #acknowledged: string[] = [];
 
-  /** It tries gateway-1, and then gateway-2. */
+  /** Each write tries gateway-1, and then gateway-2. */
   constructor(engine: Engine, project: Project) {
     const urls = [8080, 8081].map((port) => KEYS.replace('8080', String(project.port(port))));
     this.#project = project;

@@ -12,7 +12,7 @@ import type { Need, Site } from './site.ts';
 
 export interface Fault {
   readonly name: string;
-  /** What has to be prepared before the cluster starts. Faults with the same needs may share a cluster. */
+  /** Preparations before the cluster starts. Faults with the same needs may share a cluster. */
   readonly needs?: readonly Need[];
   /** The processes to hit. Default: none. */
   readonly victims?: Victims;
@@ -42,7 +42,7 @@ export interface Target {
   readonly note: (action: string, names: readonly string[]) => void;
 }
 
-/** What an operator sees, in the layout `services` with three nats-servers and automatic restarts. */
+/** The log line and metric of a fault, in the layout `services` with three nats-servers and automatic restarts. */
 export interface Symptom {
   /** The fault in the words of the manual. */
   readonly title: string;

@@ -26,7 +26,7 @@ export type Release = keyof typeof RELEASED_LEVELS;
 
 /** CI upgrades a cluster from this one. */
 export const NEWEST_RELEASE = 'f2b7a88e' satisfies Release;
-/** These have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
+/** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [NEWEST_RELEASE, '2176e1d4'] as const;
 
 export interface ReleasedStore {
@@ -135,7 +135,7 @@ export function releasedMain(release: Release, app = 'standalone'): string {
   return join(releasedPackage(release), `dist/${app}/main.js`);
 }
 
-/** Its `kvstore start`, as the `program` of a `NodeProcess`. */
+/** The `kvstore start` of a release, as the `program` of a `NodeProcess`. */
 export function releasedNode(release: Release): readonly [string, string] {
   return [process.execPath, releasedMain(release)];
 }

@@ -20,7 +20,7 @@ export interface StoreMonitorOptions {
   readonly clock: Clock;
   /** The store that is backed up. */
   readonly clusterTag: number;
-  /** Its members, until a mark names them. */
+  /** The initial members of that store. Marks replace them. */
   readonly members: readonly NodeId[];
   /** The store has been silent for a while, and another one has a leader. */
   readonly onReplaced: () => void;
