@@ -23,6 +23,7 @@ import {
 } from '@kvstore/process';
 import {
   Access,
+  AnswerBudget,
   type GatewayIdentity,
   initialRules,
   monitorMasterKeys,
@@ -93,6 +94,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
         await import('./open-audit.ts')
       ).openAudit(start, host.cluster, { client, access, health, metrics })
     : undefined;
+  const answers = new AnswerBudget(memory.answerBytes);
   const sinks =
     config.sinkDestinations &&
     (await (
@@ -140,6 +142,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
+    answers,
     ...connectionLimits(config),
     identity: {
       cluster,

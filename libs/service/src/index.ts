@@ -18,6 +18,8 @@ export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/need.ts';
 export { Stores } from './access/stores.ts';
 export type { WriteGate } from './access/write-gate.ts';
+export { AnswerBudget } from './answers/answer-budget.ts';
+export { AnswerMemory } from './answers/answer-memory.ts';
 export type {
   ApiFeature,
   ApiHooks,

@@ -4,11 +4,12 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
+import { AnswerBudget } from './answers/answer-budget.ts';
 import type { ApiHooks, FeatureWorker } from './api-feature.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
-import { observeValues } from './monitoring/client-metrics.ts';
+import { observeAnswers, observeValues } from './monitoring/client-metrics.ts';
 import { clusterTracer } from './monitoring/cluster-spans.ts';
 import type { RequestMonitor } from './monitoring/request-monitor.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
@@ -21,11 +22,14 @@ export interface ServiceParts
     Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
   readonly client: KvClient & FeedSource;
   readonly metrics: MetricRegistry;
+  /** Default: the budget of a large machine. */
+  readonly answers?: AnswerBudget;
   /** Handlers find them by their class, like `ApiHooks.state`. */
   readonly workers?: readonly FeatureWorker[];
 }
 
 export class Service {
+  readonly answers: AnswerBudget;
   readonly calls: Calls;
   readonly watches: Watches;
   readonly stores: Stores;
@@ -43,7 +47,8 @@ export class Service {
   constructor(parts: ServiceParts) {
     const { client, access, authenticator, identity, monitor, metrics } = parts;
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
-    const { workers = [] } = parts;
+    const { workers = [], answers = new AnswerBudget() } = parts;
+    this.answers = answers;
     const gateway = {
       client,
       identity,
@@ -81,8 +86,9 @@ export class Service {
       restoreAccess,
       hooks,
       featureState,
-      gateway: { client, stores, stopping: this.#stop.signal },
+      gateway: { answers, client, stores, stopping: this.#stop.signal },
     });
+    observeAnswers(metrics, answers, identity.gateway);
     observeValues(metrics, this.kv.values, identity.gateway);
   }
 

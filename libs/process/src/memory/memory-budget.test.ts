@@ -16,6 +16,8 @@ function heldBytes(of: MemoryBudget): number {
     of.openSegmentBytes +
     of.aheadBytes +
     of.bodyBytes +
+    of.answerBytes +
+    of.limitBytes / 16 +
     of.sentBytes * 6 +
     of.garbageBytes
   );

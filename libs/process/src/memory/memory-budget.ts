@@ -46,6 +46,8 @@ export interface MemoryBudget extends MemorySettings {
   readonly requestBytes: number;
   /** The in-flight part of `requestBytes`, which is held in several copies. */
   readonly sentBytes: number;
+  /** Answers in a gateway, until their sockets have taken them. Further answers wait. */
+  readonly answerBytes: number;
   /** Proposals that are not committed. */
   readonly proposalBytes: number;
   /** Garbage allowed before a GC is started. */
@@ -80,6 +82,7 @@ const DEFAULTS = {
   aheadBytes: 16 * MIB,
   bodyBytes: 1024 * MIB,
   requestBytes: 64 * MIB,
+  answerBytes: 2048 * MIB,
   proposalBytes: 16 * MIB,
 } as const;
 
@@ -108,6 +111,10 @@ const POOL_CACHE_SHARE_MIN = 1 / 32;
 const SENT_COPIES = 6;
 /** The largest value must fit. */
 const PASSING_BYTES_MIN = MIB;
+/** The largest page must fit, with one of its values escaped as JSON. */
+const ANSWER_BYTES_MIN = 12 * MIB;
+/** The share of the limit that a storage needs to apply one log entry, beyond a full memtable. */
+const ENTRY_SHARE = 1 / 16;
 
 /** For each of these a storage has one compactor. The other cores are left to the requests. */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
@@ -120,6 +127,7 @@ const WEIGHTS = {
   segments: 2,
   ahead: 1,
   requests: 6,
+  answers: 4,
   proposals: 6,
 };
 type Share = keyof typeof WEIGHTS;
@@ -160,7 +168,8 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const needBytes = needOf(options) + garbageBytes;
   const setBytes = bytesOf(set);
   const spareBytes = usableBytes - needBytes;
-  const shares = shareOut(spareBytes - setBytes, openShares(options));
+  const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
+  const shares = shareOut(spareBytes - setBytes - entryBytes, openShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { requests, proposals } = shares;
   const cacheSizedBy = shares.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
@@ -181,6 +190,7 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     bodyBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
     requestBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
     sentBytes: within(PASSING_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
+    answerBytes: within(ANSWER_BYTES_MIN, shares.answers, DEFAULTS.answerBytes),
     proposalBytes: within(PASSING_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
     isShort,
@@ -212,7 +222,7 @@ function bytesOf({
 
 function openShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
   const open: Share[] = [];
-  if (parts.includes('gateway')) open.push('requests');
+  if (parts.includes('gateway')) open.push('requests', 'answers');
   // Why not both: beside its gateway, a consensus proposes the same bytes that the gateway has
   // sent.
   else if (parts.includes('consensus')) open.push('proposals');
@@ -235,6 +245,7 @@ function shareOut(bytes: number, open: readonly Share[]): Readonly<Record<Share,
     segments: shareOf('segments'),
     ahead: shareOf('ahead'),
     requests: shareOf('requests'),
+    answers: shareOf('answers'),
     proposals: shareOf('proposals'),
   };
 }

@@ -1,6 +1,7 @@
-/** Metrics of the cluster client, and of large values. They are read at each scrape. */
+/** Metrics of the cluster client, of answers and of large values. They are read at each scrape. */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
+import type { AnswerBudget } from '../answers/answer-budget.ts';
 import type { Values } from '../values/values.ts';
 
 export function observeClient(
@@ -49,4 +50,37 @@ export function observeValues(metrics: MetricRegistry, values: Values, gateway: 
     () => values.reads,
     labels,
   );
+}
+
+export function observeAnswers(
+  metrics: MetricRegistry,
+  answers: AnswerBudget,
+  gateway: string,
+): void {
+  const labels = { gateway };
+  metrics.gauge(
+    'kvstore_gateway_answer_bytes',
+    'Memory of the answers that are being read or sent.',
+    () => answers.heldBytes,
+    labels,
+  );
+  metrics.gauge(
+    'kvstore_gateway_answer_limit_bytes',
+    'Memory that all answers together may use.',
+    () => answers.bytesMax,
+    labels,
+  );
+  metrics.gauge(
+    'kvstore_gateway_answer_waits',
+    'Reads that wait for memory for their answer.',
+    () => answers.waiting,
+    labels,
+  );
+  const name = 'kvstore_gateway_answer_refusals_total';
+  const help = 'Reads that got no memory for their answer, by reason: busy or too_large.';
+  metrics.observedCounter(name, help, () => answers.refusals.busy, { gateway, reason: 'busy' });
+  metrics.observedCounter(name, help, () => answers.refusals.tooLarge, {
+    gateway,
+    reason: 'too_large',
+  });
 }

@@ -18,6 +18,7 @@ import type { Instances, Revision } from '@kvstore/std';
 import type { Logins } from '../access/logins.ts';
 import type { RestoreAccess } from '../access/restore-access.ts';
 import type { Store, Stores } from '../access/stores.ts';
+import type { AnswerBudget } from '../answers/answer-budget.ts';
 import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
@@ -63,6 +64,7 @@ export interface WholeListing {
 
 /** What belongs to the whole gateway, whoever the caller is. */
 export interface GatewayContext {
+  readonly answers: AnswerBudget;
   /** Without access checks. A handler first asks the client of its caller. */
   readonly client: KvClient & FeedSource;
   /** Checks the permissions of a principal other than the caller. */

@@ -1,0 +1,211 @@
+/**
+ * The memory that all answers of a gateway share, from their first read until the socket has taken them.
+ *
+ * An answer learns its size as it is read, so it waits for more memory while it holds some. To avoid a
+ * deadlock, growing answers share only a third of the budget. One answer at a time has priority, and may
+ * use the rest. The answer that has waited longest gets it next.
+ *
+ * Invariants
+ *   1. No grant raises `heldBytes` above `bytesMax`.
+ *   2. The answer with priority waits only for answers that have stopped growing.
+ *   3. A small answer never waits, unless its own connection is backed up.
+ *   4. Every wait ends: with a grant, at its deadline, or when its client has gone.
+ */
+import { type Failure, failure } from '@kvstore/contract';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import type { Clock, Timers } from '@kvstore/std';
+
+/** The client of an answer. */
+export interface Recipient {
+  /** Whether the client has gone and cannot receive the answer. */
+  hasLeft(): boolean;
+  /** Whether earlier answers on its connection are still unsent. */
+  isBackedUp?(): boolean;
+}
+
+/** The budget's record of one answer. Only the budget changes it. */
+export interface Account {
+  readonly recipient: Recipient | undefined;
+  bytes: number;
+  /** False while the answer is small. Its bytes are then not part of `heldBytes`. */
+  isCounted: boolean;
+  isClosed: boolean;
+}
+
+interface Waiter {
+  readonly account: Account;
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  readonly resolve: (refusal: Failure | undefined) => void;
+}
+
+const MIB = 1024 ** 2;
+const BYTES_DEFAULT = 1024 * MIB;
+/** The buffer of an idle socket takes this much at once. */
+const SMALL_BYTES_MAX = 64 * 1024;
+/** An answer of this size takes no more memory than a request that waits. */
+const TINY_BYTES_MAX = 2 * 1024;
+const WAITERS_MAX = 16_384;
+/** How often waiters are checked for their deadline and their connection. */
+const SWEEP_MS = 10;
+
+const BUSY = failure(
+  'OVERLOADED',
+  'Other answers use all the memory that this node has for answers. Try again, or raise its memory limit.',
+  { retryAfterMs: 1_000 },
+);
+
+export class AnswerBudget {
+  readonly bytesMax: number;
+  /** The most that one answer may hold. */
+  readonly answerBytesMax: number;
+  readonly refusals = { busy: 0, tooLarge: 0 };
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #timers: Timers;
+  /** In order of arrival. */
+  readonly #waiters = new Set<Waiter>();
+  #heldBytes = 0;
+  #priority: Account | undefined;
+  #isSweepDue = false;
+
+  constructor(
+    bytesMax = BYTES_DEFAULT,
+    clock: Pick<Clock, 'monotonicMs'> = systemClock,
+    timers: Timers = systemTimers,
+  ) {
+    this.bytesMax = bytesMax;
+    this.answerBytesMax = Math.floor((bytesMax * 2) / 3);
+    this.#clock = clock;
+    this.#timers = timers;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  get waiting(): number {
+    return this.#waiters.size;
+  }
+
+  tryGrant(account: Account, bytes: number): boolean {
+    const total = account.bytes + bytes;
+    if (account.isClosed || total > this.answerBytesMax) return false;
+    if (isSmall(account, total)) {
+      account.bytes = total;
+      return true;
+    }
+    const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
+    if (heldBytes > this.bytesMax) return false;
+    if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
+    this.#count(account, total);
+    return true;
+  }
+
+  async grant(account: Account, bytes: number, timeoutMs: number): Promise<Failure | undefined> {
+    if (this.tryGrant(account, bytes)) return undefined;
+    const isTooLarge = account.bytes + bytes > this.answerBytesMax;
+    if (isTooLarge || this.#waiters.size >= WAITERS_MAX) return this.#refuse(account, bytes);
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    this.#scheduleSweep();
+    return new Promise((resolve) => this.#waiters.add({ account, bytes, deadlineMs, resolve }));
+  }
+
+  /** Sets what an answer holds, whether or not that fits. */
+  resize(account: Account, bytes: number): void {
+    if (account.isClosed) return;
+    const hasShrunk = account.isCounted && bytes < account.bytes;
+    if (isSmall(account, bytes)) account.bytes = bytes;
+    else this.#count(account, bytes);
+    if (hasShrunk) this.#wake();
+  }
+
+  yieldPriority(account: Account): void {
+    if (this.#priority !== account) return;
+    this.#priority = undefined;
+    this.#wake();
+  }
+
+  close(account: Account): void {
+    if (account.isClosed) return;
+    account.isClosed = true;
+    if (this.#priority === account) this.#priority = undefined;
+    else if (!account.isCounted) return;
+    this.#count(account, 0);
+    this.#wake();
+  }
+
+  #count(account: Account, bytes: number): void {
+    this.#heldBytes += account.isCounted ? bytes - account.bytes : bytes;
+    account.bytes = bytes;
+    account.isCounted = true;
+  }
+
+  /** Connections that are backed up leave half of the shared part to the others. */
+  #fitsShared(account: Account, heldBytes: number): boolean {
+    const sharedBytes = heldBytes - (this.#priority?.isCounted ? this.#priority.bytes : 0);
+    const sharedBytesMax = this.bytesMax - this.answerBytesMax;
+    if (sharedBytes > sharedBytesMax) return false;
+    return sharedBytes <= sharedBytesMax / 2 || !isBackedUp(account);
+  }
+
+  /** A pipelined answer gets no priority, because it cannot be sent before those ahead of it. */
+  #claimPriority(account: Account): boolean {
+    if (this.#priority === undefined && !isBackedUp(account)) this.#priority = account;
+    return this.#priority === account;
+  }
+
+  #wake(): void {
+    for (const waiter of this.#waiters) {
+      if (this.tryGrant(waiter.account, waiter.bytes)) {
+        this.#waiters.delete(waiter);
+        waiter.resolve(undefined);
+      } else if (!waiter.account.isClosed) {
+        // Otherwise smaller answers could overtake a large one forever.
+        this.#claimPriority(waiter.account);
+      }
+    }
+  }
+
+  #scheduleSweep(): void {
+    if (this.#isSweepDue) return;
+    this.#isSweepDue = true;
+    this.#timers.after(SWEEP_MS, () => this.#sweep());
+  }
+
+  #sweep(): void {
+    this.#isSweepDue = false;
+    const nowMs = this.#clock.monotonicMs();
+    for (const waiter of this.#waiters) {
+      const { account, bytes, deadlineMs } = waiter;
+      const isWanted = nowMs < deadlineMs && !account.isClosed && !account.recipient?.hasLeft();
+      if (isWanted && account.bytes + bytes <= this.answerBytesMax) continue;
+      this.#waiters.delete(waiter);
+      waiter.resolve(this.#refuse(account, bytes));
+    }
+    this.#wake();
+    if (this.#waiters.size > 0) this.#scheduleSweep();
+  }
+
+  #refuse(account: Account, bytes: number): Failure {
+    if (this.#priority === account) this.#priority = undefined;
+    if (account.bytes + bytes <= this.answerBytesMax) {
+      this.refusals.busy += 1;
+      return BUSY;
+    }
+    this.refusals.tooLarge += 1;
+    const limit = `${(this.answerBytesMax / MIB).toFixed(1)} MiB`;
+    return failure(
+      'VALUE_TOO_LARGE',
+      `The answer needs more than ${limit} of memory, which is this node's limit for one answer. Ask for less at a time, or raise the node's memory limit.`,
+    );
+  }
+}
+
+function isSmall(account: Account, bytes: number): boolean {
+  if (account.isCounted || account.recipient === undefined) return false;
+  return bytes <= TINY_BYTES_MAX || (bytes <= SMALL_BYTES_MAX && !isBackedUp(account));
+}
+
+function isBackedUp({ recipient }: Account): boolean {
+  return recipient?.isBackedUp?.() === true;
+}
