@@ -6,6 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crash } from '@kvstore/std';
 
 type Step = () => Promise<void> | void;
 
@@ -28,7 +29,7 @@ export class Teardown {
   /** What is added while the teardown runs is ended at once. */
   add(step: Step): void {
     if (this.#running === undefined) this.#steps.push(step);
-    else void attempt(step);
+    else attempt(step).catch(crash);
   }
 
   temporaryDirectory(): string {
@@ -46,7 +47,9 @@ export class Teardown {
     // Why: what fails after that, fails because of it.
     if (!this.#ending) process.stderr.write(`${why}\n`);
     this.#ending = true;
-    void this.run().finally(() => process.exit(code));
+    this.run()
+      .finally(() => process.exit(code))
+      .catch(crash);
   }
 
   async #run(): Promise<void> {

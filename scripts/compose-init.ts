@@ -31,7 +31,7 @@ if (record === undefined || readiness === undefined || nodes === undefined) {
 }
 process.on('SIGTERM', () => process.exit(0));
 const wasFounded = existsSync(record);
-setTimeout(() => void reportUnhealthy(readiness), START_MS);
+setTimeout(() => void reportUnhealthy(readiness).catch(console.error), START_MS);
 if (!wasFounded) {
   await untilDone(() => found(readiness));
   writeFileSync(record, `${new Date().toISOString()}\n`, { flush: true });

@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ErrorCodes, errorRow, GrpcStatus } from '@kvstore/contract';
 import { type ConfigTopic, configTopics } from '@kvstore/config';
+import { crash } from '@kvstore/std';
 import { assertScalarType, buildSchema, printSchema } from 'graphql';
 import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
 import { SCHEMA } from '../apps/gateway/src/graphql/schema.ts';
@@ -178,4 +179,4 @@ function hasNatsServer(): boolean {
   return binary.kind === 'found';
 }
 
-if (process.argv[1] === import.meta.filename) void writePages();
+if (process.argv[1] === import.meta.filename) writePages().catch(crash);

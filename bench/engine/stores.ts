@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import { DEFAULT_LSM_CONFIG } from '@kvstore/lsm';
 import { openLsmStore } from '@kvstore/sqlite';
-import { chain, logIndex, term } from '@kvstore/std';
+import { chain, crash, logIndex, term } from '@kvstore/std';
 import { realClock, realTimers } from '@kvstore/testing';
 import type { Pair } from './data-set.ts';
 
@@ -161,7 +161,7 @@ function openLmdb(directory: string): Promise<Store> {
   return Promise.resolve({
     write: (pairs) =>
       database.batch(() => {
-        for (const { key, value } of pairs) void database.put(key, value);
+        for (const { key, value } of pairs) database.put(key, value).catch(crash);
       }),
     get: (key) => database.get(key),
     async scan(from, limit) {

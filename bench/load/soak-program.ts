@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
+import { crash } from '@kvstore/std';
 import { DataSet, type DataSetOptions } from '../engine/data-set.ts';
 
 export interface SoakCount {
@@ -52,4 +53,4 @@ setInterval(() => {
   const count: SoakCount = { answered, failed, atMs: performance.timeOrigin + performance.now() };
   process.stdout.write(`${JSON.stringify(count)}\n`);
 }, REPORT_MS);
-for (let at = 0; at < Number(clients); at++) void client();
+for (let at = 0; at < Number(clients); at++) client().catch(crash);

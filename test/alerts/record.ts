@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { targetOf } from '../faults/fault.ts';
 import { Site } from '../faults/site.ts';
@@ -25,7 +26,7 @@ async function record({ name, fault, flags, minutes }: Scenario): Promise<void> 
       () => isReady(cluster),
       READY_MS,
     );
-    load = setInterval(() => void use(cluster), WRITE_EVERY_MS);
+    load = setInterval(() => void use(cluster).catch(crash), WRITE_EVERY_MS);
     const [recording] = await Promise.all([
       scrapeFor(minutes, new Recorder(cluster)),
       pause(INJECT_AFTER_MS).then(async () => fault.inject?.(await targetOf(fault, site))),

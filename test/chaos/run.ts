@@ -6,6 +6,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { crash } from '@kvstore/std';
 import { killLeftoverClusters } from '../support/cluster-process.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
 import { type ChaosOptions, parseChaosOptions, UsageError } from './options.ts';
@@ -68,7 +69,9 @@ async function main(): Promise<void> {
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
-    void killLeftoverClusters().then(() => process.exit(1));
+    killLeftoverClusters()
+      .then(() => process.exit(1))
+      .catch(crash);
   });
 }
 try {

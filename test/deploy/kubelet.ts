@@ -8,6 +8,7 @@
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { crash } from '@kvstore/std';
 import type { ConfigMap, Pod, Secret, Volume as PodVolume } from 'kubernetes-types/core/v1.js';
 import { ApiError, type ControlPlane } from './control-plane.ts';
 import type { PodProcess, Pods, Volume } from './pods.ts';
@@ -164,7 +165,7 @@ export class Kubelet {
       const [hook, ...words] = pod.spec!.containers[0]!.lifecycle?.preStop?.exec?.command ?? [];
       if (hook !== undefined) await promisify(execFile)(hook, words);
       const graceMs = pod.metadata!.deletionGracePeriodSeconds! * 1_000;
-      const timer = setTimeout(() => void running.process.stop('SIGKILL'), graceMs);
+      const timer = setTimeout(() => void running.process.stop('SIGKILL').catch(crash), graceMs);
       await running.process.stop();
       clearTimeout(timer);
       this.#running.delete(uid);

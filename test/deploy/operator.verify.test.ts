@@ -1,4 +1,5 @@
 /** The operator on a real control plane, with TLS and under writers. It is killed after every step that it takes. */
+import { crash } from '@kvstore/std';
 import { hasControlPlane, NEEDS } from './control-plane.ts';
 import { OperatedRelease } from './operated-release.ts';
 
@@ -12,7 +13,7 @@ import { OperatedRelease } from './operated-release.ts';
       release = new OperatedRelease();
       release.onStep = (kind, operator) => {
         killedAfter.add(kind);
-        void operator.stop('SIGKILL');
+        operator.stop('SIGKILL').catch(crash);
       };
       return release.install({ operator: { enabled: true } });
     });

@@ -10,7 +10,7 @@ import { json } from 'node:stream/consumers';
 import { loadConfig } from '@kvstore/config';
 import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '../support/certificates.ts';
 import { expectMarkers, keysInUse, reseal, writeMarkers } from '../support/encrypted-data.ts';
@@ -232,18 +232,23 @@ test(
   async () => {
     const faults: (readonly [number, string])[] = [];
     const kms = createServer((request, response) => {
-      void json(request).then((body) => {
-        const { KeyId = '', Plaintext, CiphertextBlob } = body as Record<string, string>;
-        const isInRegion = request.headers.authorization?.includes(`/${KeyId.split(':')[3]}/kms/`);
-        const [status, type] = faults.shift() ?? (isInRegion ? [200] : [400, 'NotFoundException']);
-        const answer = {
-          __type: type,
-          KeyId,
-          Plaintext: CiphertextBlob,
-          CiphertextBlob: Plaintext,
-        };
-        response.writeHead(status).end(JSON.stringify(answer));
-      });
+      json(request)
+        .then((body) => {
+          const { KeyId = '', Plaintext, CiphertextBlob } = body as Record<string, string>;
+          const isInRegion = request.headers.authorization?.includes(
+            `/${KeyId.split(':')[3]}/kms/`,
+          );
+          const [status, type] =
+            faults.shift() ?? (isInRegion ? [200] : [400, 'NotFoundException']);
+          const answer = {
+            __type: type,
+            KeyId,
+            Plaintext: CiphertextBlob,
+            CiphertextBlob: Plaintext,
+          };
+          response.writeHead(status).end(JSON.stringify(answer));
+        })
+        .catch(crash);
     });
     const env = {
       AWS_EC2_METADATA_DISABLED: 'true',

@@ -4,6 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
@@ -216,7 +217,7 @@ class Watcher {
     this.protocol = protocol;
     this.prefix = prefix;
     this.last = last;
-    void this.#run(stream, over, hear);
+    this.#run(stream, over, hear).catch(crash);
   }
 
   /** What it has to be told of a history. */

@@ -7,6 +7,7 @@ import type {
   BackupHealth,
   BackupTrouble,
 } from '@kvstore/contract';
+import { crash } from '@kvstore/std';
 import type { OpenedService } from './open-service.ts';
 
 const ENTRIES_MAX = 1_000;
@@ -21,7 +22,7 @@ export async function answerBackupRequest(
   // Why ignored: the result is in the state and in the log.
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);
-  if (request.kind === 'verify-all') void service.verifyAll();
+  if (request.kind === 'verify-all') service.verifyAll().catch(crash);
   const refused =
     request.kind === 'restore'
       ? await restores.restore(request).then(() => undefined, troubleOf)

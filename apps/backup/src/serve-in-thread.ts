@@ -11,7 +11,7 @@ import {
   type ToBackupThread,
   type ToEveryThread,
 } from '@kvstore/process';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import { GROUP, serveBackup } from './start-backup.ts';
 
 /** Resolves when the service works. Throws `StartError`. */
@@ -28,7 +28,7 @@ export async function serveInThread(): Promise<void> {
   const begun = Promise.withResolvers<void>();
   main.on('message', (message: ToBackupThread | ToEveryThread) => {
     if (message.kind === 'begin') begun.resolve();
-    else if (message.kind === 'stop') void start.shutdown.run('the node stops', 0);
+    else if (message.kind === 'stop') start.shutdown.run('the node stops', 0).catch(crash);
     else post({ kind: 'answer', id: message.id, result: metrics.families() });
   });
   const frames = (incarnation: number): FrameCodec => {

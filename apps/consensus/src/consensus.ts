@@ -41,7 +41,7 @@ import {
   type SequencerNotice,
   type StartStore,
 } from '@kvstore/sequencer';
-import { assert, type NodeId } from '@kvstore/std';
+import { assert, crash, type NodeId } from '@kvstore/std';
 import { LogEncryption } from './log-encryption.ts';
 import { logSequencerNotice } from './logging/sequencer-logging.ts';
 
@@ -142,7 +142,7 @@ export class Consensus {
       backupHold,
       onNotice: (notice) => this.#logNotice(notice),
       onOtherStore: (sender) => this.onOtherStore?.(sender),
-      onFatal: (error) => void this.#stop(error),
+      onFatal: (cause) => void this.#stop(cause).catch(crash),
     });
     this.sealedData.start(this.#sequencer);
     return this.#sequencer;
@@ -165,7 +165,7 @@ export class Consensus {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
     if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
       this.#askingAboutLoss = this.isRemoved().then((isRemoved) => (isRemoved ? undefined : log()));
-    } else if (notice.kind === 'majority-back') void this.#askingAboutLoss.then(log);
+    } else if (notice.kind === 'majority-back') this.#askingAboutLoss.then(log).catch(crash);
     else log();
   }
 

@@ -29,7 +29,7 @@ import type { SealedData, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import type { ArchiveKeys } from '@kvstore/event-log';
 import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
-import { DiskError, type Timer } from '@kvstore/std';
+import { crash, DiskError, type Timer } from '@kvstore/std';
 
 const ENCRYPTION_LEVEL = 9;
 const POLL_MS = 500;
@@ -163,7 +163,7 @@ export class LogEncryption implements SealedData {
 
   #pollLevel(): void {
     this.#timer = this.#context.timers.after(POLL_MS, () => {
-      void this.#learnLevel()
+      this.#learnLevel()
         .catch((error: unknown) => {
           // Why not fatal: a full disk may refuse the mark. The next poll tries again.
           const isPassing = error instanceof DiskError && error.retryable;
@@ -171,7 +171,8 @@ export class LogEncryption implements SealedData {
         })
         .then(() => {
           if (this.#level < ENCRYPTION_LEVEL && !this.#stopped) this.#pollLevel();
-        });
+        })
+        .catch(crash);
     });
   }
 

@@ -25,7 +25,7 @@ import {
   takePart,
   renewStart,
 } from '@kvstore/sequencer';
-import { LOG_START, type NodeId, nodeId, term, type Timers } from '@kvstore/std';
+import { crash, LOG_START, type NodeId, nodeId, term, type Timers } from '@kvstore/std';
 import { answerControl, eventually, MemoryDisk, realTimers } from '@kvstore/testing';
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [NodeId, NodeId, NodeId, NodeId];
@@ -99,7 +99,7 @@ class Member {
       timers,
       onNotice: (notice) => notices.push(notice),
     });
-    void taking.then(() => (this.takesPart = isAlive));
+    taking.then(() => (this.takesPart = isAlive)).catch(crash);
   }
 
   renew: () => Promise<void> = () => Promise.resolve();

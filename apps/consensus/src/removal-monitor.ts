@@ -13,7 +13,7 @@ import type { Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Self } from '@kvstore/nest-kit';
 import type { Sequencer } from '@kvstore/sequencer';
-import type { NodeId } from '@kvstore/std';
+import { crash, type NodeId } from '@kvstore/std';
 
 export interface RemovalMonitorOptions {
   readonly sequencer: Pick<Sequencer, 'configuration' | 'status'>;
@@ -52,7 +52,7 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
     return true;
   };
   const timer = setInterval(() => {
-    if (sequencer.status().leader === undefined) void check();
+    if (sequencer.status().leader === undefined) check().catch(crash);
   }, periodMs).unref();
   shutdown.add('removal watch', async () => clearInterval(timer));
   return check;

@@ -31,7 +31,7 @@ export function App() {
         else if (isCurrent) setSession('locked');
       }
     };
-    if (known === undefined) void ask();
+    if (known === undefined) ask().catch(reportError);
     const timer = setInterval(ask, STANDING_MS);
     return () => {
       isCurrent = false;

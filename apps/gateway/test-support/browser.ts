@@ -8,6 +8,7 @@ import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { crash } from '@kvstore/std';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 
@@ -201,7 +202,7 @@ export class Browser {
     else if (message.method === 'Page.loadEventFired') this.#onLoad();
     else if (message.method === 'Page.javascriptDialogOpening') {
       this.dialogs.push(String(message.params?.['type']));
-      void this.#call('Page.handleJavaScriptDialog', { accept: true });
+      this.#call('Page.handleJavaScriptDialog', { accept: true }).catch(crash);
     } else if (message.method === 'Network.requestWillBeSent') {
       const request = message.params?.['request'] as { readonly url: string } | undefined;
       this.requested.push(request?.url ?? '');

@@ -19,7 +19,7 @@ import {
   threadStart,
   type ToEveryThread,
 } from '@kvstore/process';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import { joinNodes } from './join-nodes.ts';
 import { MainThreadWatchdog } from './watchdog.ts';
 import type { ConsensusThreadData, FromThread, ToThread } from './thread-messages.ts';
@@ -88,7 +88,7 @@ await runMain(async () => {
         return;
       case 'stop':
         watchdog.stop();
-        void shutdown.run('the node stops', 0);
+        shutdown.run('the node stops', 0).catch(crash);
         return;
       case 'metrics':
         post({ kind: 'answer', id: message.id, result: metrics.families() });

@@ -19,7 +19,7 @@ import {
 import type { BackupDuties } from '@kvstore/service';
 import type { MetricFamily } from '@kvstore/metrics';
 import { BackupThread, hasBackups, type NodeContext, type ServiceStart } from '@kvstore/process';
-import { type NodeId, term } from '@kvstore/std';
+import { crash, type NodeId, term } from '@kvstore/std';
 import { BackupDuty } from './backup-duty.ts';
 
 export interface NodeBackupsOptions {
@@ -66,7 +66,7 @@ export class NodeBackups {
       startService: () => {
         const host = { nodes: client.memberNames, clusterId: undefined, outside };
         this.#thread = new BackupThread(start, { ...context, ...host, mayEnd: true });
-        void this.#thread.begin();
+        this.#thread.begin().catch(crash);
         return this.#thread;
       },
     });

@@ -1,3 +1,4 @@
+import { crash } from '@kvstore/std';
 import { amount, Dice, forSeeds } from '@kvstore/testing';
 import { Model, REPLICAS_MAX } from './model.test-support.ts';
 import type { Step } from './next-step.ts';
@@ -20,7 +21,7 @@ class SteppedOperator {
       const request = this.#request;
       [this.#request, this.#onPause] = [undefined, resolve];
       if (request) request();
-      else void this.#round();
+      else this.#round().catch(crash);
     });
   }
 

@@ -48,7 +48,7 @@ import {
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
 import type { Alone } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
@@ -188,7 +188,10 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
       isAsked = true;
       growAtExit(ports);
       // Why later: the answer has to leave first.
-      setTimeout(() => void shutdown.run('it becomes a member of a cluster', 0), RESTART_DELAY_MS);
+      setTimeout(
+        () => void shutdown.run('it becomes a member of a cluster', 0).catch(crash),
+        RESTART_DELAY_MS,
+      );
     }
     const detail = 'This node becomes the first member of a cluster. Ask again in some seconds.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });

@@ -3,6 +3,7 @@
  * and its control plane. The module opens the engine and connects the parts.
  */
 import { join } from 'node:path';
+import { crash } from '@kvstore/std';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
@@ -121,7 +122,7 @@ async function openReplica(
       clock,
       // Why not for a single node: no other one has the data to rebuild it from.
       setsAside: nodes.length > 1,
-      onGarbage: () => void collectConcurrently(),
+      onGarbage: () => void collectConcurrently().catch(crash),
       keys: KEY_RULES,
       keyring,
       config: {

@@ -6,6 +6,7 @@ import { KvError } from './errors.ts';
 import type { Answer, CallOptions, HttpCall, Transport } from './http/transport.ts';
 import { Turns } from './http/turns.ts';
 import type { Slots } from './slots.ts';
+import { rethrow } from './rethrow.ts';
 
 export interface BatchKind<Item> {
   /** Of one request. */
@@ -69,7 +70,7 @@ export class Batches<Item extends BatchItem> {
       else items.push(each);
     }
     for (const items of scopes.values()) {
-      for (const part of this.#parts(items)) void this.#sendPart(part);
+      for (const part of this.#parts(items)) this.#sendPart(part).catch(rethrow);
     }
   }
 

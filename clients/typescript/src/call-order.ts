@@ -14,6 +14,7 @@ import { KvError } from './errors.ts';
 import type { CallOptions, Transport } from './http/transport.ts';
 import { PendingCalls } from './pending-calls.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from './range.ts';
+import { rethrow } from './rethrow.ts';
 
 /** What a call reads or writes. */
 export interface Claim {
@@ -88,9 +89,9 @@ export class CallOrder {
         signal?.removeEventListener('abort', abort);
         leave();
       };
-      if (earlier.length === 0) return void start();
+      if (earlier.length === 0) return void start().catch(rethrow);
       stopWaiting = this.#limitWait(options, giveUp);
-      void Promise.all(earlier).then(start);
+      Promise.all(earlier).then(start).catch(rethrow);
     });
   }
 

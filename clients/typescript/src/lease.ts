@@ -10,6 +10,7 @@ import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts
 import { sleep, unref } from './http/timer.ts';
 import type { CallOptions } from './http/transport.ts';
 import { CALL_RULES, callOptionsOf } from './options.ts';
+import { rethrow } from './rethrow.ts';
 
 export type Call = <Name extends OperationName>(
   name: Name,
@@ -64,7 +65,7 @@ export class Lease implements AsyncDisposable {
     this.#ttlMs = ttlMs;
     this.#marginMs = marginMs;
     this.#endsAt = startedAt + ttlMs - marginMs;
-    void this.#keepAlive();
+    this.#keepAlive().catch(rethrow);
   }
 
   /** Ends the lease at once, and its keys and locks with it. */

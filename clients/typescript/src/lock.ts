@@ -11,6 +11,7 @@ import { sleep, unref } from './http/timer.ts';
 import { type Call, type Lease, LEASE_RULES, type LeaseOptions } from './lease.ts';
 import { callOptionsOf, type ReadOptions } from './options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
+import { rethrow } from './rethrow.ts';
 
 /** What a lock needs of a client. */
 interface Leasing {
@@ -61,7 +62,7 @@ export class Lock implements AsyncDisposable {
     const leaseEnded = (): void => this.#end.abort(lease.signal.reason);
     if (lease.signal.aborted) leaseEnded();
     else lease.signal.addEventListener('abort', leaseEnded, { once: true });
-    void this.#monitor(kv);
+    this.#monitor(kv).catch(rethrow);
   }
 
   static async acquire(kv: Leasing, name: string, options: LockOptions = {}): Promise<Lock> {

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import { z } from 'zod';
+import { rethrow } from '../src/rethrow.ts';
 
 const ANSWER = { key: 'k', lease: 1, revision: 1, succeeded: true, results: [{}] };
 
@@ -47,7 +48,7 @@ test.each<[string, (kv: KvClient) => Promise<unknown>]>([
 test('close waits for an update that has lost its place in the order', async () => {
   const { kv, writes } = connect();
   const { promise: value, resolve } = Promise.withResolvers<number>();
-  void kv.update('k', () => value);
+  kv.update('k', () => value).catch(rethrow);
   await kv.get('k');
   const closed = kv.close();
   resolve(1);
@@ -58,7 +59,7 @@ test('close waits for an update that has lost its place in the order', async () 
 test('a lock is released after the writes that it guards', async () => {
   const { kv, writes } = connect();
   await kv.lock('lock');
-  void kv.put('k', 1);
+  kv.put('k', 1).catch(rethrow);
   await kv.close();
   expect(writes.slice(-2)).toEqual(['PUT keys', 'DELETE leases']);
 });

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { rethrow } from '../src/rethrow.ts';
 
 export interface Asked {
   readonly method: string;
@@ -18,7 +19,9 @@ export type Scripted =
 export class ScriptedStore {
   readonly asked: Asked[] = [];
   address = '';
-  readonly #server = createServer((request, response) => void this.#take(request, response));
+  readonly #server = createServer(
+    (request, response) => void this.#take(request, response).catch(rethrow),
+  );
   readonly #answer: (asked: Asked, count: number) => Scripted;
 
   private constructor(answer: (asked: Asked, count: number) => Scripted) {

@@ -96,7 +96,7 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', collect);
     }
-    void exited.then(() => fails(failure('the store did not start')));
+    exited.then(() => fails(failure('the store did not start')), fails);
   });
   output = '';
   keepProcessAlive(child, 'unref');

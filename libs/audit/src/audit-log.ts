@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { crash } from '@kvstore/std';
 import { Anchors, type AnchorStore } from './anchors.ts';
 import { Delivery } from './delivery.ts';
 import type { Configured } from './destinations/configured.ts';
@@ -111,7 +112,7 @@ export class AuditLog {
       await (this.#anchoring = this.#anchor());
       this.#anchorIn(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
     };
-    this.#timer = setTimeout(() => void anchor(), Math.min(ms, anchorEveryMs)).unref();
+    this.#timer = setTimeout(() => void anchor().catch(crash), Math.min(ms, anchorEveryMs)).unref();
   }
 
   async #anchor(): Promise<void> {

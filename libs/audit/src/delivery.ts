@@ -9,6 +9,7 @@
 import { systemTimers } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { type Batch, BATCH_RETRY, BatchSender } from '@kvstore/outbound';
+import { crash } from '@kvstore/std';
 import type { Anchor } from './anchors.ts';
 import { Chainer } from './chainer.ts';
 import type { Configured } from './destinations/configured.ts';
@@ -129,7 +130,7 @@ export class Delivery {
 
   #sendIn(ms: number): void {
     clearTimeout(this.#timer);
-    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#send(), ms);
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#send().catch(crash), ms);
   }
 
   async #send(): Promise<void> {

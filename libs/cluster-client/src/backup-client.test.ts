@@ -7,7 +7,7 @@ import {
   FrameKind,
   Subjects,
 } from '@kvstore/contract';
-import { nodeId, SeededRandom, term } from '@kvstore/std';
+import { crash, nodeId, SeededRandom, term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
 
@@ -58,7 +58,10 @@ function serve(): () => void {
 async function ask(client: ClusterClient): Promise<{ ms: number; answer: BackupReport | Failure }> {
   const beganMs = time.nowMs;
   let answer: BackupReport | Failure | undefined;
-  void client.backups({ kind: 'list' }, 5_000).then((given) => (answer = given));
+  client
+    .backups({ kind: 'list' }, 5_000)
+    .then((given) => (answer = given))
+    .catch(crash);
   for (;;) {
     await new Promise(setImmediate);
     if (answer !== undefined) return { ms: time.nowMs - beganMs, answer };

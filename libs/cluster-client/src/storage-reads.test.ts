@@ -12,7 +12,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
-import { logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
+import { crash, logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
 import { eventually, range, VirtualTime } from '@kvstore/testing';
 import type { AccessView } from './access-view.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
@@ -146,7 +146,7 @@ test('ranges share the round that starts when those of the round before are sent
     kind: 'linearizable' | 'eventual' = 'linearizable',
   ) => {
     const how = { consistency: { kind }, minRevision: undefined };
-    for (let n = 0; n < count; n++) void reader.query(query, how, 5_000);
+    for (let n = 0; n < count; n++) reader.query(query, how, 5_000).catch(crash);
     await setImmediate();
   };
   const answer = async (place: number) => {

@@ -17,7 +17,7 @@
  * `open-segmented-log.ts` opens it; `segment-files.ts` has its files.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
-import { assert, DiskError, logIndex } from '@kvstore/std';
+import { assert, crash, DiskError, logIndex } from '@kvstore/std';
 import type { Chain, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
 import type { Entry, LogBase } from '@kvstore/raft';
@@ -467,7 +467,7 @@ export class SegmentedLog implements LogStore {
     this.#files.add(segment);
     this.#active = { segment, file, offset: SEGMENT_HEADER_BYTES };
     this.#beginningBytes = 0;
-    void this.#prepare();
+    this.#prepare().catch(crash);
     return this.#active;
   }
 

@@ -13,7 +13,7 @@
  *      two keys of one name, and restoring the lost key would no longer open them all.
  */
 import { randomBytes } from 'node:crypto';
-import { type Clock, equalBytes, type Timer, type Timers } from '@kvstore/std';
+import { type Clock, crash, equalBytes, type Timer, type Timers } from '@kvstore/std';
 import { KEY_BYTES } from './file-cipher.ts';
 import { KeyUnavailableError } from './key-unavailable-error.ts';
 import type { DataKey, Keyring, SealedData } from './keyring.ts';
@@ -151,7 +151,7 @@ export class RotatingKeyring implements Keyring {
   }
 
   #remember({ wrapped, secret }: DataKey): void {
-    void this.#cache(wrappingText(wrapped), Promise.resolve(secret));
+    this.#cache(wrappingText(wrapped), Promise.resolve(secret)).catch(crash);
   }
 
   #cache(name: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {

@@ -15,7 +15,7 @@
  *   6. no request is taken after an answer that says it is the last one (RFC 9112, 9.6)
  */
 import type { Socket } from 'node:net';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import type { HeadParser, RequestHead } from './head-parser.ts';
 import type { Http1Limits } from './limits.ts';
 import { Http1Request, type AnswerParts, type AnswerSink } from './request.ts';
@@ -224,7 +224,7 @@ export class Http1Connection implements AnswerSink {
   answered(request: Http1Request): void {
     if (this.#state === 'gone') {
       // Why: the code that waits for the end of the answer must not wait forever.
-      if (request.parts !== undefined) void this.#writeParts(request, request.parts);
+      if (request.parts !== undefined) this.#writeParts(request, request.parts).catch(crash);
       return;
     }
     if (request === this.#first && !this.#writesParts) this.#writeAnswers();
@@ -235,7 +235,7 @@ export class Http1Connection implements AnswerSink {
     while (first?.answered === true) {
       if (first.parts !== undefined) {
         this.#writesParts = true;
-        void this.#writeParts(first, first.parts);
+        this.#writeParts(first, first.parts).catch(crash);
         return;
       }
       const next: Http1Request | undefined = first.next;

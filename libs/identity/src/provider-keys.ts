@@ -6,7 +6,7 @@
  */
 import type { Shutdown } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import type { Clock, Timer, Timers } from '@kvstore/std';
+import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import { isSameKeySet, type KeySet } from './key-set.ts';
 
 export interface ProviderKeysOptions {
@@ -48,7 +48,7 @@ export class ProviderKeys {
       this.#isClosed = true;
       this.#timer?.cancel();
     });
-    void this.renew();
+    this.renew().catch(crash);
   }
 
   /** Resolves when the provider has answered or failed, and at once if it was asked a short while ago. Never rejects. */

@@ -1,3 +1,4 @@
+import { crash } from '@kvstore/std';
 import type { EventLog } from './logs/index.ts';
 import { Shutdown } from './shutdown.ts';
 
@@ -29,7 +30,7 @@ test('a step that never ends is bounded by the grace period', async () => {
   const exited = new Promise<number>((resolve) => {
     const shutdown = new Shutdown({ log: silent, graceMs: 20, exit: resolve });
     shutdown.add('stuck', () => new Promise(() => undefined));
-    void shutdown.run('test', 0);
+    shutdown.run('test', 0).catch(crash);
   });
   expect(await exited).toBe(1);
 });

@@ -6,6 +6,7 @@
  * closes. The whole is bounded: when the grace period passes, or a second signal arrives, the process
  * ends at once, which durability allows at any moment.
  */
+import { crash } from '@kvstore/std';
 import type { EventLog } from './logs/index.ts';
 import { onReopenSignal, stopSignals } from './signals.ts';
 
@@ -64,7 +65,7 @@ export class Shutdown {
     const nowMs = performance.now();
     if (this.#signalledAtMs === undefined) {
       this.#signalledAtMs = nowMs;
-      void this.run(signal, 0);
+      this.run(signal, 0).catch(crash);
     } else if (nowMs - this.#signalledAtMs > ECHO_MS) this.#exit(1);
   }
 

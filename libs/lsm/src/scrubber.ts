@@ -3,7 +3,7 @@
  * checksums. So damage is found while other storages still have the data, also in segments that
  * no request reads.
  */
-import type { Timer, Timers } from '@kvstore/std';
+import { crash, type Timer, type Timers } from '@kvstore/std';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
 
 /** A large store is read at this rate. */
@@ -42,7 +42,7 @@ export class Scrubber {
   #pause(bytes: number): void {
     const { timers, live } = this.#options;
     const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (live().length + 1));
-    this.#timer = timers.after(Math.ceil(pauseMs), () => void this.#scrub());
+    this.#timer = timers.after(Math.ceil(pauseMs), () => void this.#scrub().catch(crash));
   }
 
   async #scrub(): Promise<void> {

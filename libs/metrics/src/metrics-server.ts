@@ -8,6 +8,7 @@
  */
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { crash } from '@kvstore/std';
 import type { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
 import { listenError } from '@kvstore/lifecycle';
 import type { MetricFamily, Series } from './metric-registry.ts';
@@ -49,8 +50,8 @@ export class MetricsServer {
       if (!PATHS.includes(path)) response.writeHead(404).end();
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
-      else if (path === '/readyz') void this.#answerReadiness(response, query);
-      else void answerMetrics(response, this.#source);
+      else if (path === '/readyz') this.#answerReadiness(response, query).catch(crash);
+      else answerMetrics(response, this.#source).catch(crash);
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));

@@ -1,12 +1,15 @@
 /** Restarts a process that has no disk of the cluster, when the store that it follows is replaced. */
 import type { Shutdown } from '@kvstore/lifecycle';
+import { crash } from '@kvstore/std';
 
 /**
  * Why a restart: access rules, schemas, the feature level and the cursors of jobs are cached by
  * revision or version, and those numbers mean something else in another store.
  */
 export function restartForNewStore(shutdown: Shutdown): void {
-  void shutdown.restart('the store is gone, and another one of its name is running', reExec);
+  shutdown
+    .restart('the store is gone, and another one of its name is running', reExec)
+    .catch(crash);
 }
 
 /** Keeps the pid, so a service manager sees no exit. Returns only where Node.js cannot do that. */

@@ -20,6 +20,7 @@ import {
   rotateOwnLog,
   shrinkAfterStart,
 } from '@kvstore/lifecycle';
+import { crash } from '@kvstore/std';
 import { compileEarly } from './compile-early.ts';
 import { openKeyring } from './encryption/open-keyring.ts';
 import { withHeldMember } from './files/held-member.ts';
@@ -73,7 +74,7 @@ export function runService(
     const memory = memoryOf(outcome.config, outcome.set, parts);
     if (memory.isShort) reExecForLowMemory();
     const ownLog = process.env[OWN_LOG_VARIABLE];
-    if (ownLog !== undefined) void rotateOwnLog(ownLog);
+    if (ownLog !== undefined) rotateOwnLog(ownLog).catch(crash);
     const log = new KvLogger(outcome.config.logLevel);
     // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));

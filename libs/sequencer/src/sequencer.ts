@@ -19,7 +19,7 @@ import {
   type PullReply,
   SenderRole,
 } from '@kvstore/contract';
-import { DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
+import { crash, DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
 import {
   type Configuration,
   type DroppedMessages,
@@ -551,7 +551,7 @@ export class Sequencer {
     for (const context of ready.abandonedReads) {
       this.#reads.answer(context, { kind: 'not-leader', leader: undefined });
     }
-    for (const load of ready.loads) void this.#load(load.to, load.from, load.maxBytes);
+    for (const load of ready.loads) this.#load(load.to, load.from, load.maxBytes).catch(crash);
   }
 
   /** This replica was behind the base of its leader's log. The base replaces its own log. */
@@ -614,7 +614,10 @@ export class Sequencer {
     } catch (error) {
       if (this.#readFailed(error) === 'final') return;
       // The core waits for an answer, so the read is retried until the machine has resources again.
-      this.#options.timers.after(READ_AGAIN_MS, () => void this.#load(to, from, maxBytes));
+      this.#options.timers.after(
+        READ_AGAIN_MS,
+        () => void this.#load(to, from, maxBytes).catch(crash),
+      );
     }
   }
 
@@ -717,7 +720,7 @@ export class Sequencer {
         if (role === SenderRole.backup && pull.maxBytes === 0) {
           this.#cutter.backedUp(name, pull.from, clock.monotonicMs());
         }
-        void this.#servePull(pull, reply);
+        this.#servePull(pull, reply).catch(crash);
       },
       beacon: (node, beacon) => {
         this.#storages.hear(node, beacon, clock.monotonicMs());

@@ -12,7 +12,7 @@ import {
   type SegmentOptions,
   type SharedMemtable,
 } from '@kvstore/lsm';
-import { DiskError } from '@kvstore/std';
+import { crash, DiskError } from '@kvstore/std';
 import { Hurry } from './duty-cycle.ts';
 import type { BuiltSegment } from './segment-files.ts';
 import type { BuiltMerge, MergeSecrets } from './segment-merger.ts';
@@ -130,7 +130,7 @@ export class SegmentThread {
   #inTurn(task: Task): Promise<SegmentTaskResult> {
     return new Promise((resolve, reject) => {
       this.#queues[task.kind].push({ task, resolve, reject });
-      if (!this.#isBusy) void this.#work();
+      if (!this.#isBusy) this.#work().catch(crash);
     });
   }
 

@@ -12,7 +12,7 @@ import {
   type SegmentOptions,
   type SharedMemtable,
 } from '@kvstore/lsm';
-import { asDiskError, assert, DiskError, type DiskErrorCode } from '@kvstore/std';
+import { asDiskError, assert, crash, DiskError, type DiskErrorCode } from '@kvstore/std';
 import { freeMemory } from './free-memory.ts';
 import type { FilePiece } from './segment-blob-writer.ts';
 import { buildSegment } from './segment-builder.ts';
@@ -77,7 +77,7 @@ port.on('message', (task: SegmentTask) => {
     (error: unknown) => port.postMessage(failureOf(error)),
   );
   // Why in a later turn: until then the memtable is still referenced.
-  void answered.finally(() => setImmediate(freeMemory));
+  answered.finally(() => setImmediate(freeMemory)).catch(crash);
 });
 
 function piecesOf(result: SegmentTaskResult): readonly FilePiece[] {

@@ -13,6 +13,7 @@ export {
   withoutBrackets,
 } from './address.ts';
 export { assert, assertNever, InvariantError } from './assert.ts';
+export { crash, crashIfInvariant } from './crash.ts';
 export { Backoff, backoffMs } from './backoff.ts';
 export { pooledBytes, pooledCopy } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';

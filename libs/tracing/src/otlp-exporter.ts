@@ -18,7 +18,7 @@ import {
   type TlsFiles,
   tlsOptions,
 } from '@kvstore/outbound';
-import { withoutBrackets } from '@kvstore/std';
+import { crash, withoutBrackets } from '@kvstore/std';
 import type { ExportSettings } from './span.ts';
 
 /** An address without a path is that of a receiver of all signals. */
@@ -52,7 +52,7 @@ function judged(host: string, exporter: SpanExporter): SpanExporter {
     }
   };
   return {
-    export: (spans, done) => void send(spans, done),
+    export: (spans, done) => void send(spans, done).catch(crash),
     shutdown: () => exporter.shutdown(),
   };
 }

@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { KvClient } from '@kvstore/client';
 import { sessionStore } from '@kvstore/client/sessions';
+import { crash } from '@kvstore/std';
 import session, { type SessionData } from 'express-session';
 import type { Store } from '../../support/store.ts';
 
@@ -38,7 +39,9 @@ export function testSessions(store: Store): void {
       const { url = '' } = request;
       middleware(request as never, response as never, () => {
         const { session: own } = request as unknown as { session: Cart & session.Session };
-        void answer(url, own).then((text) => response.end(text));
+        answer(url, own)
+          .then((text) => response.end(text))
+          .catch(crash);
       });
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');

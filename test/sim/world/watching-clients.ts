@@ -3,7 +3,7 @@
  * away now and then. What it was told is held against what was committed (I33).
  */
 import type { Watch, WatchedRevision } from '@kvstore/cluster-client';
-import { encodeUtf8, type Revision } from '@kvstore/std';
+import { crash, encodeUtf8, type Revision } from '@kvstore/std';
 import type { ClientAccess, LiveGateway } from './client-access.ts';
 import { NAMESPACE } from './client-requests.ts';
 import { Dice } from './dice.ts';
@@ -102,11 +102,14 @@ class SimWatcher {
             this.#hear(revision);
             if (this.#dice.chance(0.03)) {
               watch.close();
-              void this.#access.pause(this.#dice.below(AWAY_MS_MAX)).then(resolve);
+              this.#access.pause(this.#dice.below(AWAY_MS_MAX)).then(resolve).catch(crash);
               return false;
             }
             if (!this.#dice.chance(0.05)) return true;
-            void this.#access.pause(this.#dice.below(REST_MS_MAX)).then(() => watch.resume());
+            this.#access
+              .pause(this.#dice.below(REST_MS_MAX))
+              .then(() => watch.resume())
+              .catch(crash);
             return false;
           },
           end: (why) => {

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Option, UsageError } from '@kvstore/config';
+import { crash } from '@kvstore/std';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type ClientCommand, runClientCommand } from './client-command.ts';
 import { allClientCommands, clientCommandOf } from './client-commands.ts';
@@ -20,16 +21,18 @@ writeFileSync(passwordFile, 'correct horse battery\r\n');
 let requests: string[] = [];
 /** It answers listings, and refuses all else: that ends each command after its first request. */
 const server = createServer((request, response) => {
-  void text(request).then((body) => {
-    const { method, url = '', headers } = request;
-    const { 'idempotency-key': _, ...others } = headers;
-    requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
-    // A watch begins with a listing of one key, and would never end.
-    const isListing = url.startsWith('/api/v1/keys?') && !/limit=1&/.test(url);
-    const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
-    response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
-  });
+  text(request)
+    .then((body) => {
+      const { method, url = '', headers } = request;
+      const { 'idempotency-key': _, ...others } = headers;
+      requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
+      // A watch begins with a listing of one key, and would never end.
+      const isListing = url.startsWith('/api/v1/keys?') && !/limit=1&/.test(url);
+      const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
+      response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
+      response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
+    })
+    .catch(crash);
 });
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => server.close().closeAllConnections());

@@ -179,7 +179,7 @@ function useCounts(kv: KvClient, folders: readonly string[] | undefined) {
         setCounts((before) => new Map(before).set(folder, keys));
       }
     };
-    void countAll();
+    countAll().catch(reportError);
     return () => left.abort();
   }, [folders]);
   return counts;

@@ -36,7 +36,10 @@ export function useSchemaCheck(
       const violation = detail && `Does not match the schema of "${prefix}": ${detail}`;
       setCheck({ hasSchema: reply?.has_schema ?? true, violation });
     };
-    const timer = setTimeout(() => void ask(), check === undefined ? 0 : TYPING_PAUSE_MS);
+    const timer = setTimeout(
+      () => void ask().catch(reportError),
+      check === undefined ? 0 : TYPING_PAUSE_MS,
+    );
     return () => clearTimeout(timer);
   }, [text, check?.hasSchema]);
   return check ?? UNKNOWN;

@@ -36,9 +36,12 @@ export function useLoaded<Value>(
     };
     const askLater = (): void => {
       if (everyMs === undefined) return;
-      timer = setTimeout(() => (document.hidden ? askLater() : void ask()), everyMs);
+      timer = setTimeout(
+        () => (document.hidden ? askLater() : void ask().catch(reportError)),
+        everyMs,
+      );
     };
-    void ask();
+    ask().catch(reportError);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
@@ -73,5 +76,10 @@ export function useAction(after?: () => void): Action {
     after?.();
   };
   const { notice, error } = state;
-  return { notice, error, isRunning: isRunning.current, run: (work) => void run(work) };
+  return {
+    notice,
+    error,
+    isRunning: isRunning.current,
+    run: (work) => void run(work).catch(reportError),
+  };
 }

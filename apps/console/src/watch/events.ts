@@ -55,9 +55,9 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
       }
     };
     const readLater = (delayMs: number, waitSeconds: number): void => {
-      timer = setTimeout(() => void read(waitSeconds), delayMs);
+      timer = setTimeout(() => void read(waitSeconds).catch(reportError), delayMs);
     };
-    void read(0);
+    read(0).catch(reportError);
     return () => {
       left.abort();
       clearTimeout(timer);

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
+import { crash } from '@kvstore/std';
 import type { Inbox } from './exchange.ts';
 import type { EtcdRoutes, Route } from './routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
@@ -33,7 +34,8 @@ export class JsonEdge {
   serve(request: IncomingMessage, response: ServerResponse): void {
     const [path = ''] = (request.url ?? '').split('?');
     const method = API_PATH.exec(path)?.[1];
-    if (method === undefined) return void servePage(request.url ?? '', response, this.#pages);
+    if (method === undefined)
+      return void servePage(request.url ?? '', response, this.#pages).catch(crash);
     const route = this.#routes.get(method);
     if (route === undefined || request.method !== 'POST') {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';

@@ -14,7 +14,7 @@ import {
   type StreamReceiver,
 } from '@kvstore/features/etcd/api';
 import type { OperationContext } from '@kvstore/service';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
@@ -73,7 +73,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
 
   deliverTo(receiver: StreamReceiver<object>): void {
     this.#receiver = receiver;
-    void this.#deliver();
+    this.#deliver().catch(crash);
   }
 
   send(response: object): boolean {
@@ -119,7 +119,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.#waitingBytes += waiting.bytes;
     if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
     this.#waiting.push(waiting);
-    void this.#deliver();
+    this.#deliver().catch(crash);
   }
 
   async #deliver(): Promise<void> {

@@ -6,6 +6,7 @@
 import { type Failure, failure } from '@kvstore/contract';
 import type { Authenticator } from '@kvstore/service';
 import { EtcdErrors, type EtcdKeyspace } from '@kvstore/features/etcd/api';
+import { crash } from '@kvstore/std';
 import type { OpenStream } from './open-stream.ts';
 
 const TICK_MS = 1_000;
@@ -62,7 +63,7 @@ export class OpenStreams {
     this.#leaderlessTicks = this.#keyspace.hasLeader ? 0 : this.#leaderlessTicks + 1;
     if (this.#leaderlessTicks >= LEADERLESS_TICKS_MAX)
       this.#end(({ exchange }) => (exchange.requiresLeader ? EtcdErrors.noLeader : undefined));
-    if (++this.#ticks % VERIFY_TICKS === 0) void this.#verifyAgain();
+    if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyAgain().catch(crash);
   }
 
   /** One after another: there may be thousands. The authenticator revokes callers that are refused. */

@@ -30,6 +30,7 @@ import type {
   OperationContext,
   Service,
 } from '@kvstore/service';
+import { crash } from '@kvstore/std';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
 import { OpenStream } from './open-stream.ts';
@@ -103,7 +104,7 @@ export class EtcdRoutes implements EtcdRegistry {
     });
     const serve = (exchange: UnaryExchange): void => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
-      void run(exchange);
+      run(exchange).catch(crash);
     };
     this.all.set(name, { kind: 'unary', serve });
   }
@@ -139,7 +140,7 @@ export class EtcdRoutes implements EtcdRegistry {
         .begin(call);
       audited?.decoded(request, client);
       await open(request as RequestOf<Name>, stream);
-      void stream.failed.then((why) => audited?.interrupted(why));
+      stream.failed.then((why) => audited?.interrupted(why)).catch(crash);
       return NOTHING;
     });
     this.all.set(name, { kind: 'server-stream', serve });
@@ -208,7 +209,7 @@ export class EtcdRoutes implements EtcdRegistry {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
       const stream = new OpenStream(exchange, parts);
       opened.set(exchange, stream);
-      void run(exchange);
+      run(exchange).catch(crash);
       return stream;
     };
   }

@@ -1,6 +1,6 @@
 /** Active-active between two gateways. `libs/features/src/regions/apply/active` has the model of the protocol. */
 import { failure } from '@kvstore/contract';
-import { SeededRandom } from '@kvstore/std';
+import { crash, SeededRandom } from '@kvstore/std';
 import { pair, Region, until } from './pair.test-support.ts';
 
 afterEach(() => Region.closeAll());
@@ -57,7 +57,7 @@ test(
       const { write } = region;
       region.write = async (request) => {
         const fault = isFaulty ? random.below(20) : -1;
-        if (fault === 0) setTimeout(() => void write(request), random.below(900));
+        if (fault === 0) setTimeout(() => void write(request).catch(crash), random.below(900));
         const done = fault === 0 ? undefined : await write(request);
         return done === undefined || fault === 1 ? failure('COMMIT_UNKNOWN', 'late') : done;
       };

@@ -4,7 +4,7 @@
  * revisions, each once and whole. So every state of it is one that the primary had.
  */
 import { failure } from '@kvstore/contract';
-import { SeededRandom } from '@kvstore/std';
+import { crash, SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
 import { pair, Region } from './pair.test-support.ts';
 
@@ -28,7 +28,7 @@ test.each(SEEDS)(
     standby.write = async (request) => {
       const fault = isFaulty && request.kind === 'mirror-apply' ? random.below(amount(60, 25)) : -1;
       if (fault === 0) return failure('UNAVAILABLE', 'lost');
-      if (fault === 1) setTimeout(() => void write(request), random.below(900));
+      if (fault === 1) setTimeout(() => void write(request).catch(crash), random.below(900));
       const done = fault === 1 ? undefined : await write(request);
       if (fault === 2) await write(request);
       return done === undefined || fault === 3 ? failure('COMMIT_UNKNOWN', 'late') : done;

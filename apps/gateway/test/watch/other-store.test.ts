@@ -1,4 +1,5 @@
 /** A store with a higher revision takes over the address of another one, as after a wipe and a new seed. */
+import { crash } from '@kvstore/std';
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { resuming, type WatchChange } from '@kvstore/client/graphql';
@@ -80,7 +81,7 @@ test.each(Object.entries(RESUMING))(
   '%s: a live view shows the new store',
   async (_name, follow) => {
     const view = new Map<string, unknown>();
-    void follow(view, true);
+    follow(view, true).catch(crash);
     await eventually('the old keys', () => view.size === 2);
     await replaceStore();
     await eventually('the last new key', () => view.has('c'));

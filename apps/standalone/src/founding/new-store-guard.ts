@@ -9,6 +9,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { OtherStoreAlarm, ServiceStart } from '@kvstore/process';
+import { crash } from '@kvstore/std';
 import { canRestart, restartAtExit } from '../replace-process.ts';
 import { type Call, type ClusterCalls, describeCall } from './cluster-calls.ts';
 import { setStoreAside } from './set-aside.ts';
@@ -36,7 +37,8 @@ export class NewStoreGuard {
     start.shutdown.add('unused store', async () => {
       if (this.#isUnusedAtStop) await setStoreAside(resolve(start.config.dataDir));
     });
-    if (calls.isOnLaptop) setTimeout(() => void calls.close(), LAPTOP_LISTEN_MS).unref();
+    if (calls.isOnLaptop)
+      setTimeout(() => void calls.close().catch(crash), LAPTOP_LISTEN_MS).unref();
   }
 
   /** Call it once the storage runs, and before the gateway listens. */
@@ -77,6 +79,6 @@ export class NewStoreGuard {
     if (shutdown.hasBegun) return;
     this.#isGivingWay = true;
     if (canRestart) restartAtExit({});
-    void shutdown.run(describeCall(call), canRestart ? 0 : 1);
+    shutdown.run(describeCall(call), canRestart ? 0 : 1).catch(crash);
   }
 }

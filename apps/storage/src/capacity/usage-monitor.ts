@@ -6,6 +6,7 @@ import type { Capacity, StorageUsage } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { HourHistory, MINUTE_SECONDS, MinuteWindow } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
+import { crash } from '@kvstore/std';
 import { requestCapacity, storageCapacity } from './projection.ts';
 import { UsageHistory } from './usage-history.ts';
 
@@ -51,7 +52,7 @@ export class UsageMonitor {
     });
     this.#window = new MinuteWindow(counters, () => {
       this.#hour.tick(Date.now());
-      void this.#measure();
+      this.#measure().catch(crash);
     });
   }
 

@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { crash } from '@kvstore/std';
 import type { ClusterState } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import type { Build } from '../kept-build/copy-build.ts';
@@ -80,7 +81,7 @@ export class ControlServer {
     handle: (request: ControlRequest) => Promise<ControlReply>,
   ): Promise<ControlServer> {
     rmSync(join(directory, NAME), { force: true });
-    const server = createServer((socket) => void serve(socket, handle));
+    const server = createServer((socket) => void serve(socket, handle).catch(crash));
     within(directory, () => server.listen(NAME));
     await once(server, 'listening');
     // Why: without a free file descriptor it cannot accept; the next terminal may have more luck.

@@ -2,7 +2,7 @@
  * Runs a cluster in the foreground: locks the data directory, plans, spawns all processes, reports
  * when it is ready, and stops gracefully on SIGINT, SIGTERM or SIGHUP. A second signal kills.
  */
-import { assertNever } from '@kvstore/std';
+import { assertNever, crash } from '@kvstore/std';
 import { relative } from 'node:path';
 import { oddFolderNotice, dataBeside } from '@kvstore/config';
 import type { ClusterOptions, Environment } from '../cli/arguments.ts';
@@ -83,7 +83,9 @@ export async function runCluster(
   );
   supervisor.startAll();
   const stopWaiting = new AbortController();
-  void announce({ plan, options, supervisor, terminal, beganAt, signal: stopWaiting.signal });
+  announce({ plan, options, supervisor, terminal, beganAt, signal: stopWaiting.signal }).catch(
+    crash,
+  );
   await stopAsked;
   terminal.notice('stopping; a second Ctrl-C kills');
   stopWaiting.abort();

@@ -15,6 +15,7 @@ import { KvError } from '../errors.ts';
 import { sleep } from '../http/timer.ts';
 import { CLIENT_RULES, KvClient, type KvClientOptions } from '../kv-client.ts';
 import type { Watch } from '../watch/watch.ts';
+import { rethrow } from '../rethrow.ts';
 
 export interface KvDriverOptions extends KvClientOptions {
   /** The addresses of one or more gateways. */
@@ -173,7 +174,9 @@ export default function kvstore(options: KvDriverOptions) {
       const changes = kv.watch(prefix, { signal: end.signal, omitLarge: true });
       await changes.ready;
       watches.add(end);
-      void follow(changes, changed, end.signal).finally(() => watches.delete(end));
+      follow(changes, changed, end.signal)
+        .finally(() => watches.delete(end))
+        .catch(rethrow);
       return () => end.abort();
     },
     dispose: async () => {

@@ -13,6 +13,7 @@ import type { Transport } from '../http/transport.ts';
 import type { Range } from '../range.ts';
 import type { JsonEvent } from './events.ts';
 import { socketRefusal } from './socket-refusal.ts';
+import { rethrow } from '../rethrow.ts';
 
 export interface Subscription {
   readonly range: Range;
@@ -149,7 +150,7 @@ export class WatchSocket {
     socket.addEventListener('close', ({ code }) => {
       if (socket !== this.#socket) return;
       this.#lost(endpoint, code === POLICY_VIOLATION);
-      if (!this.#hasOpened) void this.#explain();
+      if (!this.#hasOpened) this.#explain().catch(rethrow);
     });
   }
 
@@ -246,7 +247,7 @@ export class WatchSocket {
 
   #take({ op, id, revision = 0, events = [], oldest, store, code, detail }: Message): void {
     if (op === 'error' && code === 'UNAUTHENTICATED') {
-      void this.#refused(String(detail));
+      this.#refused(String(detail)).catch(rethrow);
       return;
     }
     const subscription = this.#subscriptions.get(id ?? 0);

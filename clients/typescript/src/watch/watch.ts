@@ -19,6 +19,7 @@ import {
   type WatchEvent,
 } from './events.ts';
 import type { Subscription, WatchSocket } from './watch-socket.ts';
+import { rethrow } from '../rethrow.ts';
 
 export interface WatchOptions {
   /**
@@ -270,7 +271,7 @@ export class Watch<Value = unknown>
         isListing = true;
         if (probe.store !== this.#subscription.store) this.#forgetRevisions();
         this.#subscription.store = probe.store;
-        void this.#deliverCurrent();
+        this.#deliverCurrent().catch(rethrow);
       },
       changed: () => undefined,
       failed: (error) => {

@@ -15,6 +15,7 @@
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
+import { crash } from '@kvstore/std';
 import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
 
 /** `usual` is well within the second that an administrative change or a stop waits for its record. */
@@ -70,7 +71,7 @@ export class SyslogStream {
   async #connect(signal: AbortSignal): Promise<SyslogConnection> {
     const connection = (this.#connection = new SyslogConnection(this.#dial(), this.#time));
     this.#stage = 'probation';
-    void connection.closed.then(() => this.#onClosed(connection));
+    connection.closed.then(() => this.#onClosed(connection)).catch(crash);
     await connection.within(signal, connection.established());
     if (this.#kept !== '') this.#resending = connection.write(this.#kept);
     return connection;

@@ -1,6 +1,7 @@
 /** A real server that accepts a connection and then refuses it. Syslog has no other way to refuse a record. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
+import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '../../../../test/support/certificates.ts';
 import { hasRsyslog, startRsyslog } from '../../../../test/support/rsyslog.ts';
@@ -24,7 +25,7 @@ async function startHoldingProxy(serverPort: number) {
     client.once('data', (hello) => {
       server.write(hello);
       client.pause();
-      void released.promise.then(() => client.pipe(server));
+      released.promise.then(() => client.pipe(server)).catch(crash);
     });
     ends.unshift(() => client.destroy());
   });

@@ -4,7 +4,7 @@
  * where it stopped.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
-import { logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
+import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
 
 const RENEW_MS = 5_000;
 
@@ -42,6 +42,6 @@ export class LogHold {
   /** An empty pull only renews the hold. */
   #renew(): void {
     if (this.#needs === undefined) return;
-    for (const node of this.#pulls.nodes) void this.#pulls.pull(node, this.#needs, 0);
+    for (const node of this.#pulls.nodes) this.#pulls.pull(node, this.#needs, 0).catch(crash);
   }
 }

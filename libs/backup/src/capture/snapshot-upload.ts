@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { Keyring } from '@kvstore/encryption';
 import { Compression, decodeSnapshotManifest, type SnapshotSegment } from '@kvstore/lsm';
 import type { IncomingSnapshot, ReplicaStore } from '@kvstore/replica';
-import { assert, type LogPosition, revision, type Revision } from '@kvstore/std';
+import { assert, crash, type LogPosition, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { FRAME_BYTES } from '../objects/frame-compression.ts';
 import { ObjectCompression } from '../objects/object-header.ts';
@@ -164,7 +164,7 @@ class IncomingFiles implements IncomingSnapshot {
       () => undefined,
       (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
     );
-    void done.then(() => parts.leave());
+    done.then(() => parts.leave()).catch(crash);
     return { parts, done };
   }
 }

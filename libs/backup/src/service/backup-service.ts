@@ -5,7 +5,7 @@
  * A backup that was due while the service did not run is made when it starts. Unless verification
  * is off, old backups are removed only while the newest one is proven restorable.
  */
-import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
+import { backoffMs, crash, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../capture/backup-maker.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
@@ -161,7 +161,7 @@ export class BackupService {
         onNotice: (notice) => {
           options.onNotice(notice);
           // The copier has met a bad object in the first destination.
-          if (notice.kind === 'copy-failed' && isFault(notice.error)) void this.#recheck();
+          if (notice.kind === 'copy-failed' && isFault(notice.error)) this.#recheck().catch(crash);
         },
       });
   }
@@ -382,7 +382,7 @@ export class BackupService {
     const again = this.#unverified;
     if (again !== undefined && clock.monotonicMs() >= again.atMs && this.#jobs.isIdle) {
       this.#unverified = undefined;
-      void this.#afterwards(again.backup, again.failures);
+      this.#afterwards(again.backup, again.failures).catch(crash);
     }
     const mayCheck = this.#last !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
     if (mayCheck && this.#health?.isCheckDue) this.#repairer?.run().catch(this.#options.onFatal);

@@ -5,6 +5,7 @@
  * database. So there is one at a time. After the time limit it is an error, and until it returns no
  * other one is made.
  */
+import { crash } from '@kvstore/std';
 const LIMIT_MS = 5 * 60_000;
 
 export class FileCalls {
@@ -27,9 +28,11 @@ export class FileCalls {
     const current = this.#withTimeout(end);
     current.catch(() => undefined);
     this.#current = current;
-    void end.then(() => {
-      this.#current = undefined;
-    });
+    end
+      .then(() => {
+        this.#current = undefined;
+      })
+      .catch(crash);
     await current;
     return result;
   }
@@ -39,10 +42,12 @@ export class FileCalls {
       const timer = setTimeout(() => {
         reject(new Error(`the file system has not answered for ${this.#limitMs / 1000} s`));
       }, this.#limitMs);
-      void end.then(() => {
-        clearTimeout(timer);
-        resolve();
-      });
+      end
+        .then(() => {
+          clearTimeout(timer);
+          resolve();
+        })
+        .catch(crash);
     });
   }
 }

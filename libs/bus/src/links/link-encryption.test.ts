@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
+import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
@@ -138,9 +139,9 @@ test('a listener that shows a certificate in place of the key gets no link', asy
   folder.remove();
   const port = await listen((socket) => {
     const offering = (greeting: Buffer): Buffer => greeting.subarray(1, 1 + NONCE_BYTES);
-    void answerHandshake(socket, offering).then(() =>
-      kept(new TLSSocket(socket, { isServer: true, cert, key })),
-    );
+    answerHandshake(socket, offering)
+      .then(() => kept(new TLSSocket(socket, { isServer: true, cert, key })))
+      .catch(crash);
   });
   await expect(dial(port)).rejects.toMatchObject({
     code: 'hung-up',
@@ -168,7 +169,7 @@ test('a process of version 0.1 dials in plain text, and is named, until that is 
 
 test('a process of version 0.1 is dialled in plain text, until that is refused', async () => {
   const port = await listen(
-    (socket) => void answerHandshake(socket, () => randomBytes(NONCE_BYTES)),
+    (socket) => void answerHandshake(socket, () => randomBytes(NONCE_BYTES)).catch(crash),
   );
   expect(await dial(port)).not.toBeInstanceOf(TLSSocket);
   await expect(dial(port, { refusesPlain: () => true })).rejects.toMatchObject({ code: 'plain' });

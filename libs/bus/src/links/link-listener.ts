@@ -8,6 +8,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, TLSSocket } from 'node:tls';
+import { crash } from '@kvstore/std';
 import { HANDSHAKE_MS, type LinkIdentity, welcome } from './handshake.ts';
 import { type LinkCall, LinkError, type LinkFault, RefusedCallError } from './link-error.ts';
 import { linkTlsOptions } from './link-tls.ts';
@@ -119,7 +120,7 @@ export class LinkListener {
     server.on('secureConnection', (socket: TLSSocket) => {
       // Why both: `authorized` can be true without a certificate (nodejs/node#35317).
       const isProven = socket.getPeerX509Certificate() !== undefined && socket.authorized;
-      if (isProven) void this.#welcome(socket);
+      if (isProven) this.#welcome(socket).catch(crash);
       else this.#refuse(socket, 'certificate');
     });
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) =>
@@ -137,7 +138,7 @@ export class LinkListener {
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
-    if (this.identity.tls === undefined) void this.#welcome(socket);
+    if (this.identity.tls === undefined) this.#welcome(socket).catch(crash);
   }
 
   async #welcome(accepted: Socket): Promise<void> {

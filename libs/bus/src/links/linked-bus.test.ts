@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { Limits, payloadBytes } from '@kvstore/contract';
+import { crash } from '@kvstore/std';
 import { busConformance, eventually, TcpProxy } from '@kvstore/testing';
 import { MemoryBus } from '../memory/memory-bus.ts';
 import { welcome } from './handshake.ts';
@@ -172,7 +173,9 @@ test('a peer that reads nothing gets a bounded amount, and is left', async () =>
   const server = createServer((socket) => {
     sockets.push(socket);
     socket.on('error', () => undefined);
-    void welcome(socket, identityOf('b'), () => true).then(() => socket.pause());
+    welcome(socket, identityOf('b'), () => true)
+      .then(() => socket.pause())
+      .catch(crash);
   });
   server.listen(0, HOST);
   await once(server, 'listening');

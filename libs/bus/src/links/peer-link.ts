@@ -5,7 +5,7 @@
  * Invariant: nothing happens here unless there is something to send, so links never wake an idle
  * process.
  */
-import { Backoff } from '@kvstore/std';
+import { Backoff, crash } from '@kvstore/std';
 import { dialLink, type LinkEndpoint } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
 import { LinkError, type LinkFault } from './link-error.ts';
@@ -77,9 +77,11 @@ export class PeerLink {
     if (nowMs < this.#pausesUntilMs) return;
     const dialling = new AbortController();
     this.#dialling = dialling;
-    void this.#dial(dialling.signal).finally(() => {
-      this.#dialling = undefined;
-    });
+    this.#dial(dialling.signal)
+      .finally(() => {
+        this.#dialling = undefined;
+      })
+      .catch(crash);
   }
 
   /** The peer is known to be up: skips the backoff. */

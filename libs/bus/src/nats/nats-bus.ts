@@ -23,7 +23,7 @@ import {
   type Payload,
   payloadBytes,
 } from '@kvstore/contract';
-import { assert } from '@kvstore/std';
+import { assert, crash } from '@kvstore/std';
 import {
   AuthorizationError,
   createInbox,
@@ -151,7 +151,7 @@ export class NatsBus implements Bus {
       take: (message) => this.#requests.answered(message),
       live: undefined,
     });
-    void this.#follow();
+    this.#follow().catch(crash);
   }
 
   /** Rejects with `BusConnectError`. */
@@ -312,7 +312,7 @@ export class NatsBus implements Bus {
     const now = performance.now();
     if (now - outage.reportedMs < RECONNECTING_EVENT_MS) return;
     outage.reportedMs = now;
-    void this.#tellOutage(outage.attempts, now - outage.sinceMs);
+    this.#tellOutage(outage.attempts, now - outage.sinceMs).catch(crash);
   }
 
   async #tellOutage(attempts: number, forMs: number): Promise<void> {

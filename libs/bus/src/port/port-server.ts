@@ -6,6 +6,7 @@ import {
   type BusSubscription,
   payloadBytes,
 } from '@kvstore/contract';
+import { crash } from '@kvstore/std';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
@@ -47,7 +48,7 @@ export class PortServer {
         this.#bus.publish(subject, payload);
         return;
       case PortOperation.request:
-        void this.#request(id, detail, subject, payload);
+        this.#request(id, detail, subject, payload).catch(crash);
         return;
       case PortOperation.subscribe:
         this.#subscriptions.set(

@@ -10,7 +10,7 @@ import {
   type Subjects,
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { Backoff, type Timer, type Timers } from '@kvstore/std';
+import { Backoff, crash, type Timer, type Timers } from '@kvstore/std';
 import type { Self } from './self.ts';
 
 export interface NameMonitorOptions {
@@ -35,7 +35,7 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
   const askLater = (): void => {
     timer = timers.after(backoff.nextMs(), () => {
       askLater();
-      void ask();
+      ask().catch(crash);
     });
   };
   const ask = async (): Promise<void> => {

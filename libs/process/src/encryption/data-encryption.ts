@@ -3,6 +3,7 @@ import type { EncryptionRequest, EncryptionState } from '@kvstore/contract';
 import { KeyUnavailableError, type RotatingKeyring, type SealedData } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { crash } from '@kvstore/std';
 
 export class DataEncryption {
   readonly #part: string;
@@ -28,7 +29,7 @@ export class DataEncryption {
   /** A reseal goes on after the answer. */
   answer(request: EncryptionRequest): EncryptionState {
     const keyring = this.#keyring;
-    if (request === 'reseal' && keyring && !this.#isResealing) void this.#reseal(keyring);
+    if (request === 'reseal' && keyring && !this.#isResealing) this.#reseal(keyring).catch(crash);
     const key = keyring?.current().wrapped;
     return {
       ...this.#data.usage(),

@@ -7,6 +7,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorCode, type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import { crash } from '@kvstore/std';
 
 export interface FollowOptions<Content> {
   /** `read` is called only when the content of one of them has changed. */
@@ -29,7 +30,7 @@ const POLL_MS = 1_000;
 export function followFiles<Content>(options: FollowOptions<Content>): void {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
-  const timer = setInterval(() => void reloader.check(), lookMs).unref();
+  const timer = setInterval(() => void reloader.check().catch(crash), lookMs).unref();
   shutdown.add('files', async () => clearInterval(timer));
 }
 

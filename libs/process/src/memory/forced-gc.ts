@@ -8,7 +8,7 @@
  * The last collection of a series is followed by one more. What was in use then, such as a memtable
  * during its flush, would otherwise stay until the next load.
  */
-import type { Clock, Timer, Timers } from '@kvstore/std';
+import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';
 
 const FREED_MS = 10;
@@ -40,9 +40,9 @@ export function checkAfterScavenge(
   const start = (): void => {
     followUp?.cancel();
     followUp = timers.after(FOLLOW_UP_MS, () => {
-      if (!isBusy) void run();
+      if (!isBusy) run().catch(crash);
     });
-    void run();
+    run().catch(crash);
   };
   const checkAgain = (): void => {
     isBusy = false;

@@ -11,7 +11,7 @@
  *   3. Clocks cause at most five elections in a row, and one a minute in the long run.
  */
 import type { RaftNode } from '@kvstore/raft';
-import type { Clock, NodeId } from '@kvstore/std';
+import { type Clock, crash, type NodeId } from '@kvstore/std';
 import type { ClusterClock } from './cluster-clock.ts';
 import type { ClockNotice } from '../sequencer-report.ts';
 import { JUMP_MS, ClockSkewMonitor, REPORT_EVERY_MS } from './clock-skew.ts';
@@ -113,7 +113,7 @@ export class ClockMonitor {
     else if (-aheadMs < JUMP_MS / 2) this.#isOver('clocks-behind');
     this.#knownAheadMs = Math.min(this.#knownAheadMs, ownAheadMs);
     if (ownAheadMs - this.#knownAheadMs <= JUMP_MS) return false;
-    void this.#askOthers();
+    this.#askOthers().catch(crash);
     return true;
   }
 

@@ -15,7 +15,7 @@
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
-import { logIndex, type LogIndex, type NodeId } from '@kvstore/std';
+import { crash, logIndex, type LogIndex, type NodeId } from '@kvstore/std';
 import { type BackupHoldStore, BackupNeeds } from './backup-needs.ts';
 import { encodeBaseNote } from '../wire/log-base-codec.ts';
 import type { LogStore } from './log-store.ts';
@@ -109,11 +109,12 @@ export class LogCutter {
     this.#checkSize(index !== undefined);
     if (index === undefined) return;
     this.#isCutting = true;
-    void this.#cut(index)
+    this.#cut(index)
       .catch((error: unknown) => this.#options.onError(error))
       .finally(() => {
         this.#isCutting = false;
-      });
+      })
+      .catch(crash);
   }
 
   /** Each tick calls it, so a save that a full disk has refused is retried. */

@@ -7,7 +7,7 @@
  */
 import { type CommitNotice, Limits, type LogEntry, type OutcomeRoute } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
-import { logIndex, type Term } from '@kvstore/std';
+import { crash, logIndex, type Term } from '@kvstore/std';
 import type { CommittedLog } from '../log/committed-log.ts';
 
 export interface StorageFeedOptions {
@@ -33,7 +33,7 @@ export class StorageFeed {
     const { raft } = this.#options;
     if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
     const next = this.#passFromMemory(notice, notice.firstIndex);
-    if (next <= notice.lastIndex && this.#loads < LOADS_MAX) void this.#load(notice, next);
+    if (next <= notice.lastIndex && this.#loads < LOADS_MAX) this.#load(notice, next).catch(crash);
   }
 
   /** Returns the first index that was not passed. */

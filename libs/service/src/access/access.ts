@@ -11,6 +11,7 @@ import {
 } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import { crash } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument } from './access-document.ts';
 import { NO_RULES, Rules } from './rules.ts';
@@ -57,7 +58,8 @@ export class Access implements AccessView {
   /** Reads the rules through this client, whose `AccessView` it is. */
   readBy(client: RulesClient): void {
     this.#client = client;
-    if (this.#initial !== undefined) void this.#storeInitial(client, encodeDocument(this.#initial));
+    if (this.#initial !== undefined)
+      this.#storeInitial(client, encodeDocument(this.#initial)).catch(crash);
   }
 
   /** Calls `listener` whenever the rules change. Returns a function that unsubscribes. */

@@ -40,7 +40,7 @@ import {
   type ResultOf,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { crash, type Revision } from '@kvstore/std';
 import type { Caller } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
@@ -227,9 +227,12 @@ export class GuardedClient implements KvClient {
       return this.#watch(request, sink);
     let watch: Watch | undefined;
     let isClosed = false;
-    void this.#access.confirm(CONFIRM_MS).then(() => {
-      if (!isClosed) watch = this.#watch(request, sink);
-    });
+    this.#access
+      .confirm(CONFIRM_MS)
+      .then(() => {
+        if (!isClosed) watch = this.#watch(request, sink);
+      })
+      .catch(crash);
     return {
       get delivered() {
         return watch?.delivered;

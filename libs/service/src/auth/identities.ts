@@ -12,7 +12,7 @@
  */
 import { hash } from 'node:crypto';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
-import { foldUsername, isUsername } from '@kvstore/std';
+import { crash, foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
 import { type GroupSource, type MappedUser, mapUser } from '../access/group-roles.ts';
@@ -105,7 +105,7 @@ export class Identities {
     this.#groupRoles = groupRoles;
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#rulesChanged());
-    verifiers.onOtherKeys?.(() => void this.#recheckTokens());
+    verifiers.onOtherKeys?.(() => void this.#recheckTokens().catch(crash));
   }
 
   /** Returns undefined if `admit` has a fresh answer already. */

@@ -13,6 +13,7 @@
 import { hash, randomUUID } from 'node:crypto';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
+import { crash } from '@kvstore/std';
 import type { LdapSession } from './credentials.ts';
 
 export interface LdapCredentials {
@@ -103,7 +104,7 @@ export class LdapSessions {
   }
 
   #schedule(): void {
-    this.#timer ??= setTimeout(() => void this.#tick(), TICK_MS).unref();
+    this.#timer ??= setTimeout(() => void this.#tick().catch(crash), TICK_MS).unref();
   }
 
   async #tick(): Promise<void> {

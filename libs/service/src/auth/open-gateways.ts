@@ -9,7 +9,7 @@ import type { Protection, ReportedProtection } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry } from '@kvstore/process';
-import { Backoff } from '@kvstore/std';
+import { Backoff, crash } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 
 /** `ClusterClient.exchangeProtection`. Never rejects. */
@@ -55,7 +55,7 @@ export class OpenGateways {
   }
 
   start(): void {
-    void this.#report(new Backoff(CHECKS));
+    this.#report(new Backoff(CHECKS)).catch(crash);
   }
 
   stop(): void {
@@ -78,7 +78,10 @@ export class OpenGateways {
   async #report(backoff: Backoff): Promise<void> {
     await this.find();
     if (this.#isStopped) return;
-    this.#timer = setTimeout(() => void this.#report(backoff), backoff.nextMs()).unref();
+    this.#timer = setTimeout(
+      () => void this.#report(backoff).catch(crash),
+      backoff.nextMs(),
+    ).unref();
   }
 
   #record(names: readonly string[]): void {

@@ -4,7 +4,7 @@
  */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { HealthRegistry } from '@kvstore/process';
-import { isLoopback, manualPage } from '@kvstore/std';
+import { crash, isLoopback, manualPage } from '@kvstore/std';
 import type { Authenticator } from './authenticator.ts';
 
 interface Parts {
@@ -23,7 +23,9 @@ export function noticeIfOpen({ authenticator, host, isIsolated, log, health, kno
   const fault = `whoever reaches ${host} may read and change everything`;
   const remedy = `make users, or set auth_token_file to a file with a token, as ${manualPage('operate/security')} says`;
   health.addNote('access', () => (authenticator.isOpen ? `${fault}: ${remedy}` : undefined));
-  void known.then(() => {
-    if (authenticator.isOpen) log.event(isIsolated ? 'info' : 'warn', fault, { remedy });
-  });
+  known
+    .then(() => {
+      if (authenticator.isOpen) log.event(isIsolated ? 'info' : 'warn', fault, { remedy });
+    })
+    .catch(crash);
 }

@@ -3,7 +3,7 @@ import type { KvClient } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { Backoff } from '@kvstore/std';
+import { Backoff, crash } from '@kvstore/std';
 import { keyMismatch } from './encryption-status.ts';
 
 const ANSWER_MS = 1_000;
@@ -32,7 +32,7 @@ export function monitorMasterKeys(
     schedule();
   };
   const schedule = (): void => {
-    timer = setTimeout(() => void check(), backoff.nextMs()).unref();
+    timer = setTimeout(() => void check().catch(crash), backoff.nextMs()).unref();
   };
   schedule();
   metrics.gauge(

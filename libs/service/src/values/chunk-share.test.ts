@@ -1,3 +1,4 @@
+import { crash } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import { ChunkShare } from './chunk-share.ts';
 import { Slots } from './slots.ts';
@@ -18,7 +19,7 @@ class SerialCluster {
   /** Lets time pass, with a small write every 20 ms if there are any. */
   async pass(ms: number, hasSmall: boolean): Promise<void> {
     for (const endMs = this.time.nowMs + ms; this.time.nowMs < endMs;) {
-      if (hasSmall && this.time.nowMs % 20 === 0) void this.#write();
+      if (hasSmall && this.time.nowMs % 20 === 0) this.#write().catch(crash);
       this.time.after(1, () => undefined);
       this.time.goTo(this.time.nowMs + 1);
       await new Promise(setImmediate);
@@ -68,7 +69,7 @@ test('small writes take about twice their usual time at most, beside any number 
   const cluster = new SerialCluster();
   await cluster.pass(2_000, true);
   expect(cluster.meanOf(50)).toBe(SMALL_MS);
-  for (let uploads = 0; uploads < 50; uploads++) void cluster.upload(20);
+  for (let uploads = 0; uploads < 50; uploads++) cluster.upload(20).catch(crash);
   await cluster.pass(5_000, true);
   const before = cluster.chunks;
   await cluster.pass(10_000, true);
@@ -79,7 +80,7 @@ test('small writes take about twice their usual time at most, beside any number 
 test('chunks that fit between two small writes delay none of them', async () => {
   const cluster = new SerialCluster();
   await cluster.pass(1_000, true);
-  for (let uploads = 0; uploads < 20; uploads++) void cluster.upload(12);
+  for (let uploads = 0; uploads < 20; uploads++) cluster.upload(12).catch(crash);
   await cluster.passSlowly(4_000);
   await cluster.pass(200, true);
   const before = cluster.chunks;
@@ -105,7 +106,7 @@ test('a few slow writes narrow the share, although the mean is as usual', () => 
 test('an upload has a quarter of the time, however slow small writes are', async () => {
   const cluster = new SerialCluster();
   await cluster.pass(1_000, true);
-  for (let uploads = 0; uploads < 3; uploads++) void cluster.upload(100);
+  for (let uploads = 0; uploads < 3; uploads++) cluster.upload(100).catch(crash);
   await cluster.passSlowly(5_000);
   const before = cluster.chunks;
   await cluster.passSlowly(10_000);
@@ -116,7 +117,7 @@ test('an upload has a quarter of the time, however slow small writes are', async
 test('an upload without small writes never pauses, also after there were some', async () => {
   const cluster = new SerialCluster();
   await cluster.pass(1_000, true);
-  void cluster.upload(10);
+  cluster.upload(10).catch(crash);
   await cluster.passSlowly(5_000);
   await cluster.pass(1_100, false);
   const before = cluster.chunks;
@@ -132,7 +133,7 @@ test.each([
   cluster.isParallel = true;
   await cluster.pass(1_000, true);
   const uploads = 100;
-  for (let i = 0; i < uploads; i++) void cluster.upload(chunkMs);
+  for (let i = 0; i < uploads; i++) cluster.upload(chunkMs).catch(crash);
   await cluster.passSlowly(5_000);
   const before = cluster.chunks;
   await cluster.passSlowly(5_000);

@@ -21,7 +21,7 @@ import {
   type WatchSink,
 } from '@kvstore/cluster-client';
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
-import type { Revision } from '@kvstore/std';
+import { crash, type Revision } from '@kvstore/std';
 import { readSnapshotPage } from './snapshot-page.ts';
 
 const INCOMPLETE = 0 as Revision;
@@ -72,7 +72,7 @@ export class CurrentWatch implements Watch {
     this.#after = INCOMPLETE;
     this.#replaceWatch(undefined, {
       open: (revision) => {
-        void this.#sendSnapshot(revision);
+        this.#sendSnapshot(revision).catch(crash);
         this.#open();
       },
       // These changes are read from history after the last page.

@@ -12,6 +12,7 @@ import {
   orThrow,
 } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { crash } from '@kvstore/std';
 import type { Stores } from '../access/stores.ts';
 import type { RequestAudit, Sender } from '../audit/request-audit.ts';
 import type { Subject } from '../audit/subject.ts';
@@ -63,7 +64,7 @@ export class Watches {
     this.#identity = identity;
     this.#authenticator = authenticator;
     authenticator.onRevoked(() => this.#endRevoked());
-    this.#ticker = setInterval(() => void this.verifyAgain(), VERIFY_MS).unref();
+    this.#ticker = setInterval(() => void this.verifyAgain().catch(crash), VERIFY_MS).unref();
     const help = `Open watches, by protocol: ${Object.keys(this.#open).join(', ')}.`;
     for (const [protocol, open] of Object.entries(this.#open)) {
       metrics.gauge('kvstore_gateway_watches', help, () => open.size, { protocol });

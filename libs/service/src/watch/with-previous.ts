@@ -11,7 +11,7 @@ import {
   type WatchedRevision,
 } from '@kvstore/cluster-client';
 import type { Change } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { crash, type Revision } from '@kvstore/std';
 import type { Before } from './shown-revision.ts';
 import type { WatchOutput } from './watch-output.ts';
 
@@ -74,7 +74,7 @@ export class WithPrevious {
     const isBlocked = this.#isReading || this.#isOutputFull || this.#isClosed;
     if (next === undefined || isBlocked) return;
     this.#isReading = true;
-    void this.#send(next);
+    this.#send(next).catch(crash);
   }
 
   async #send(revision: WatchedRevision): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { crash } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { GroupSignals } from './group-signals.ts';
@@ -79,9 +80,9 @@ export async function runProgram(
     process.off(signal, listener).kill(process.pid, signal);
     process.on(signal, listener);
   };
-  const listener = (signal: NodeJS.Signals): void => void forward(signal);
+  const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
   let ending: Promise<void> | undefined;
-  const endTree = (): void => void (ending ??= guard && tree?.end(guard.graceMs));
+  const endTree = (): void => void (ending ??= guard && tree?.end(guard.graceMs))?.catch(crash);
   // Why first: a signal that comes while the program starts would end this process alone.
   for (const signal of FORWARDED) process.on(signal, listener);
   try {

@@ -5,6 +5,7 @@
 import { finished } from 'node:stream/promises';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage } from '@kvstore/service';
+import { crash } from '@kvstore/std';
 import type { HttpCall } from '../../http/http-call.ts';
 import { EventResponse } from '../../http/watch/event-response.ts';
 import { refusalErrors, resultJson } from '../errors.ts';
@@ -56,10 +57,10 @@ export class GraphqlStream implements Subscriber {
     await finished(this.sender.reply.raw).catch(() => undefined);
   }
 
-  fail(error: unknown): void {
-    void this.complete(
-      resultJson(refusalErrors(error, this.#parts.service.calls, this.sender.requestId)),
-    );
+  fail(cause: unknown): void {
+    this.complete(
+      resultJson(refusalErrors(cause, this.#parts.service.calls, this.sender.requestId)),
+    ).catch(crash);
   }
 
   askToReconnect({ code }: Failure): void {

@@ -4,6 +4,7 @@
  * Invariant: a change is executed only while the connection has room, and one at a time. So a client
  * that does not read holds its buffer, one encoded change, and one `ResultBatch` for each subscription.
  */
+import { crash } from '@kvstore/std';
 
 export interface Sending {
   /** Sends one message, and calls `Outbox.add` again if it has more. Never rejects. */
@@ -48,7 +49,7 @@ export class Outbox {
     this.#isSending = true;
     const sending = subscription.sendNext();
     if (sending === undefined) this.#isSending = false;
-    else void this.#flushAfter(sending);
+    else this.#flushAfter(sending).catch(crash);
   }
 
   async #flushAfter(sending: Promise<void>): Promise<void> {

@@ -5,6 +5,7 @@
 import { operationOf, type Route } from '@kvstore/api';
 import { type HotRoutes, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { Calls, Endpoint, InputOf, OutputOf } from '@kvstore/service';
+import { crash } from '@kvstore/std';
 import { requireJson } from '../accept.ts';
 import { HotExchange } from '../keys/key-exchange.ts';
 import { answerProblem } from '../keys/key-replies.ts';
@@ -50,9 +51,9 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
     },
     handler: (request) => {
       const { method, target } = request;
-      if (method === 'POST') void posted.get(pathOf(target))?.(new HotExchange(request));
+      if (method === 'POST') posted.get(pathOf(target))?.(new HotExchange(request)).catch(crash);
       else if (target.startsWith(others.prefix)) others.handler(request);
-      else void (INDEX_TARGET.test(target) ? index : list)(new HotExchange(request));
+      else (INDEX_TARGET.test(target) ? index : list)(new HotExchange(request)).catch(crash);
     },
   };
 }

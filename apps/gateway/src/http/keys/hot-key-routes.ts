@@ -3,6 +3,7 @@
  * that Fastify's router would refuse are left to it.
  */
 import type { HotRoutes } from '@kvstore/nest-kit';
+import { crash } from '@kvstore/std';
 import { HotExchange, KEY_FIELDS } from './key-exchange.ts';
 import type { KeyRoutes } from './key-routes.ts';
 
@@ -19,9 +20,9 @@ export function hotKeyRoutes(routes: KeyRoutes): HotRoutes {
     serves: isRoutable,
     handler: (request) => {
       const exchange = new HotExchange(request);
-      if (request.method === 'PUT') void routes.put(exchange);
-      else if (request.method === 'DELETE') void routes.delete(exchange);
-      else void routes.get(exchange);
+      if (request.method === 'PUT') routes.put(exchange).catch(crash);
+      else if (request.method === 'DELETE') routes.delete(exchange).catch(crash);
+      else routes.get(exchange).catch(crash);
     },
   };
 }

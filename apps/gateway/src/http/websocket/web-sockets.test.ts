@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { eventually } from '@kvstore/testing';
+import { crash } from '@kvstore/std';
 import { WebSocket } from 'ws';
 import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
 import { WatchClient } from '../../../test-support/watch-client.ts';
@@ -104,7 +105,7 @@ describe('with a short tick', () => {
     };
     server = createServer().listen(0, '127.0.0.1');
     server.on('upgrade', (request, socket, head) => {
-      void sockets.take(request, socket, head, () => handler);
+      sockets.take(request, socket, head, () => handler).catch(crash);
     });
     await once(server, 'listening');
   });

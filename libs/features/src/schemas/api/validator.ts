@@ -10,6 +10,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Failure, failure } from '@kvstore/contract';
+import { crash } from '@kvstore/std';
 import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from '../worker/task.ts';
 import type { Stage } from './write-order.ts';
 
@@ -134,7 +135,7 @@ class Lane {
 
   validate(job: Job): Promise<LaneVerdict> {
     if (this.#queue.length >= QUEUED_MAX) return Promise.resolve(FULL);
-    if (!this.#isDraining) setImmediate(() => void this.#drain());
+    if (!this.#isDraining) setImmediate(() => void this.#drain().catch(crash));
     this.#isDraining = true;
     return new Promise((settle, fail) => this.#queue.push({ ...job, settle, fail }));
   }

@@ -8,6 +8,7 @@
  */
 import { decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
+import { crash } from '@kvstore/std';
 
 /** The result of a validation, or `later` if it is slow. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
@@ -39,12 +40,12 @@ export class WriteOrder {
     try {
       const stage = await validation;
       await before;
-      if ('now' in stage && this.#aside.size === 0) return void send(stage.now);
+      if ('now' in stage && this.#aside.size === 0) return void send(stage.now)?.catch(crash);
       const keys = keysOf(request);
       const earlier = keys.includes(ANY_KEY)
         ? [...this.#aside.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#aside.get(key) ?? []);
-      if ('now' in stage && earlier.length === 0) return void send(stage.now);
+      if ('now' in stage && earlier.length === 0) return void send(stage.now)?.catch(crash);
       const sent = signal();
       for (const key of keys) this.#aside.set(key, sent.passed);
       turn.pass();

@@ -7,7 +7,7 @@ import { SinkTable } from '@kvstore/features/sinks/apply';
 import { MetricRegistry } from '@kvstore/metrics';
 import { RefusedError } from '@kvstore/outbound';
 import { type Change, putOperation } from '@kvstore/state-machine';
-import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { assert, crash, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { SinkCopy } from '../../../../../clients/typescript/examples/sink-copy.ts';
 import { SINK_KIND, SINKS_LEVEL } from '../apply/sink-body.ts';
@@ -146,7 +146,7 @@ class World {
       return;
     }
     life.isDead = isFinal || dice.oneIn(2);
-    void dispatcher.stop();
+    dispatcher.stop().catch(crash);
     if (!isFinal) this.start(gateway);
   }
 

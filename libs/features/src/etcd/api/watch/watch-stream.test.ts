@@ -4,7 +4,7 @@ import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import type { WatchOutput } from '@kvstore/service';
 import type { Change, StoredRecord } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { crash, type Revision } from '@kvstore/std';
 import { Dice, eventually, forSeeds } from '@kvstore/testing';
 import { type CreateRequest, NO_WATCH, type StreamResponse } from './watch-messages.ts';
 import type { WatchSource } from './watch-source.ts';
@@ -97,10 +97,12 @@ class Store implements WatchSource {
     };
     const follower = { output, covers, delivered: after, isPaused: true };
     this.followers.add(follower);
-    void this.#late(undefined).then(() => {
-      follower.isPaused = false;
-      output.open(after);
-    });
+    this.#late(undefined)
+      .then(() => {
+        follower.isPaused = false;
+        output.open(after);
+      })
+      .catch(crash);
     return {
       get delivered() {
         return follower.delivered;

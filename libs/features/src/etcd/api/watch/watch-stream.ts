@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
 import { errorRow, type Failure, failure, isFailure, Limits } from '@kvstore/contract';
 import type { WatchOutput } from '@kvstore/service';
-import { Backoff, compareBytes, prefixEnd, type Revision } from '@kvstore/std';
+import { Backoff, compareBytes, crash, prefixEnd, type Revision } from '@kvstore/std';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
 import {
   type CreateRequest,
@@ -102,7 +102,7 @@ export class WatchStream {
         if (this.#isClosed) return;
         if (request.kind === 'create') await this.#create(request);
         else if (request.kind === 'cancel') this.#cancel(request.id);
-        else void this.#guarded(this.#answerProgress());
+        else this.#guarded(this.#answerProgress()).catch(crash);
       }),
     );
   }

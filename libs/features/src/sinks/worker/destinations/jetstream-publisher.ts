@@ -17,6 +17,7 @@
  */
 import { hash } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { crash } from '@kvstore/std';
 import {
   JetStreamApiCodes,
   JetStreamApiError,
@@ -114,7 +115,7 @@ export class StreamPublisher implements Connection {
     parts.nats.subscribe(`${this.#inbox}.*`, {
       callback: (error, reply) => this.#onReply(error, reply),
     });
-    void this.#monitor();
+    this.#monitor().catch(crash);
   }
 
   deliver(events: readonly SinkEvent[], signal: AbortSignal): Promise<void> {
