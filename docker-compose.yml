@@ -16,6 +16,8 @@ x-environment: &environment
   KVSTORE_METRICS_PORT: 2112
   # Only the containers share this network, and its ports are published on 127.0.0.1.
   KVSTORE_ISOLATED_NETWORK: 'true'
+  # A healthy start prints only the URLs, which come from `init`.
+  KVSTORE_QUIET_START: ${KVSTORE_QUIET_START-true}
 
 x-logging: &logging
   driver: json-file
@@ -51,8 +53,6 @@ x-service: &service
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
-  # `up` prints the summary of `init` instead. `docker compose logs SERVICE` has every line.
-  attach: false
   depends_on: *after-nats
   healthcheck:
     <<: *healthcheck
@@ -72,6 +72,7 @@ x-nats: &nats
   # A new name restarts them, because one that began with an earlier nats.conf lacks its users.
   labels: { kvstore.nodes: *nodes }
   restart: unless-stopped
+  # nats-server has no log level, and warns at every healthy start. `docker compose logs nats-1` shows its log.
   attach: false
   depends_on:
     secrets: { condition: service_completed_successfully }
@@ -95,6 +96,7 @@ services:
       OPTIONAL_GATEWAYS: gateway-2,gateway-3
       COMPOSE_FILE:
       KVSTORE_AUTH_TOKEN:
+      KVSTORE_QUIET_START:
       KVSTORE_NODE_1:
       KVSTORE_NODE_2:
       KVSTORE_NODE_3:
@@ -197,7 +199,6 @@ services:
   # It also prints the URLs, and replaces the member of a node that `.env` gives a new name.
   init:
     <<: *service
-    attach: true
     command: ['scripts/compose-init.ts', '/data/founded', 'http://gateway-1:2112/readyz', *nodes]
     env_file: [deploy/compose/gateway.env]
     environment:

@@ -3,13 +3,15 @@
  * again. So nodes that have lost their volumes found no second store. If a node has a new name, it adds that member, and removes the
  * node's former one once the new one votes.
  *
- * Its output is all that `docker compose up` shows of a start: the URLs, and after a minute the services that are not healthy.
+ * The script prints the URLs when the store serves, and after a minute the services that are not healthy.
  *
  * It then stays idle, because `docker compose up --wait` fails when a container exits that no other one waits for. The gateway cannot
  * wait for it, since it carries out the command. It imports nothing of the workspace, so that the image can run it as it is.
  */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
@@ -64,6 +66,18 @@ async function get(url: string): Promise<{ ok: boolean; text: string } | undefin
   }
 }
 
+async function isListening(host: string, port: number): Promise<boolean> {
+  const socket = connect(port, host);
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(ANSWER_MS) });
+    return true;
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}
+
 function printUrls(): void {
   const { KVSTORE_ENDPOINTS, PUBLISHED_HTTP_PORT, PUBLISHED_GRPC_PORT } = process.env;
   // A Compose file of an earlier version does not pass the ports.
@@ -71,7 +85,7 @@ function printUrls(): void {
   const scheme = KVSTORE_ENDPOINTS?.startsWith('https:') ? 'https' : 'http';
   const origin = `${scheme}://127.0.0.1:${PUBLISHED_HTTP_PORT}`;
   const lines = [
-    'KVStore is ready. For the log of a service: docker compose logs gateway-1',
+    'KVStore is ready.',
     `  Console  ${origin}`,
     `  REST     ${origin}/api/v1/keys`,
     `  GraphQL  ${origin}/graphql`,
@@ -84,6 +98,7 @@ function printUrls(): void {
 async function reportUnhealthy(gatewayReadiness: string): Promise<void> {
   const unhealthy: string[] = [];
   for (const number of [1, 2, 3]) {
+    if (!(await isListening(`nats-${number}`, 4222))) unhealthy.push(`nats-${number}`);
     const metrics = await get(`http://consensus-${number}:2112/metrics`);
     if (!metrics?.text.includes('kvstore_raft_members')) unhealthy.push(`consensus-${number}`);
     const isLive = await isReady(`http://storage-${number}:2112/livez`);

@@ -6,6 +6,11 @@ test.each(['', '0', '65536', '8080-8082', '0.0.0.0:8080', '1e3', 'http'])(
   (port) => expect(checkSettings({ KVSTORE_HTTP_PORT: port })).toHaveLength(1),
 );
 
+test('the quiet start is true or false', () => {
+  expect(checkSettings({ KVSTORE_QUIET_START: 'false' })).toEqual([]);
+  expect(checkSettings({ KVSTORE_QUIET_START: 'no' })).toHaveLength(1);
+});
+
 test('a token is accepted exactly when a gateway accepts it', () => {
   for (const token of ['!'.repeat(16), '~'.repeat(1024)]) {
     expect(checkSettings({ KVSTORE_AUTH_TOKEN: token })).toEqual([]);

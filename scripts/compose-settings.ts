@@ -8,7 +8,12 @@ const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
 const NODE_NAME = /^KVSTORE_NODE_([123])$/;
 /** deploy/nats/nats.conf has the users of these names. */
 export const NODE_SUFFIXES = ['', 'b', 'c', 'd'];
-const OTHER_NAMES = ['KVSTORE_AUTH_TOKEN', 'KVSTORE_CORS_ORIGINS', 'KVSTORE_IMAGE'];
+const OTHER_NAMES = [
+  'KVSTORE_AUTH_TOKEN',
+  'KVSTORE_CORS_ORIGINS',
+  'KVSTORE_IMAGE',
+  'KVSTORE_QUIET_START',
+];
 const PORT_MAX = 65_535;
 /** What a gateway accepts. A running one would keep its former token in place of any other. */
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
@@ -38,6 +43,10 @@ function faultOf(name: string, value: string): string | undefined {
       'must have 16 to 1,024 visible ASCII characters, without spaces. ' +
       'Set it to the output of `openssl rand -hex 32`, or remove it to run without a token.'
     );
+  }
+  if (name === 'KVSTORE_QUIET_START') {
+    if (value === 'true' || value === 'false') return undefined;
+    return `is ${JSON.stringify(value)}. Set it to true or false.`;
   }
   if (PORT_NAME.test(name)) {
     if (/^[1-9]\d*$/.test(value) && Number(value) <= PORT_MAX) return undefined;

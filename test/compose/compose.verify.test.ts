@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { eventually } from '@kvstore/testing';
-import { ENGINE_TEST_MS, useEngine } from './engine.ts';
+import { ENGINE_TEST_MS, until, useEngine } from './engine.ts';
 import { Project } from './project.ts';
 
 const SERVERS = ['consensus', 'storage'].flatMap((app) => [1, 2, 3].map((i) => `${app}-${i}`));
@@ -23,6 +23,21 @@ const PRIVATE_FILES = [
 
 const engine = useEngine();
 let project: Project;
+
+/** Omits what a busy machine causes: the log of a server from its first stall on, and the warnings of a late start. */
+function linesOfStart(output: string, isLate: boolean): readonly string[] {
+  const lines = stripVTControlCharacters(output)
+    .replace(/.*Attaching to .*?\n/s, '')
+    .replaceAll(/\r|init-1 +\| /g, '')
+    .split('\n');
+  const stalled = new Set<string>();
+  return lines.filter((line) => {
+    const server = /^\S+(?= +\| )/.exec(line)?.[0];
+    if (server === undefined) return !(isLate && line.startsWith('kvstore: '));
+    if (/(process was|disk is) stalled/.test(line)) stalled.add(server);
+    return !isLate && !stalled.has(server);
+  });
+}
 
 beforeAll(async () => {
   project = await Project.isolated(engine);
@@ -61,14 +76,9 @@ test(
           ENGINE_TEST_MS / 2,
         );
       await untilPrinted(/Attaching to/);
-      const quietUntil = new Date(Date.now() + QUIET_MS);
+      const attachedMs = performance.now();
       await untilPrinted(/gRPC +127\S+\n/);
-      const isLate = new Date() > quietUntil;
-      const printed = stripVTControlCharacters(output)
-        .replace(/.*Attaching to .*?\n/s, '')
-        .replaceAll(/\r|init-1 +\| /g, '')
-        .split('\n')
-        .filter((line) => !isLate || !line.startsWith('kvstore: '));
+      const printed = linesOfStart(output, performance.now() - attachedMs > QUIET_MS);
       await project.put('greeting', 'hello');
       expect(await project.get('greeting')).toBe('hello');
 
@@ -77,19 +87,13 @@ test(
         'secrets-1 exited with code 0',
         'kvstore init',
         'a new store is founded',
-        'KVStore is ready. For the log of a service: docker compose logs gateway-1',
+        'KVStore is ready.',
         `  Console  ${origin}`,
         `  REST     ${origin}/api/v1/keys`,
         `  GraphQL  ${origin}/graphql`,
         `  gRPC     127.0.0.1:${project.port(9090)}`,
         '',
       ]);
-      const until = `--until=${quietUntil.toISOString()}`;
-      const logs = await project.compose('logs', until, ...SERVERS, 'gateway-1');
-      expect(isLate || logs.includes('"level":"info"')).toBe(true);
-      const warnings = logs.match(/.*"level":"(warn|error|fatal)".*/g) ?? [];
-      // A stall is the fault of a busy machine.
-      expect(warnings.filter((line) => !line.includes('was stalled for'))).toEqual([]);
     } finally {
       up.kill('SIGINT');
       await closed;
@@ -111,6 +115,9 @@ test(
     await project.untilReady();
     expect(await project.get('greeting')).toBe('hello');
     await project.put('greeting', 'without node-3');
+    await until('plain `logs` shows why node-3 cannot start', async () =>
+      /^consensus-3-1 .*(EACCES|permission)/im.test(await project.compose('logs')),
+    );
 
     await project.inVolume('node-3', 'chown -R 1000:1000 .');
     await project.compose('restart', '--no-deps', 'consensus-3', 'storage-3');

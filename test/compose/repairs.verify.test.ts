@@ -49,6 +49,7 @@ test(
     await project.untilReady();
     await project.put('greeting', 'hello');
     expect((await project.containers())['nats-3']?.Health).not.toBe('healthy');
+    await untilLogged('init', 'docker compose logs nats-3');
     await project.inVolume('nats-3', 'rm jetstream && mv kept jetstream');
   },
   ENGINE_TEST_MS,

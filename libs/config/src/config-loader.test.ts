@@ -112,6 +112,7 @@ test('defaults apply when nothing is given', async () => {
     readBatchSize: 512,
     metricsPort: 2112,
     logLevel: 'info',
+    quietStart: 'false',
     logReserve: 256 * 1024 ** 2,
     logLagLimit: 1024 ** 3,
     logLimit: 8 * 1024 ** 3,

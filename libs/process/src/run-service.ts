@@ -12,7 +12,7 @@ import {
   oddFolderNotice,
 } from '@kvstore/config';
 import type { RotatingKeyring } from '@kvstore/encryption';
-import { KvLogger } from '@kvstore/lifecycle/logs';
+import type { KvLogger } from '@kvstore/lifecycle/logs';
 import {
   Shutdown,
   runMain,
@@ -29,6 +29,7 @@ import { reExecForLowMemory } from './memory/re-exec.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memory-budget.ts';
 import { memoryLimitBytes } from './memory/memory-limit.ts';
 import { withGatewayOfNode } from './node-names.ts';
+import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
 import { version } from './version.ts';
 
@@ -75,7 +76,7 @@ export function runService(
     if (memory.isShort) reExecForLowMemory();
     const ownLog = process.env[OWN_LOG_VARIABLE];
     if (ownLog !== undefined) rotateOwnLog(ownLog).catch(crash);
-    const log = new KvLogger(outcome.config.logLevel);
+    const log = serviceLogger(outcome.config);
     // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
     const config = isNode ? await withNames(outcome.config, outcome.set, log) : outcome.config;

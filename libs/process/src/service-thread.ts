@@ -10,10 +10,10 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { PortEnd } from '@kvstore/bus';
 import { Shutdown } from '@kvstore/lifecycle';
-import { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricFamily } from '@kvstore/metrics';
 import { openKeyring } from './encryption/open-keyring.ts';
 import type { ServiceStart } from './run-service.ts';
+import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
 
 /** The `workerData` of every service thread. */
@@ -115,7 +115,7 @@ function isAnswer(message: { readonly kind: string }): message is ThreadAnswer {
 
 /** Called in the thread of the service. Its shutdown ends that thread, and nothing else. */
 export async function threadStart({ config, memory }: ThreadData): Promise<ServiceStart> {
-  const log = new KvLogger(config.logLevel);
+  const log = serviceLogger(config);
   process.on('uncaughtException', stopOn(log));
   // Why not info lines: the main thread already logs the shutdown.
   const faults = {

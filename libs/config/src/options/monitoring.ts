@@ -20,6 +20,12 @@ export const monitoringOptions = {
     'info',
     'Least severe level that is logged.',
   ),
+  quietStart: row(
+    'quiet_start',
+    oneOf(['true', 'false']),
+    'false',
+    'With `true`, a process logs no `info` lines in its first minute, or until its first warning. A `log_level` below `info` and the request log take precedence.',
+  ),
   requestLog: row(
     'request_log',
     oneOf(['off', 'slow_and_failed', 'all']),

@@ -22,6 +22,28 @@ test('lines below the level are not written', () => {
   expect(captured('warn', (logger) => logger.event('info', 'hello'))).toEqual([]);
 });
 
+describe('a quiet logger', () => {
+  beforeEach(() => jest.useFakeTimers());
+  afterEach(() => jest.useRealTimers());
+
+  test.each([
+    ['its time is over', () => jest.advanceTimersByTime(1), ['after']],
+    ['a warning', (logger: KvLogger) => logger.event('warn', 'slow'), ['slow', 'after']],
+    ['an error of Nest', (logger: KvLogger) => logger.error('failed'), ['failed', 'after']],
+  ])('drops info lines until %s', (_, end, expected) => {
+    const lines = captured('info', (logger) => {
+      logger.quietFor(1_000);
+      jest.advanceTimersByTime(999);
+      logger.debug('detail');
+      logger.event('info', 'before');
+      logger.log('before');
+      end(logger);
+      logger.event('info', 'after');
+    });
+    expect(lines.map((line) => line['msg'])).toEqual(expected);
+  });
+});
+
 test('start-up lines of the framework are debug, ours are info', () => {
   const act = (logger: KvLogger): void => {
     logger.log('Mapped {/livez, GET} route', 'RouterExplorer');

@@ -34,6 +34,7 @@ const START_CONTEXTS: ReadonlySet<string> = new Set(['ExceptionHandler', 'NestAp
 /** Has the methods of Nest's `LoggerService`. */
 export class KvLogger implements EventLog {
   readonly #pino: Pino;
+  #isQuiet = false;
 
   constructor(level: LogLevel, destination: DestinationStream = standardError()) {
     this.#pino = pino(
@@ -52,7 +53,13 @@ export class KvLogger implements EventLog {
     message: string,
     fields?: KnownFields<Given>,
   ): void {
-    this.#pino[level](fields ?? {}, message);
+    if (this.#admit(level)) this.#pino[level](fields ?? {}, message);
+  }
+
+  /** Drops `info` lines for this long. A warning ends that early, so that the line about its recovery is logged. */
+  quietFor(durationMs: number): void {
+    this.#isQuiet = true;
+    setTimeout(() => (this.#isQuiet = false), durationMs).unref();
   }
 
   log(message: unknown, ...rest: unknown[]): void {
@@ -83,8 +90,14 @@ export class KvLogger implements EventLog {
     this.#write('fatal', message, rest);
   }
 
+  #admit(level: LogLevel): boolean {
+    if (level === 'warn' || level === 'error' || level === 'fatal') this.#isQuiet = false;
+    return !this.#isQuiet;
+  }
+
   /** Nest's convention: the last text is the context, a text before it a stack. */
   #write(level: LogLevel, message: unknown, rest: readonly unknown[]): void {
+    if (!this.#admit(level)) return;
     const texts = rest.filter((value) => typeof value === 'string');
     const context = texts.at(-1);
     const stack = texts.length > 1 ? texts.at(0) : undefined;
