@@ -470,3 +470,14 @@ describe('opening', () => {
     expect(() => lsmConfig({ [name]: value })).toThrow(InvariantError);
   });
 });
+
+test('a memtable that one entry has made several times too large stalls writes until it is flushed', async () => {
+  const bench = new Bench();
+  const engine = await bench.open({ memtableBytes: 1024 ** 2, numMemtables: 2 });
+  bench.holdFlushes();
+  writeEntry(engine, 'heavy', 3 * 1024 ** 2);
+  expect([engine.statistics.sealedMemtables, engine.stalled]).toEqual([1, true]);
+  bench.releaseFlushes();
+  await engine.whenWritable();
+  await engine.close();
+});

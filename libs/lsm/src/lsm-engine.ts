@@ -8,7 +8,7 @@
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
  *   4. At most `numMemtables` sealed memtables exist. While there are so many, a full memtable
- *      stays active.
+ *      stays active. One that a heavy entry has made several times too large counts as several.
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
@@ -52,6 +52,9 @@ export interface LsmOptions {
   /** Called once. The process must stop after this failure. */
   readonly onFatal: (error: Error) => void;
 }
+
+/** A memtable holds whole entries, so any may be too large by this much. */
+const ORDINARY_ENTRY_BYTES = 1024 ** 2;
 
 interface Waiter {
   ready(): boolean;
@@ -189,8 +192,9 @@ export class LsmEngine {
    * limit. The writer must wait then.
    */
   get stalled(): boolean {
-    const isFull = this.#version.sealed.length >= this.#options.config.numMemtables;
-    return isFull || this.#live.writeLimit === 'stopped';
+    let sealed = 0;
+    for (const memtable of this.#version.sealed) sealed += this.#weightOf(memtable);
+    return sealed >= this.#options.config.numMemtables || this.#live.writeLimit === 'stopped';
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -388,6 +392,13 @@ export class LsmEngine {
     this.#flusher.enqueue({ memtable, position: this.#applied, owner });
     if (this.stalled) this.#flusher.hurry();
     this.#resizeCache();
+  }
+
+  #weightOf({ bytes }: Memtable): number {
+    return Math.max(
+      1,
+      Math.floor((bytes - ORDINARY_ENTRY_BYTES) / this.#options.config.memtableBytes),
+    );
   }
 
   #memtableBytes(): number {
