@@ -106,6 +106,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-20': { level: 20, hasLives: true },
   'level-22': { level: 22, hasLives: true },
   'level-24': { level: 24, hasLives: true },
+  'level-25': { level: 25, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */

@@ -6,6 +6,7 @@ import {
   type NestedOperation,
   NestedLimits,
   RejectCode,
+  workLimitFor,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import {
@@ -62,6 +63,8 @@ test('100,000 keys go in one revision, by a delete or with their lease, and one 
     const result = await client.write(request, TIMEOUT_MS);
     return result.kind === 'decided' ? result.outcome : result;
   };
+  const limit = { bytes: workLimitFor(512 * 1024 ** 2), isAutomatic: true };
+  await write({ kind: 'set-work-limit', ...WRITE, limit, ifAutomatic: true });
   const transact = (success: readonly NestedOperation[]) =>
     write({ kind: 'nested-transaction', ...WRITE, compares: [], success, failure: [] });
   const fill = async (lease: bigint): Promise<void> => {

@@ -78,6 +78,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     ...host.cluster,
     access,
     onOtherStore: (detail) => OtherStoreAlarm.of(metrics, log).raise(detail),
+    tracksWorkLimit: true,
     heldBytesMax: memory.requestBytes,
     sentBytesMax: memory.sentBytes,
     batchLimits: {

@@ -34,6 +34,16 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     'When the oldest readable revision came, as Unix time; 0 while nothing was dropped.',
     () => (replica.status().history?.oldestAt ?? 0) / 1_000,
   );
+  gauge(
+    'work_limit_bytes',
+    'The most work that one atomic change may cause; 0 until the whole cluster is upgraded.',
+    () => replica.status().workLimit?.bytes ?? 0,
+  );
+  counter(
+    'work_bytes',
+    'Work of the applied entries, in the unit of the work limit.',
+    () => counters.work,
+  );
   gauge('keys', 'Live keys.', () => replica.status().keys);
   gauge('leases', 'Leases that are alive.', () => replica.leases);
   gauge('uploads', 'Values that are arriving in chunks.', () => replica.staged.uploads);

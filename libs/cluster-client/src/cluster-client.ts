@@ -31,6 +31,7 @@ import {
   type Query,
   RejectCode,
   type RetainedOutcome,
+  WORK_LIMIT_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
@@ -60,6 +61,7 @@ import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
+import { automaticLimit, WorkLimitTracker, workLimitView } from './work-limit.ts';
 import { WriteTimings } from './write-timings.ts';
 import { Writer } from './writer.ts';
 
@@ -79,6 +81,8 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly backup?: string;
   /** This process starts the backup service if no other one does. */
   readonly isBackupStandby?: boolean;
+  /** This client keeps the work limit at what the smallest member allows. */
+  readonly tracksWorkLimit?: boolean;
   /** Undefined: nothing here has to know what the access rules say. */
   readonly access?: AccessView;
   /** No other process works on this cluster's state. */
@@ -129,6 +133,7 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #init: InitClient;
   readonly #backups: BackupClient;
   readonly #features: Features;
+  readonly #workLimit: WorkLimitTracker | undefined;
   readonly #changes: ChangeRequests;
   readonly #hub: WatchHub;
   readonly #access: AccessView;
@@ -158,6 +163,7 @@ export class ClusterClient implements KvClient, FeedSource {
         this.#writer.onNewCluster();
         options.onNewCluster?.();
       },
+      onStoragesChanged: () => this.#workLimit?.changed(),
       onNewTerm: () => {
         this.#writer.onNewTerm();
         this.#reader.onNewTerm();
@@ -169,10 +175,15 @@ export class ClusterClient implements KvClient, FeedSource {
       own: () => this.#claim,
       ask: (timeoutMs) => this.#nodes(timeoutMs),
       raise: (level, sessions) => this.#raise(level, sessions),
+      onRisen: () => this.#workLimit?.changed(),
       clock,
       timers,
       onFatal,
     });
+    if (options.tracksWorkLimit === true) {
+      const ask = (timeoutMs: number) => this.#nodes(timeoutMs);
+      this.#workLimit = new WorkLimitTracker({ client: this, ask, timers, onFatal });
+    }
     this.#access = options.access ?? new TrustedAccess();
     const shared = {
       access: this.#access,
@@ -258,6 +269,10 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#writer.outstandingBatches;
   }
 
+  get deferredWrites(): number {
+    return this.#writer.deferredWrites;
+  }
+
   get breakerTrips(): number {
     return this.#routing.breakerTrips;
   }
@@ -297,6 +312,7 @@ export class ClusterClient implements KvClient, FeedSource {
   /** Answers all waiting requests and stops listening. */
   stop(): void {
     this.#features.stop();
+    this.#workLimit?.stop();
     this.#hub.stop(failure('UNAVAILABLE', 'the gateway is stopping'));
     this.#writer.stop();
     this.#timings.stop();
@@ -465,7 +481,15 @@ export class ClusterClient implements KvClient, FeedSource {
 
   async #raise(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
-    const outcome = await this.#writer.write(command, RAISE_TIMEOUT_MS);
+    const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
+    const view = setsLimit ? workLimitView(await this.#nodes(RAISE_TIMEOUT_MS)) : undefined;
+    // Why in one batch: until the first limit is set, the lowest one would refuse what was accepted before.
+    const [outcome] = await Promise.all([
+      this.#writer.write(command, RAISE_TIMEOUT_MS),
+      view?.silent.length === 0
+        ? this.#writer.write(automaticLimit(view), RAISE_TIMEOUT_MS, this.#access.revision)
+        : undefined,
+    ]);
     return outcome.kind === 'level-raised';
   }
 

@@ -34,6 +34,8 @@ export interface FeaturesOptions {
   readonly ask: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
   /** Raises the level if no other session is live. Resolves to whether the state has that level now. */
   readonly raise: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
+  /** Called whenever `level` has risen. */
+  readonly onRisen?: () => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
@@ -86,6 +88,7 @@ export class Features {
   learned(level: number): void {
     if (level <= this.#level) return;
     this.#level = level;
+    this.#options.onRisen?.();
     if (this.#isDone) this.#timer?.cancel();
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
   }

@@ -32,3 +32,4 @@ export type {
   RequestStep,
   WriteResult,
 } from './kv-client.ts';
+export { type WorkLimitView, workLimitView } from './work-limit.ts';

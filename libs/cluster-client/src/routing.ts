@@ -42,6 +42,8 @@ export interface RoutingOptions extends ClusterChoiceOptions {
   readonly onNewTerm: () => void;
   /** Another cluster is followed from now on. Nothing that was sent to the former one may be sent again. */
   readonly onNewCluster: () => void;
+  /** The members have changed, or a storage is heard for the first time since its start. */
+  readonly onStoragesChanged?: () => void;
 }
 
 /** The leader counts as unknown after this time without a mark, plus twice the rest that it announced. */
@@ -56,6 +58,7 @@ const ORDER_MS = 50;
 interface KnownStorage {
   readonly breaker: CircuitBreaker;
   beacon: Beacon;
+  incarnation: number;
   heardAtMs: number;
 }
 
@@ -220,13 +223,16 @@ export class Routing {
     if (frame.term < this.#term) return;
     const { name } = frame.sender;
     if (!isNodeId(name)) return;
-    this.#members = received.body.members;
+    const { members } = received.body;
+    const hasOtherMembers = members.join() !== this.#members.join();
+    this.#members = members;
     const newer = frame.term > this.#term;
     this.#term = frame.term;
     this.#leader = name;
     this.#silentAtMs =
       this.#options.clock.monotonicMs() + LEADER_SILENT_MS + 2 * received.body.restMs;
     if (newer) this.#options.onNewTerm();
+    if (hasOtherMembers) this.#options.onStoragesChanged?.();
   }
 
   #follows(mark: Mark): boolean {
@@ -251,15 +257,19 @@ export class Routing {
     }
     const heardAtMs = clock.monotonicMs();
     const known = this.#storages.get(name);
+    const { incarnation } = received.frame.sender;
+    const hasStarted = known?.incarnation !== incarnation && this.#members.includes(name);
     if (known === undefined) {
       this.#forgetStrangers();
       const breaker = new CircuitBreaker(clock);
-      this.#storages.set(name, { breaker, beacon: received.body, heardAtMs });
+      this.#storages.set(name, { breaker, beacon: received.body, incarnation, heardAtMs });
     } else {
       known.beacon = received.body;
+      known.incarnation = incarnation;
       known.heardAtMs = heardAtMs;
     }
     this.#home.heard(name, this.#members, this.#byState().good);
+    if (hasStarted) this.#options.onStoragesChanged?.();
   }
 
   #isOurs({ clusterTag }: Beacon): boolean {

@@ -55,6 +55,7 @@ import {
 } from '@kvstore/state-machine';
 import type { BatchLimits } from './batch-limits.ts';
 import type { WriteRoute } from './call-tracer.ts';
+import { Deferrals } from './deferrals/deferrals.ts';
 import { Gathering } from './gathering.ts';
 import {
   noteAttempt,
@@ -110,6 +111,7 @@ export class Writer {
   /** Bytes of the outstanding ones, which are in memory in several forms. */
   #sentBytes = 0;
   readonly #gathering: Gathering;
+  readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
   #session: Session | undefined;
   readonly #registration: Registration;
@@ -151,6 +153,10 @@ export class Writer {
 
   get outstandingBatches(): number {
     return this.#outstanding.size;
+  }
+
+  get deferredWrites(): number {
+    return this.#deferrals.count;
   }
 
   start(): void {
@@ -221,8 +227,10 @@ export class Writer {
       this.#options.routing.callForLeader();
       return;
     }
+    if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     let taken = 0;
     while (taken < this.#queue.length && !this.#session.full) {
+      if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
       const count = cutBatch(this.#queue, taken, this.#options.batchLimits);
       const requests = this.#queue.slice(taken, taken + count);
       const sentBytes = this.#sentBytes + bytesOf(requests);
@@ -384,6 +392,7 @@ export class Writer {
     switch (decided.kind) {
       case 'applied':
         assert(decided.outcomes.length === batch.waiting.length, 'outcomes of another batch');
+        this.#queueAgain(this.#deferrals.take(batch, decided.outcomes));
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;
       case 'session-expired':
@@ -583,8 +592,13 @@ export class Writer {
       if (waiting.deadlineMs > now) alive.push(waiting);
       else waiting.settle(this.#notSent());
     }
-    this.#heldBytes += bytesOf(alive);
-    this.#queue = [...alive, ...this.#queue];
+    this.#queueAgain(alive);
+  }
+
+  #queueAgain(writes: readonly PendingWrite[]): void {
+    if (writes.length === 0) return;
+    this.#heldBytes += bytesOf(writes);
+    this.#queue = [...writes, ...this.#queue];
   }
 
   #notSent(): Failure {

@@ -3,6 +3,7 @@
  * is unknown to processes of feature level 1: they neither read nor say it.
  */
 
+import type { WorkLimit } from '@kvstore/state-machine';
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type {
   ApplyTimes,
@@ -139,6 +140,7 @@ export interface StorageStatus {
   readonly durableIndex: number;
   readonly revision: number;
   readonly history?: HistoryStatus;
+  readonly workLimit?: WorkLimit | undefined;
   readonly keys: number;
   /** Keys and values of live keys. */
   readonly bytes: number;

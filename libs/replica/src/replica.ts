@@ -69,6 +69,8 @@ const RECENT_MS = 60_000;
 export interface ReplicaCounters {
   entriesApplied: number;
   batchesApplied: number;
+  /** The work of the applied entries. */
+  work: number;
   /** Commands that were applied within a minute of their stamp: the load of now, without what is replayed. */
   recentCommands: number;
   /** Entries that were not applied because they did not continue the chain. */
@@ -81,6 +83,7 @@ export class Replica {
   readonly counters: ReplicaCounters = {
     entriesApplied: 0,
     batchesApplied: 0,
+    work: 0,
     recentCommands: 0,
     entriesRefused: 0,
     fences: 0,
@@ -266,7 +269,7 @@ export class Replica {
 
   status(): StorageStatus {
     const { store, node } = this.#options;
-    const { featureLevel, statistics, retained } = this.#stateMachine;
+    const { featureLevel, statistics, retained, workLimit } = this.#stateMachine;
     const { revision, ...history } = retained;
     const { keys, bytes } = statistics;
     const { segments, segmentBytes, memtableBytes, flushError } = store.statistics;
@@ -279,6 +282,7 @@ export class Replica {
       durableIndex: store.durable.index,
       revision,
       history,
+      workLimit,
       keys,
       bytes,
       segments,
@@ -526,6 +530,7 @@ export class Replica {
     const { clock } = this.#options;
     this.times.put({ index, applyMs: clock.monotonicMs() - startMs });
     this.counters.entriesApplied += 1;
+    this.counters.work += this.#stateMachine.lastWork;
     this.counters.batchesApplied += batches.length;
     if (clock.wallMs() - decodeEntryHeader(body).stamp > RECENT_MS) return;
     for (const { commands } of batches) this.counters.recentCommands += commands.length;

@@ -1,6 +1,6 @@
 /**
  * Removes expired keys, leases and sessions, at the start of each entry. Each entry removes
- * a limited number of items, so that no command waits long. The leader adds clock entries until
+ * a limited number of items, within a step of work, so that no command waits long. The leader adds clock entries until
  * nothing is left.
  */
 import { assertNever, InvariantError, type LogTimeMs } from '@kvstore/std';
@@ -11,6 +11,7 @@ import { endLease } from './leased-keys.ts';
 import { ExpiryKind, type ExpiryItem } from './expiry-keys.ts';
 import type { SessionTable } from './session-table.ts';
 import type { SystemState } from './system-state.ts';
+import { STEP_WORK } from './work/work-meter.ts';
 
 /** How many keys, idempotency keys and stored outcomes of sessions one entry removes. */
 const WorkMax = {
@@ -37,29 +38,31 @@ export class Expirer {
 
   /** Returns whether something may be left for the next entry. */
   expireDue(hasCommands: boolean): boolean {
-    const { state, expiry } = this.#of;
+    const { state, expiry, keyspace } = this.#of;
     const workMax = workMaxOf(state.featureLevel, hasCommands);
-    let work = this.#expireLeases(workMax);
+    let work = this.#expireLeases(workMax, hasCommands);
     if (work <= 0) return true;
     for (const item of expiry.due(state.logTime, work)) {
       work -= this.#expire(item, work);
-      if (work === 0) return true;
+      if (work === 0 || keyspace.work.isStepOver) return true;
     }
-    const { uploads } = this.#of.keyspace;
-    return uploads.removeEnded(work) === work;
+    return keyspace.uploads.removeEnded(work) === work;
   }
 
   /**
    * Leases come first, so that a lock is free in time even if many keys expire. A lease is always
    * removed with all its keys, so the last one may exceed the limit. Returns how much work is left.
    */
-  #expireLeases(workMax: number): number {
+  #expireLeases(workMax: number, hasCommands: boolean): number {
     const { keyspace } = this.#of;
     let work = workMax;
     while (work > 0) {
       const lease = keyspace.leases.firstDue();
       if (lease === undefined) return work;
+      // Why it waits for an entry of its own: a command may need the whole work limit, too.
+      if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
       work -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
+      if (keyspace.work.isStepOver) return 0;
     }
     return work;
   }

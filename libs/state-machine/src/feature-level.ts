@@ -28,8 +28,9 @@
  * 22: indexes on array elements and without case; a new index counts the keys that it leaves out.
  * 23: schemas that the gateways of earlier levels cannot enforce.
  * 24: a lease can be imported with its remaining time. Commit f2b7a88e.
+ * 25: the work of an entry is bounded (`work/DESIGN.md`).
  */
-export const FEATURE_LEVEL = 24;
+export const FEATURE_LEVEL = 25;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
 export const TRANSACTION_UPLOADS_LEVEL = 17;
@@ -41,6 +42,7 @@ export const SPARED_REVISION_LEVEL = 17;
 export const PATCH_LEVEL = 20;
 export const REGION_CHECKS_LEVEL = 21;
 export const LEASE_IMPORT_LEVEL = 24;
+export const WORK_LIMIT_LEVEL = 25;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

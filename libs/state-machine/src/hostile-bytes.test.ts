@@ -272,7 +272,15 @@ hostileBytes('upload', {
   corpus,
 });
 
-const session = { id: 4, ttlMs: 30_000, expiresAt: time, doneBelow: 2, highest: 5, changed: false };
+const session = {
+  id: 4,
+  ttlMs: 30_000,
+  expiresAt: time,
+  doneBelow: 2,
+  highest: 5,
+  pausedAt: 0,
+  changed: false,
+};
 hostileBytes('session', {
   samples: [encodeSession(session)],
   decode: (bytes) => decodeSession(session.id, bytes),

@@ -74,6 +74,7 @@ export {
   REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
+  WORK_LIMIT_LEVEL,
 } from './feature-level.ts';
 export { readU32, readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
 export type {
@@ -185,6 +186,7 @@ export {
   rejected,
   type Rejected,
   type RetainedOutcome,
+  type WorkLimitOutcome,
   type TransactionOutcome,
   type UploadOutcome,
 } from './outcome.ts';
@@ -272,3 +274,8 @@ export {
 } from './upload-table.ts';
 export { JOINED_BYTES_MAX, type Uploaded, UPLOADED_BYTES } from './uploaded-values.ts';
 export { wideLeaseId } from './wide-ids.ts';
+export { changeWork, leasedWork } from './work/change-work.ts';
+export { pairWork, scanWork } from './work/prices.ts';
+export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './work/work-limit.ts';
+export { STEP_WORK, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
+export { limitText } from './work/work-refusals.ts';

@@ -7,8 +7,10 @@ import type { Chunks, Version } from './stored-record.ts';
 export interface KeyAtHand extends UserKey {
   /** The newest version. Undefined if there is none or it is a tombstone. */
   readonly live: Version | undefined;
-  /** The record of `live`: a view, valid until the next write of any key. */
+  /** The record of `live` if it is small: a view, valid until the next write of any key. */
   readonly stored: Uint8Array | undefined;
+  /** Size of the record of `live`, or 0. */
+  readonly recordBytes: number;
   /** What a feature derives from the key and keeps in step with it. Only that feature knows the type. */
   readonly derived: object | undefined;
 }
@@ -23,6 +25,15 @@ export interface KeyChange {
   readonly at: KeyAtHand;
   /** Undefined: the key is deleted. */
   readonly content: NewValue | undefined;
+}
+
+/** A key of a command, as the checks before its first write see it. */
+export interface KeyWrite extends KeyChange {
+  readonly lease: number | undefined;
+  /** The key has no `content` because it is only read. */
+  readonly isRead?: boolean;
+  /** The key has no `content` because its new version keeps the value. */
+  readonly keepsValue?: boolean;
 }
 
 /** An undefined element stands for an operation that writes nothing. */

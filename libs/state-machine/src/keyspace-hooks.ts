@@ -28,6 +28,12 @@ export interface KeyspaceHooks extends RetentionHooks {
     revision: Revision,
     content: NewValue | undefined,
   ) => void;
+  /** Predicts the work of `updateDerived` with this content. */
+  readonly derivedWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
+  /** Predicts the work of removing the derived data of this content, or of the present value without one. */
+  readonly derivedRemovalWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
+  /** How many pairs `keyWritten` writes for a key of this namespace. */
+  readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** A command has written or deleted the key. Expiry does not call this. */
   readonly keyWritten: (namespace: string, key: Uint8Array) => void;
   /** The live keys and bytes of a namespace have changed by these amounts, for any reason. */

@@ -63,6 +63,9 @@ import {
 } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 import { UploadTable } from './upload-table.ts';
+import { leasedWork } from './work/change-work.ts';
+import { PAIR_WORK, readWork } from './work/prices.ts';
+import { WorkMeter } from './work/work-meter.ts';
 
 export type ReadResult =
   /** `record` is a view, valid until the next entry is applied. See `decodeRecord`. */
@@ -77,6 +80,8 @@ const NOT_FOUND: ReadResult = { kind: 'not-found' };
 const FUTURE: ReadResult = { kind: 'future' };
 /** Changes that `mayHaveChanged` reads. */
 const CHANGES_READ_MAX = 50_000;
+/** A view keeps its block in memory, and a transaction holds thousands of keys. */
+const HELD_RECORD_BYTES_MAX = 1_024;
 /** The key whose versions give a time to the revisions that change no key of a user. */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
@@ -88,6 +93,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly marks: CompactionMarks;
   readonly retention: Retention;
   readonly uploads: UploadTable;
+  readonly work: WorkMeter;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
@@ -118,6 +124,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.marks = new CompactionMarks(store, state);
     this.retention = new Retention(store, state, () => this.features);
     this.uploads = new UploadTable(store, state, expiry, () => this.features);
+    this.work = new WorkMeter(store, state);
     this.features = openFeatures(this);
   }
 
@@ -131,12 +138,30 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * here with its own revision. So no command sees an expired key.
    */
   touch(namespace: string, key: Uint8Array): KeyAtHand {
-    const at = this.#lookUp(namespace, key);
+    const at = this.peek(namespace, key);
     const { live } = at;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
+    const { spent } = this.work;
     this.#remove(at, live, 'expire');
-    const derived = this.features.lookUpDerived(namespace, key, undefined);
-    return { namespace, key, live: undefined, stored: undefined, derived };
+    if (this.#joined === undefined) this.work.expiredOnLookup(this.work.spent - spent);
+    return this.withRecord(namespace, key, undefined);
+  }
+
+  /** Looks a key up and changes nothing, so an expired key is found as live. */
+  peek(namespace: string, key: Uint8Array): KeyAtHand {
+    const at = this.withRecord(namespace, key, this.#newest(namespace, key));
+    this.work.spend(PAIR_WORK + readWork(at.recordBytes));
+    return at;
+  }
+
+  /** As `peek`, for a key whose newest record the caller has read. */
+  withRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): KeyAtHand {
+    const live = newest && readVersion(newest);
+    const record = live && newest;
+    const recordBytes = record?.length ?? 0;
+    const stored = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
+    const derived = this.features.lookUpDerived(namespace, key, record);
+    return { namespace, key, live, stored, recordBytes, derived };
   }
 
   /**
@@ -216,7 +241,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    */
   valueUpTo(at: KeyAtHand, length: number): Uint8Array | undefined {
     const chunks = at.live?.chunks;
-    return chunks === undefined ? this.recordOf(at)?.value : this.uploads.begins(chunks, length);
+    if (chunks === undefined) return this.recordOf(at)?.value;
+    const value = this.uploads.begins(chunks, length);
+    this.work.spend(readWork(value.length));
+    return value;
   }
 
   /** `at` cannot be used afterwards. */
@@ -257,7 +285,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (live === undefined) this.#count(at, versionKey, 1, at.key.length + valueLength);
     else this.#count(at, versionKey, 0, valueLength - live.valueLength);
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
-    this.leases.move(identity, live?.lease, lease);
+    this.leases.move(identity, live?.lease, lease, this.#leasedWork(lease, at, content));
     if (at.derived !== undefined) this.features.updateDerived(at, revision, content);
     this.features.keyWritten(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
@@ -296,7 +324,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
         // only.
         const isEverywhere =
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
-        if (isEverywhere) yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive, record };
+        if (!isEverywhere) continue;
+        this.work.spend(PAIR_WORK + readWork(versionKey.length + (record?.length ?? 0)));
+        yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive, record };
       }
     } finally {
       walk.close();
@@ -348,7 +378,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       withEnd(record, successor),
     );
     this.#moveEnd(identity, live.expiresAt, expiresAt);
-    this.leases.move(identity, live.lease, lease);
+    this.leases.move(
+      identity,
+      live.lease,
+      lease,
+      this.#leasedWork(ttlMs === 'keep' ? undefined : lease, at),
+    );
     this.features.keyWritten(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
@@ -356,7 +391,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** Removes the key that is due at `dueAt` by the expiry index. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
     const { namespace, key } = decodeIdentity(identity);
-    const at = this.#lookUp(namespace, key);
+    const at = this.peek(namespace, key);
     assert(at.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
     this.#remove(at, at.live, 'expire');
   }
@@ -364,7 +399,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** Removes a key whose lease was removed just before. */
   endWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
     const { namespace, key } = decodeIdentity(identity);
-    const at = this.#lookUp(namespace, key);
+    const at = this.peek(namespace, key);
     assert(at.live?.lease === lease, 'a lease lists a key that is not its own');
     this.#remove(at, { ...at.live, lease: undefined }, cause);
   }
@@ -397,11 +432,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return this.#store.newest(probe, versionPrefixLength(probe));
   }
 
-  #lookUp(namespace: string, key: Uint8Array): KeyAtHand {
-    const stored = this.#newest(namespace, key);
-    const live = stored && readVersion(stored);
-    const derived = this.features.lookUpDerived(namespace, key, live && stored);
-    return { namespace, key, live, stored, derived };
+  /** What the key adds to the work of its lease, if it has one and that is recorded. */
+  #leasedWork(lease: number | undefined, at: KeyAtHand, content?: NewValue): number | undefined {
+    return lease !== undefined && this.work.isEnforced ? leasedWork(this, at, content) : undefined;
   }
 
   #remove(at: KeyAtHand, live: Version, cause: TombstoneCause): void {
@@ -440,6 +473,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const n = this.#joined === undefined ? 0 : this.#joined++;
     this.#store.put(versionKey, record);
     this.#store.put(changeKey(revision, n, this.#changeKey), identity);
+    this.work.spend(2 * (PAIR_WORK + identity.length) + record.length);
     return identity;
   }
 

@@ -9,6 +9,7 @@
  *   3. Ids increase, and none is reused.
  *   4. The owner of a lease never changes. The gateway decides what an owner may do.
  *   5. No two live leases of a namespace have the same wide id (`wide-ids.ts`).
+ *   6. The work of a lease is the sum of the work that is recorded with each of its keys.
  *
  * A lease's entry in the expiry index may be too early, because extending a lease does not change
  * the index. When the entry is due, it is moved to the real expiry. Leases have their own index, so
@@ -18,10 +19,12 @@ import {
   assert,
   ByteReader,
   ByteWriter,
+  DecodeError,
   decodeUtf8,
   encodeUtf8,
   logTimeMs,
   type LogTimeMs,
+  prefixEnd,
 } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { readU64, u64Bytes, writeU64 } from './fixed-fields.ts';
@@ -36,6 +39,7 @@ import {
   leaseMemberKey,
   memberOf,
   newestVersionKey,
+  type UserKey,
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
@@ -48,6 +52,7 @@ const OPENING_EXTENSION_MS_MAX = 5_000;
 const OWNER_LEVEL = 8;
 const HAS_OWNER = 2 ** 31;
 const IS_WIDE = 2 ** 30;
+const U32_END = 2 ** 32;
 const NOTHING = new Uint8Array(0);
 
 export interface Lease {
@@ -67,6 +72,8 @@ export interface Lease {
   readonly wideId?: bigint;
   /** When `lease-import` set its times. Only a later opening entry extends it. */
   readonly importedAt?: LogTimeMs;
+  /** The work of deleting its keys. Keys from before `WORK_LIMIT_LEVEL` count once they are written again. */
+  readonly work?: number;
 }
 
 export function keysMaxOf({ wideId }: Lease): number {
@@ -213,17 +220,55 @@ export class LeaseTable {
     return imported;
   }
 
-  /** Moves a key from lease `from` to lease `to`. Undefined: no lease. */
-  move(identity: Uint8Array, from: number | undefined, to: number | undefined): void {
-    if (from === to) return;
+  /** Moves a key from lease `from` to lease `to`, and records its `work` there if given. Undefined: no lease. */
+  move(
+    identity: Uint8Array,
+    from: number | undefined,
+    to: number | undefined,
+    work?: number,
+  ): void {
+    if (from === to) {
+      if (to !== undefined && work !== undefined)
+        this.#setWork(to, leaseMemberKey(to, identity), work);
+      return;
+    }
     if (from !== undefined) {
-      this.#store.delete(leaseMemberKey(from, identity));
-      this.#changeKeys(from, -1);
+      const member = leaseMemberKey(from, identity);
+      this.#changeKeys(from, -1, -this.#workOf(member));
+      this.#store.delete(member);
     }
     if (to !== undefined) {
-      this.#store.put(leaseMemberKey(to, identity), NOTHING);
-      this.#changeKeys(to, 1);
+      this.#store.put(leaseMemberKey(to, identity), work === undefined ? NOTHING : u64Bytes(work));
+      this.#changeKeys(to, 1, work ?? 0);
     }
+  }
+
+  /** What a key of the lease adds to the work of ending it, as recorded. */
+  workOfKey(id: number, key: UserKey): number {
+    return this.#workOf(memberKeyOf(id, key));
+  }
+
+  setWorkOfKey(id: number, key: UserKey, work: number): void {
+    this.#setWork(id, memberKeyOf(id, key), work);
+  }
+
+  /** A lease above a lowered limit still takes what adds nothing to its work. */
+  hasRoomFor(id: number, growth: number, workMax: number): boolean {
+    return growth <= 0 || (this.find(id)?.work ?? 0) + growth <= workMax;
+  }
+
+  /** Why a scan: the keys of members have no bloom filter. */
+  #workOf(member: Uint8Array): number {
+    const [pair] = this.#store.scan({ from: member, to: prefixEnd(member, member.length) });
+    assert(pair !== undefined, 'a lease does not list one of its keys');
+    return pair.value.length === 0 ? 0 : readU64(pair.value, 0);
+  }
+
+  #setWork(id: number, member: Uint8Array, work: number): void {
+    const growth = work - this.#workOf(member);
+    if (growth === 0) return;
+    this.#store.put(member, u64Bytes(work));
+    this.#changeKeys(id, 0, growth);
   }
 
   /**
@@ -268,12 +313,12 @@ export class LeaseTable {
     return 'extended';
   }
 
-  #changeKeys(id: number, by: number): void {
+  #changeKeys(id: number, by: number, workBy: number): void {
     const lease = this.find(id);
     assert(lease !== undefined, 'a key of a lease that does not exist');
     const keys = lease.keys + by;
     assert(keys >= 0 && keys <= keysMaxOf(lease), 'a lease with more keys than it may have');
-    this.#write({ ...lease, keys });
+    this.#write({ ...lease, keys, work: (lease.work ?? 0) + workBy });
   }
 
   #write(lease: Lease): void {
@@ -289,11 +334,17 @@ export class LeaseTable {
   }
 }
 
+function memberKeyOf(id: number, { namespace, key }: UserKey): Uint8Array {
+  return leaseMemberKey(id, identityOf(newestVersionKey(namespace, key)));
+}
+
+/** The optional fields at the end, u64 imported at and u48 work, are told apart by their sizes. */
 export function encodeLease(lease: Lease): Uint8Array {
-  const { namespace, ttlMs, expiresAt, indexedAt } = lease;
+  const { namespace, ttlMs, expiresAt, indexedAt, work = 0 } = lease;
   const writer = new ByteWriter(64).bytes8(encodeUtf8(namespace)).u64(ttlMs).u64(expiresAt);
   writeKeysAndOwner(writer.u64(indexedAt), lease);
   if (lease.importedAt !== undefined) writer.u64(lease.importedAt);
+  if (work > 0) writer.u16(Math.floor(work / U32_END)).u32(work % U32_END);
   return writer.finish();
 }
 
@@ -308,8 +359,10 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
     indexedAt: logTimeMs(reader.u64()),
     ...readKeysAndOwner(reader),
     ...(reader.remaining >= 8 && { importedAt: logTimeMs(reader.u64()) }),
+    ...(reader.remaining >= 6 && { work: reader.u16() * U32_END + reader.u32() }),
   };
   reader.end();
+  if (lease.work === 0) throw new DecodeError('a lease stores a work of 0');
   return lease;
 }
 

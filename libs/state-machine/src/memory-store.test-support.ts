@@ -12,6 +12,7 @@ import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from './ordered-st
 const filterPrefixLength = filterPrefixLengthOf(KEY_RULES);
 
 export class MemoryStore implements OrderedStore {
+  writtenBytes = 0;
   #pairs: KeyValue[] = [];
   #handedOut: Uint8Array[] = [];
   #writes = 0;
@@ -54,6 +55,7 @@ export class MemoryStore implements OrderedStore {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
+    this.writtenBytes += key.length + value.length;
     this.#beginWrite();
     const pair = { key: key.slice(), value: value.slice() };
     const at = this.#seek(key);

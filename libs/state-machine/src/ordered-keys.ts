@@ -27,6 +27,8 @@
  *                16 · u8 part · text namespace · rest        active-active: state, stamps of keys, backlog
  *                17 · text namespace · i64 alias             lease with a chosen id
  *                18 · text namespace                         mark of compaction
+ *                19                                          work limit
+ *                1A                                          items that a mirror has accepted and not written yet
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -66,6 +68,8 @@ export const System = {
   active: 22,
   leaseAlias: 23,
   compactionMark: 24,
+  workLimit: 25,
+  mirrorBacklog: 26,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -381,7 +385,7 @@ export function systemKey(kind: number, number: number, more = 0): Uint8Array {
   return bytes;
 }
 
-function textLength(bytes: Uint8Array): number {
+export function textLength(bytes: Uint8Array): number {
   let length = bytes.length + TERMINATOR_BYTES;
   for (let i = 0; i < bytes.length; i++) if (bytes[i] === ESCAPE) length += 1;
   return length;

@@ -27,6 +27,7 @@
  *     definition-changed  u64 version · u8 existed
  *     mirrored            u64 turn
  *     marked              u64 revision
+ *     work limit          u64 bytes · u8 is automatic
  */
 import {
   assertNever,
@@ -51,6 +52,7 @@ import {
 } from './outcome.ts';
 import { readRetained, writeRetained } from './retention.ts';
 import { readWideId, writeWideId } from './wide-ids.ts';
+import { readWorkLimit, writeWorkLimit } from './work/work-limit.ts';
 
 const BatchKind = { applied: 1, sessionExpired: 2, stale: 3, windowExceeded: 4 } as const;
 const OutcomeKind = {
@@ -72,6 +74,7 @@ const OutcomeKind = {
   leasedWide: 16,
   marked: 17,
   nested: 18,
+  workLimit: 19,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -134,6 +137,9 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'mirrored':
       writer.u8(OutcomeKind.mirrored).u64(outcome.turn);
+      return;
+    case 'work-limit':
+      writeWorkLimit(writer.u8(OutcomeKind.workLimit), outcome);
       return;
     case 'marked':
       writer.u8(OutcomeKind.marked).u64(outcome.revision);
@@ -288,6 +294,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
     case OutcomeKind.mirrored:
       return { kind: 'mirrored', turn: reader.u64() };
+    case OutcomeKind.workLimit:
+      return { kind: 'work-limit', ...readWorkLimit(reader) };
     case OutcomeKind.marked:
       return { kind: 'marked', revision: revision(reader.u64()) };
     case OutcomeKind.accessSet:

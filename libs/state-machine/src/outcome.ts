@@ -3,6 +3,7 @@
  */
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import type { Retained } from './retention.ts';
+import type { WorkLimit } from './work/work-limit.ts';
 
 export const RejectCode = {
   invalidArgument: 1,
@@ -63,6 +64,12 @@ export const RejectCode = {
   valueChanged: 32,
   /** An inherited unique index cannot check the value yet. An idempotency key does not remember this. */
   indexBuilding: 33,
+  /** The entry had no work left for the command. Nothing was decided, and the gateway sends it again. */
+  deferred: 34,
+  /** The changes of a transaction exceed the work limit. An idempotency key does not remember this. */
+  workLimit: 35,
+  /** The end of the lease would exceed the work limit. An idempotency key does not remember this. */
+  leaseWorkLimit: 36,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -74,6 +81,9 @@ export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
   RejectCode.valueChanged,
   RejectCode.indexBuilding,
+  RejectCode.deferred,
+  RejectCode.workLimit,
+  RejectCode.leaseWorkLimit,
 ]);
 
 /** Attributes of a key after a write. */
@@ -193,6 +203,11 @@ export interface RetainedOutcome extends Retained {
   readonly kind: 'retained';
 }
 
+/** The work limit after the command. */
+export interface WorkLimitOutcome extends WorkLimit {
+  readonly kind: 'work-limit';
+}
+
 /** The mark of compaction of a namespace has moved. */
 export interface MarkedOutcome {
   readonly kind: 'marked';
@@ -221,6 +236,7 @@ export type Outcome =
   | TransactionOutcome
   | NestedOutcome
   | RetainedOutcome
+  | WorkLimitOutcome
   | MarkedOutcome
   | { readonly kind: 'session-registered'; readonly session: number }
   | { readonly kind: 'kept-alive' }
@@ -257,6 +273,10 @@ export function accessChanged(revision: Revision, access: number): Rejected {
   const detail = `the access rules have changed: they have revision ${access}`;
   const actual = { modRevision: 0 as Revision, version: access };
   return rejected(RejectCode.accessChanged, revision, detail, actual);
+}
+
+export function deferred(revision: Revision): Rejected {
+  return rejected(RejectCode.deferred, revision, '');
 }
 
 /** Outcome of a whole batch. */

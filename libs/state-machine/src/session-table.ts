@@ -9,11 +9,20 @@
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
  *   2. highest < doneBelow + 4,096, so there are at most that many.
  *   3. doneBelow and expiresAt never decrease. A live session is never evicted.
+ *   4. After a batch that has used up the work of its entry, the writes of the session are deferred until its
+ *      gateway has that outcome. So no write overtakes a deferred one, and no heavy entries queue up in the log.
  *
  * Headers change with nearly every batch. So they are changed in memory and written once per entry.
  * Between entries, memory is only a bounded cache of the store.
  */
-import { assert, ByteReader, ByteWriter, logTimeMs, type LogTimeMs } from '@kvstore/std';
+import {
+  assert,
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  logTimeMs,
+  type LogTimeMs,
+} from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { readU64, u64Bytes } from './fixed-fields.ts';
 import { after } from './log-time.ts';
@@ -37,6 +46,8 @@ export interface Session {
   doneBelow: number;
   /** The highest batch number that was applied. 0: none. */
   highest: number;
+  /** The last batch that was deferred or used up the work of its entry. 0: its gateway knows that. */
+  pausedAt: number;
   /** Whether it differs from the stored header. */
   changed: boolean;
 }
@@ -69,7 +80,7 @@ export class SessionTable {
 
   register(id: number, ttlMs: number): void {
     const expiresAt = after(this.#state.logTime, ttlMs);
-    const session = { id, ttlMs, expiresAt, doneBelow: 1, highest: 0, changed: false };
+    const session = { id, ttlMs, expiresAt, doneBelow: 1, highest: 0, pausedAt: 0, changed: false };
     this.#cache.set(id, session);
     this.#change(session);
     this.#expiry.insert(expiresAt, ExpiryKind.session, u64Bytes(id));
@@ -108,11 +119,18 @@ export class SessionTable {
     return batchNo >= doneBelow + OUTSTANDING_MAX ? WINDOW_EXCEEDED : undefined;
   }
 
-  /** The batch was applied. Its encoded outcomes are stored. */
-  applied(session: Session, batch: Numbered, outcomes: Uint8Array): void {
+  /** Whether the writes of this batch must be deferred (invariant 4). */
+  isPaused(session: Session, batch: Numbered): boolean {
+    return session.pausedAt >= doneBelowAfter(session, batch);
+  }
+
+  /** The batch was applied. Its encoded outcomes are stored. `pauses`: see invariant 4. */
+  applied(session: Session, batch: Numbered, outcomes: Uint8Array, pauses: boolean): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
     session.highest = Math.max(session.highest, batch.batchNo);
+    if (pauses) session.pausedAt = Math.max(session.pausedAt, batch.batchNo);
+    else if (session.pausedAt < session.doneBelow) session.pausedAt = 0;
     const extended = after(this.#state.logTime, session.ttlMs);
     if (extended > session.expiresAt) session.expiresAt = extended;
     this.#change(session);
@@ -225,9 +243,16 @@ function doneBelowAfter(session: Session, batch: Numbered): number {
   return Math.max(session.doneBelow, Math.min(batch.doneBelow, batch.batchNo));
 }
 
-export function encodeSession({ ttlMs, expiresAt, doneBelow, highest }: Session): Uint8Array {
+export function encodeSession({
+  ttlMs,
+  expiresAt,
+  doneBelow,
+  highest,
+  pausedAt,
+}: Session): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES).u64(ttlMs).u64(expiresAt);
-  return writer.u64(doneBelow).u64(highest).finish();
+  writer.u64(doneBelow).u64(highest);
+  return (pausedAt === 0 ? writer : writer.u64(pausedAt)).finish();
 }
 
 /** Throws `DecodeError`. */
@@ -237,6 +262,8 @@ export function decodeSession(id: number, bytes: Uint8Array): Session {
   const expiresAt = logTimeMs(reader.u64());
   const doneBelow = reader.u64();
   const highest = reader.u64();
+  const pausedAt = reader.remaining >= 8 ? reader.u64() : undefined;
+  if (pausedAt === 0) throw new DecodeError('a session stores a pause at batch 0');
   reader.end();
-  return { id, ttlMs, expiresAt, doneBelow, highest, changed: false };
+  return { id, ttlMs, expiresAt, doneBelow, highest, pausedAt: pausedAt ?? 0, changed: false };
 }

@@ -13,6 +13,7 @@
  *   5. The revision grows by one per command that changes something, per expiry, and per step of an
  *      index. Only the commands of restores and mirrors move it further, and `passOverLost`.
  *   6. A command has the same effect on every build that knows the state's feature level.
+ *   7. The work of an entry is bounded (`work/DESIGN.md`).
  *
  * The replica provides durability, chooses the entries, and waits for an index or a revision. The
  * gateway checks permissions. Apply only makes sure that it knew the present access rules.
@@ -58,6 +59,7 @@ import {
 import {
   accessChanged,
   type BatchOutcome,
+  deferred,
   type Outcome,
   RejectCode,
   rejected,
@@ -69,6 +71,8 @@ import type { Retained } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
+import type { WorkLimit } from './work/work-limit.ts';
+import type { WorkObserver } from './work/work-meter.ts';
 
 const SESSION_CACHE_ENTRIES_MAX = 1024;
 const BELOW_LEVEL = 'the cluster has processes that do not know this operation yet';
@@ -112,6 +116,9 @@ export class StateMachine {
   readonly #expirer: Expirer;
   readonly #lastRevision: number;
   #isBehind = false;
+  /** Whether the session of the present batch is paused, and whether a command of the batch was deferred. */
+  #isPaused = false;
+  #hasDeferred = false;
   readonly #outcomes = new ByteWriter(4096);
 
   /** Continues from the state in the store. An empty store is the state before entry 1. */
@@ -203,6 +210,17 @@ export class StateMachine {
     return this.#keyspace.retention.retained;
   }
 
+  /** Undefined below the feature level that has one. */
+  get workLimit(): WorkLimit | undefined {
+    const { work } = this.#keyspace;
+    return work.isEnforced ? work.limit : undefined;
+  }
+
+  /** The work of the last entry. */
+  get lastWork(): number {
+    return this.#keyspace.work.spent;
+  }
+
   /** When something expires next: log time should reach this. Undefined if nothing expires. */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
@@ -265,7 +283,7 @@ export class StateMachine {
   }
 
   /** Applies the entry after the last one. The bytes of its commands must not change afterwards. */
-  apply(entry: AppliedEntry): AppliedResult {
+  apply(entry: AppliedEntry, observer?: WorkObserver): AppliedResult {
     const state = this.#state;
     assert(entry.index === state.appliedIndex + 1, 'entries are applied in order, each once');
     assert(entry.term >= state.appliedTerm, 'terms never go down along the log');
@@ -274,11 +292,13 @@ export class StateMachine {
     const { logTime: before } = state;
     if (entry.stamp !== undefined && entry.stamp > before) state.logTime = entry.stamp;
     if (entry.opening) state.openedAt = state.logTime;
-    const { features } = this.#keyspace;
+    const { features, work } = this.#keyspace;
+    work.beginEntry(observer);
     const hasCommands = entry.batches.length > 0;
     this.#isBehind = this.#expirer.expireDue(hasCommands);
     this.#keyspace.retention.timePassed(before);
     features.beginEntry(hasCommands);
+    work.beginStep();
     const encoded: Uint8Array[] = [];
     let position = 0;
     for (const batch of entry.batches) {
@@ -316,8 +336,11 @@ export class StateMachine {
     if (session === undefined) return SESSION_EXPIRED;
     const refusal = this.#sessions.refusal(session, batch);
     if (refusal !== undefined) return refusal;
+    this.#isPaused = this.#sessions.isPaused(session, batch);
+    this.#hasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
-    this.#sessions.applied(session, batch, outcomes);
+    const pauses = this.#hasDeferred || this.#keyspace.work.isStepOver;
+    this.#sessions.applied(session, batch, outcomes, pauses);
     return outcomes;
   }
 
@@ -355,8 +378,19 @@ export class StateMachine {
         encodeOutcome(writer, this.#invalid(command.reason));
         return;
       default:
-        this.#applyOnce(command);
+        if (this.#mustWait(command)) this.#defer();
+        else this.#applyOnce(command);
     }
+  }
+
+  /** A keep-alive causes no further work, and its lease must not end because others are busy. */
+  #mustWait({ kind }: WriteCommand): boolean {
+    return (this.#isPaused || this.#keyspace.work.isStepOver) && kind !== 'lease-keep-alive';
+  }
+
+  #defer(): void {
+    this.#hasDeferred = true;
+    encodeOutcome(this.#outcomes, deferred(this.#state.revision));
   }
 
   #applyOnce(command: WriteCommand): void {

@@ -1,23 +1,28 @@
 /**
- * The one chain of checks for every command that stores values: leases, then values, then growth.
+ * The one chain of checks for every command that stores values: leases, then work, then values, then growth.
  *
  * Invariants
  *   1. It runs before the first write of a command, because nothing is rolled back.
  *   2. Its order must never change. The first refusal is the stored outcome of the command.
  */
-import { type Growth, type KeyChange, type KeyChanges, netGrowth } from './key-change.ts';
+import {
+  type Growth,
+  type KeyChange,
+  type KeyChanges,
+  type KeyWrite,
+  netGrowth,
+} from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { refusedByLease } from './leased-keys.ts';
 import type { Rejected } from './outcome.ts';
-
-export interface KeyWrite extends KeyChange {
-  readonly lease: number | undefined;
-}
+import { refusedByWork } from './work/work-refusals.ts';
 
 /** How a command differs from a plain put. The chain calls each method only if it needs the answer. */
 export interface WritePlan {
   /** Fills in the values that the command does not carry, such as sums. */
   resolveValues?(): Rejected | undefined;
+  /** The work of the changes that are not among the writes. */
+  readonly otherWork?: number;
   /** The keys whose values change. Default: all of the writes. */
   changes?(): KeyChanges;
   /** Whether a refusal names the position of the change. */
@@ -39,6 +44,7 @@ export function refusedByChecks(
   return (
     refusedByLease(keyspace, namespace, writes) ??
     plan?.resolveValues?.() ??
+    refusedByWork(keyspace, writes, plan?.otherWork) ??
     refusedByValues(keyspace, writes, plan) ??
     plan?.checkUpload?.() ??
     refusedByGrowth(keyspace, namespace, writes, plan)

@@ -112,7 +112,8 @@ export async function entryOf(
 
 /**
  * Removes those of the keys that have no lease, and returns their number. The transaction itself
- * checks the leases, so a lock that is taken meanwhile stays, too.
+ * checks the leases, so a lock that is taken meanwhile stays, too. Keys that exceed the work limit
+ * together are removed in halves.
  */
 export async function removeUnleased(
   client: ClusterCalls,
@@ -129,7 +130,13 @@ export async function removeUnleased(
       compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
       success: keys.map((key) => ({ kind: 'delete', key })),
     };
-    const { succeeded, failed } = await write(client, request, 'transaction');
+    const outcome = await decide(client, request);
+    if (outcome.kind === 'rejected' && outcome.code === RejectCode.workLimit && keys.length > 1) {
+      const half = keys.length >> 1;
+      const removed = await removeUnleased(client, namespace, keys.slice(0, half));
+      return removed + (await removeUnleased(client, namespace, keys.slice(half)));
+    }
+    const { succeeded, failed } = expected(outcome, 'transaction');
     if (succeeded) break;
     const leased = new Set(failed.map(({ place }) => place));
     keys = keys.filter((_, place) => !leased.has(place));

@@ -87,6 +87,7 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
       return [keyNeed('write', namespace, ALL_KEYS)];
     case 'compact':
     case 'set-retention':
+    case 'set-work-limit':
     case 'advance-revision':
     case 'skip-ahead':
     case 'mirror-apply':

@@ -95,6 +95,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'compact':
     case 'mark-compacted':
     case 'set-retention':
+    case 'set-work-limit':
     case 'upload-begin':
     case 'upload-chunk':
     case 'upload-discard':

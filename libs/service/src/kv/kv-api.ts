@@ -32,6 +32,7 @@ import type {
   RetainedOutcome,
   TransactionOutcome,
   UploadOutcome,
+  WorkLimitOutcome,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import type { PutAttributes, Steps } from '../values/upload.ts';
@@ -64,6 +65,7 @@ interface Done {
   readonly compact: RetainedOutcome;
   readonly 'mark-compacted': MarkedOutcome;
   readonly 'set-retention': RetainedOutcome;
+  readonly 'set-work-limit': WorkLimitOutcome;
   readonly 'upload-begin': UploadOutcome;
   readonly 'upload-chunk': UploadOutcome;
   readonly 'put-upload': PutOutcome;
@@ -84,6 +86,7 @@ const OUTCOME_KINDS: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   compact: 'retained',
   'mark-compacted': 'marked',
   'set-retention': 'retained',
+  'set-work-limit': 'work-limit',
   'upload-begin': 'upload',
   'upload-chunk': 'upload',
   'put-upload': 'put',

@@ -101,7 +101,12 @@ export function rejection(outcome: Rejected): Failure {
         `Nothing was changed: ${outcome.detail}. Correct the value, or use a key outside the prefix of the index.`,
         { extra: { reason: NOT_INDEXABLE } },
       );
+    case RejectCode.workLimit:
+      return aboveWorkLimit(outcome, 'Change fewer keys at a time');
+    case RejectCode.leaseWorkLimit:
+      return aboveWorkLimit(outcome, 'Spread the keys over more leases');
     // The gateway checks the request again and retries, so clients rarely see these.
+    case RejectCode.deferred:
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:
     case RejectCode.valueChanged:
@@ -110,6 +115,14 @@ export function rejection(outcome: Rejected): Failure {
     default:
       return assertNever(outcome.code);
   }
+}
+
+function aboveWorkLimit({ detail }: Rejected, remedy: string): Failure {
+  return failure(
+    'VALUE_TOO_LARGE',
+    `Nothing was changed: ${detail}. ${remedy}, or have the limit raised with \`kvstore work-limit set\`.`,
+    { extra: { reason: 'work-limit' } },
+  );
 }
 
 function withReason(code: Failure['code'], reason: string, { detail }: Rejected): Failure {

@@ -16,6 +16,12 @@ export function observeClient(
     () => client.outstandingBatches,
     labels,
   );
+  metrics.observedCounter(
+    'kvstore_gateway_deferred_writes_total',
+    'Writes that were sent again because their log entry had done its share of work.',
+    () => client.deferredWrites,
+    labels,
+  );
   metrics.gauge(
     'kvstore_gateway_waiting_reads',
     'Reads that have not been answered yet.',

@@ -24,6 +24,7 @@ import type { KeepAliveCommand, RegisterSessionCommand } from './session.ts';
 import type { SetAccessCommand } from './set-access.ts';
 import type { SetRetentionCommand } from './set-retention.ts';
 import type { SetTtlCommand } from './set-ttl.ts';
+import type { SetWorkLimitCommand } from './set-work-limit.ts';
 import type { PutUploadCommand } from './put-upload.ts';
 import type { SkipAheadCommand } from './skip-ahead.ts';
 import type { TransactionCommand } from './transaction.ts';
@@ -52,6 +53,7 @@ export type WriteCommand =
   | CompactCommand
   | MarkCompactedCommand
   | SetRetentionCommand
+  | SetWorkLimitCommand
   | UploadBeginCommand
   | UploadChunkCommand
   | PutUploadCommand

@@ -1,11 +1,14 @@
 /**
- * Deletes the keys of a range in one revision. One command deletes 1,000 keys at most, so that
- * other entries need not wait long. Its outcome says where the next command continues. `notAfter`
+ * Deletes the keys of a range in one revision. One command deletes 1,000 keys at most, and fewer if
+ * they cause much work, so that other entries need not wait long. Its outcome says where the next command continues. `notAfter`
  * protects keys that were written after the first of them.
  *
  *   u16+from · u16+to (empty: the end of the namespace) · once · u64 not after (0: whatever it is)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
+import type { Keyspace } from '../keyspace.ts';
+import { changeWork } from '../work/change-work.ts';
+import { STEP_WORK } from '../work/work-meter.ts';
 import type { Write } from './write.ts';
 import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -62,18 +65,10 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
   },
   invalidReason: ({ from, to }) =>
     to !== undefined && compareBytes(from, to) >= 0 ? 'a range ends before it begins' : undefined,
-  apply(keyspace, { namespace, from, to, notAfter }) {
+  apply(keyspace, command) {
+    const { namespace } = command;
     const before = keyspace.revision;
-    const doomed: Uint8Array[] = [];
-    let next: Uint8Array | undefined;
-    let looks = 0;
-    for (const { key, modRevision, isLive } of keyspace.storedKeys(namespace, from, to)) {
-      if (looks++ === LOOKS_MAX || (isLive && doomed.length === KEYS_MAX)) {
-        next = key;
-        break;
-      }
-      if (isLive && (notAfter === undefined || modRevision <= notAfter)) doomed.push(key);
-    }
+    const { doomed, next } = planStep(keyspace, command);
     keyspace.atOnce(() => {
       for (const key of doomed) keyspace.delete(keyspace.touch(namespace, key));
     });
@@ -81,3 +76,35 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     return { kind: 'range-deleted', revision: at, deleted: doomed.length, before, next };
   },
 };
+
+interface Step {
+  readonly doomed: readonly Uint8Array[];
+  readonly next: Uint8Array | undefined;
+}
+
+/**
+ * The first command deletes the whole range if that fits the work limit, because programs rely on one
+ * revision for up to 1,000 keys. A range that takes several revisions anyway goes in small steps.
+ */
+function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
+  const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;
+  const doomed: Uint8Array[] = [];
+  let smallStep: Step | undefined;
+  let looks = 0;
+  let work = 0;
+  for (const { key, modRevision, isLive, record } of keyspace.storedKeys(namespace, from, to)) {
+    if (looks++ === LOOKS_MAX || (isLive && doomed.length === KEYS_MAX)) {
+      return smallStep ?? { doomed, next: key };
+    }
+    if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
+    if (keyspace.work.isEnforced) {
+      work += changeWork(keyspace, keyspace.withRecord(namespace, key, record), undefined);
+    }
+    if (work > STEP_WORK && doomed.length > 0) {
+      smallStep ??= { doomed: doomed.slice(), next: key };
+      if (work > workMax) return smallStep;
+    }
+    doomed.push(key);
+  }
+  return { doomed, next: undefined };
+}

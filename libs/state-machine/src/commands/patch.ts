@@ -85,6 +85,7 @@ export const patch: WriteType<PatchCommand> = {
       const detail = 'the key was written while the patch was validated';
       return rejected(RejectCode.valueChanged, revision, detail);
     }
+    keyspace.work.spend(before.value.length);
     const merged = mergePatch(before, command.patch);
     if (merged.kind !== 'merged') {
       const code = merged.kind === 'not-json' ? RejectCode.notJson : RejectCode.tooLargeToPatch;

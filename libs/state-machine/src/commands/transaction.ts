@@ -106,7 +106,8 @@ export const transaction: WriteType<TransactionCommand> = {
       (uploads && invalidUploads(uploads))
     );
   },
-  apply: (keyspace, command) => runFlatTransaction(keyspace, command.namespace, command),
+  apply: (keyspace, command) =>
+    keyspace.work.interruptible(() => runFlatTransaction(keyspace, command.namespace, command)),
 };
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {

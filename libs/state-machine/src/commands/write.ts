@@ -33,6 +33,8 @@ export interface Write {
   readonly allowedBy?: number;
   /** Digest of the schemas that it was validated with (`schema-digest.ts`). Absent: there were none. */
   readonly schemas?: number;
+  /** Only in the gateway: identifies a request with many writes, which take turns with those of others. */
+  readonly partOf?: object;
 }
 
 /** A write of one key. */

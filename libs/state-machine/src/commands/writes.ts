@@ -23,6 +23,7 @@ import { put } from './put.ts';
 import { setAccess } from './set-access.ts';
 import { setRetention } from './set-retention.ts';
 import { setTtl } from './set-ttl.ts';
+import { setWorkLimit } from './set-work-limit.ts';
 import { skipAhead } from './skip-ahead.ts';
 import { transaction } from './transaction.ts';
 import { uploadBegin } from './upload-begin.ts';
@@ -47,6 +48,7 @@ const writes: {
   compact,
   'mark-compacted': markCompacted,
   'set-retention': setRetention,
+  'set-work-limit': setWorkLimit,
   'upload-begin': uploadBegin,
   'upload-chunk': uploadChunk,
   'put-upload': putUpload,

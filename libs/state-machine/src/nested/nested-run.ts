@@ -19,10 +19,11 @@ import {
   type Rejected,
   rejected,
 } from '../outcome.ts';
-import { readValueLength } from '../stored-record.ts';
 import { commitTransaction } from '../transactions/commit.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
 import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
+import { changeWork } from '../work/change-work.ts';
+import { tooMuchWork } from '../work/work-refusals.ts';
 import { changesDerivedData } from '../write-checks.ts';
 import {
   type Branch,
@@ -40,6 +41,7 @@ interface PutStep {
   readonly at: KeyAtHand;
   readonly lease: number | undefined;
   readonly ttlMs: 'keep' | undefined;
+  readonly keepsValue: boolean;
   /** Undefined: the key keeps its value. */
   readonly content: NewValue | undefined;
 }
@@ -59,6 +61,7 @@ export class NestedRun {
   /** The keys that earlier deletes remove. It is needed only for several deletes, which may overlap. */
   #deletedKeys: Set<string> | undefined;
   #deleted = 0;
+  #deleteWork = 0;
   readonly #growth = { keys: 0, bytes: 0 };
 
   constructor(keyspace: Keyspace, namespace: string, uploads: readonly Uploaded[]) {
@@ -85,6 +88,7 @@ export class NestedRun {
     return commitTransaction(keyspace, this.#namespace, this.#puts, {
       uploads: this.#uploads,
       changes: () => this.#derivedChanges(),
+      otherWork: this.#deleteWork,
       growth: this.#growth,
       write: () => this.#write(),
     });
@@ -141,7 +145,7 @@ export class NestedRun {
       };
       const content = (uploaded && this.#uploads?.valueOf(inline, uploaded)) ?? inline;
       if (isRejected(content)) return content;
-      this.#puts.push({ at, lease, ttlMs, content: keepsValue ? undefined : content });
+      this.#puts.push({ at, lease, ttlMs, keepsValue, content: keepsValue ? undefined : content });
       if (keepsValue) continue;
       const { keys, bytes } = growthOf(at, content.chunks?.bytes ?? content.value.length);
       this.#grow(keys, bytes);
@@ -163,32 +167,42 @@ export class NestedRun {
     for (const span of deletes) {
       const keys: Uint8Array[] = [];
       this.#deletes.push(keys);
-      if (span.end === undefined) {
-        const { live } = this.#keyspace.touch(this.#namespace, span.key);
-        if (live !== undefined) this.#planDelete(keys, span.key, live.valueLength);
-      } else {
-        for (const { key, record } of this.#spans.liveKeys(span)) {
-          this.#planDelete(keys, key, readValueLength(record));
-          if (this.#deleted > NestedLimits.deletedKeysMax) break;
-        }
-      }
-      if (this.#deleted > NestedLimits.deletedKeysMax) {
-        const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
-        return this.#rejected(RejectCode.tooManyKeys, detail);
+      for (const at of this.#liveKeysOf(span)) {
+        const refusal = this.#planDelete(keys, at);
+        if (refusal !== undefined) return refusal;
       }
     }
     return this.#refusalOfScanLimit();
   }
 
-  #planDelete(keys: Uint8Array[], key: Uint8Array, valueLength: number): void {
+  *#liveKeysOf(span: Span): Iterable<KeyAtHand> {
+    if (span.end === undefined) {
+      const at = this.#keyspace.touch(this.#namespace, span.key);
+      if (at.live !== undefined) yield at;
+      return;
+    }
+    for (const { key, record } of this.#spans.liveKeys(span)) {
+      yield this.#keyspace.withRecord(this.#namespace, key, record);
+    }
+  }
+
+  #planDelete(keys: Uint8Array[], at: KeyAtHand): Rejected | undefined {
+    const keyspace = this.#keyspace;
     if (this.#deletedKeys !== undefined) {
-      const text = String.fromCharCode(...key);
-      if (this.#deletedKeys.has(text)) return;
+      const text = String.fromCharCode(...at.key);
+      if (this.#deletedKeys.has(text)) return undefined;
       this.#deletedKeys.add(text);
     }
-    keys.push(key);
+    keys.push(at.key);
     this.#deleted += 1;
-    this.#grow(-1, -(key.length + valueLength));
+    this.#grow(-1, growthOf(at, undefined).bytes);
+    if (this.#deleted > NestedLimits.deletedKeysMax) {
+      const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
+      return this.#rejected(RejectCode.tooManyKeys, detail);
+    }
+    if (!keyspace.work.isEnforced) return undefined;
+    this.#deleteWork += changeWork(keyspace, at, undefined);
+    return this.#deleteWork > keyspace.work.limit.bytes ? tooMuchWork(keyspace) : undefined;
   }
 
   #grow(keys: number, bytes: number): void {

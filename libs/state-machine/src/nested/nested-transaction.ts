@@ -64,8 +64,10 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },
   invalidReason: invalidBranch,
-  apply: (keyspace, command) =>
-    new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves)).apply(command),
+  apply(keyspace, command) {
+    const run = new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves));
+    return keyspace.work.interruptible(() => run.apply(command));
+  },
 };
 
 /** Why the transaction is invalid, whichever branches are taken. Undefined if it is valid. */

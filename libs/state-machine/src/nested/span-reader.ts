@@ -5,7 +5,8 @@
  */
 import { assert, compareBytes } from '@kvstore/std';
 import type { Keyspace } from '../keyspace.ts';
-import { decodeRecord } from '../stored-record.ts';
+import { decodeRecord, type StoredRecord } from '../stored-record.ts';
+import { readWork } from '../work/prices.ts';
 import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
 import { spanCompareHolds } from './span-compare.ts';
 
@@ -36,14 +37,15 @@ export class SpanReader {
 
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {
-      const { live, stored } = this.#keyspace.touch(this.#namespace, compare.key);
+      const at = this.#keyspace.touch(this.#namespace, compare.key);
+      const { live, stored } = at;
       const isNumber = compare.target !== 'value' && compare.target !== 'lease';
       if (live === undefined || isNumber) return spanCompareHolds(compare, live, () => NOTHING);
-      return this.#holdsFor(compare, stored as Uint8Array);
+      return this.#holdsFor(compare, stored ? decodeRecord(stored) : this.#keyspace.recordOf(at));
     }
     let isEmpty = true;
     for (const { record } of this.liveKeys(compare)) {
-      if (!this.#holdsFor(compare, record)) return false;
+      if (!this.#holdsFor(compare, decodeRecord(record))) return false;
       isEmpty = false;
     }
     return !isEmpty || spanCompareHolds(compare, undefined, () => NOTHING);
@@ -60,13 +62,13 @@ export class SpanReader {
     }
   }
 
-  #holdsFor(compare: SpanCompare, stored: Uint8Array): boolean {
-    const record = decodeRecord(stored);
-    assert(record.kind === 'value', 'a live key without a value');
+  #holdsFor(compare: SpanCompare, record: StoredRecord | undefined): boolean {
+    assert(record?.kind === 'value', 'a live key without a value');
     return spanCompareHolds(compare, record, (length) => {
       if (record.chunks === undefined) return record.value;
       const value = this.#keyspace.uploads.begins(record.chunks, length);
       this.#spend(value.length);
+      this.#keyspace.work.spend(readWork(value.length));
       return value;
     });
   }

@@ -22,6 +22,7 @@ import { openFeatures } from '../open-features.ts';
 import { definitionBounds, Space, System } from '../ordered-keys.ts';
 import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
+import { STEP_WORK } from '../work/work-meter.ts';
 import { markRestored } from './restored-records.ts';
 
 export interface NewStart {
@@ -65,10 +66,16 @@ export function* startOver(
     keyspace.features.flush();
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     state.save(store);
+    keyspace.work.beginEntry();
   };
   function* forEachKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
     for (const page of pagesOf(store, bounds)) {
-      page.forEach(visit);
+      for (const key of page) {
+        visit(key);
+        if (keyspace.work.spent < STEP_WORK) continue;
+        endStep();
+        yield;
+      }
       endStep();
       yield;
     }

@@ -6,10 +6,11 @@
  *   2. A refused transaction leaves its uploads staged. A committed one leaves none, in either branch.
  *   3. All writes share one revision.
  */
+import type { KeyWrite } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Outcome } from '../outcome.ts';
 import type { UploadedValues } from '../uploaded-values.ts';
-import { type KeyWrite, refusedByChecks, type WritePlan } from '../write-checks.ts';
+import { refusedByChecks, type WritePlan } from '../write-checks.ts';
 
 interface TransactionPlan extends WritePlan {
   readonly uploads: UploadedValues | undefined;

@@ -72,6 +72,7 @@ interface Step {
   readonly operation: Operation;
   readonly at: KeyAtHand;
   readonly lease: number | undefined;
+  readonly isRead: boolean;
   /** The record that a get has found before the transaction, if it is small. */
   readonly record: Uint8Array | undefined;
   /** What a put or an addition stores. */
@@ -86,12 +87,13 @@ function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): St
   if (operation.kind === 'put') {
     content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
   }
-  const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
-  return { operation, at, lease: content?.lease, record, content, sum: 0 };
+  const isRead = operation.kind === 'get';
+  const record = isRead ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
+  return { operation, at, lease: content?.lease, isRead, record, content, sum: 0 };
 }
 
 function writeOf(step: Step): Step | undefined {
-  return step.operation.kind === 'get' ? undefined : step;
+  return step.isRead ? undefined : step;
 }
 
 /** Computes what the additions store. Returns the rejection if one of them is impossible. */

@@ -1,15 +1,17 @@
 /** Indexes in the state machine: it builds them, keeps their rows in step with the keys, and searches them. */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { indexKind } from './index-kind.ts';
-import { indexedOf, refusedByIndex } from './index-refusals.ts';
+import { refusedByIndex } from './index-refusals.ts';
 import { stepIndexes } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
+import { removalWork, updateWork } from './index-work.ts';
+import { indexedOf } from './indexed-key.ts';
 import { runIndexQuery } from './run-query.ts';
 
 export const indexes: ApplyFeature = {
   definitionKinds: [indexKind],
   open(keyspace, store) {
-    const table = new IndexTable(store, keyspace.definitions);
+    const table = new IndexTable(store, keyspace.definitions, keyspace.work);
     return {
       tables: [table],
       queries: {
@@ -23,7 +25,9 @@ export const indexes: ApplyFeature = {
       hasWork: () => table.hasWork,
       promoted: () => table.inheritBuilds(),
       refuseValues: (changes, namesOperations) =>
-        refusedByIndex(keyspace, changes, namesOperations),
+        keyspace.work.interruptible(() => refusedByIndex(keyspace, changes, namesOperations)),
+      derivedWork: updateWork,
+      derivedRemovalWork: removalWork,
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
       updateDerived: (at, revision, content) =>
         table.changed(indexedOf(at), at.key, revision, content),

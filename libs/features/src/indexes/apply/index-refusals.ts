@@ -5,21 +5,16 @@
  * A refusal names no other key and no term: the writer may not be allowed to read them.
  */
 import {
-  type KeyAtHand,
   type KeyChanges,
   type Keyspace,
   RejectCode,
   type Rejected,
   rejected,
 } from '@kvstore/state-machine';
-import { equalBytes } from '@kvstore/std';
 import { termsOnlyIn } from './index-rows.ts';
-import { type Index, type IndexedKey, IndexTable, nextRow } from './index-table.ts';
-
-/** The rows of a key, as `IndexTable.lookUp` has found them. */
-export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
-  return (derived as readonly IndexedKey[] | undefined) ?? [];
-}
+import type { Index } from './index-state.ts';
+import { IndexTable } from './index-table.ts';
+import { indexedOf } from './indexed-key.ts';
 
 /**
  * Checks writes of one namespace that share a revision. Only their combined result counts, so two keys
@@ -31,12 +26,13 @@ export function refusedByIndex(
   namesOperations: boolean,
 ): Rejected | undefined {
   const claims = new Set<string>();
+  const written = new WrittenKeys(writes);
   for (const [place, write] of writes.entries()) {
     if (write?.content === undefined) continue;
     const where = namesOperations ? `operation ${place}: ` : '';
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
-      const row = nextRow(indexed, write.content);
+      const row = indexed.nextRowOrProblem(write.content);
       if (typeof row === 'string') {
         const detail = `${where}the index ${index.name} covers this key, and ${row}`;
         return rejected(RejectCode.notIndexable, keyspace.revision, detail);
@@ -46,7 +42,7 @@ export function refusedByIndex(
       const added = termsOnlyIn(row, indexed.row);
       const isTakenByEarlierWrite = writes.length > 1 && !claimTerms(claims, index, row.terms);
       const isTakenByOtherKey = (term: Uint8Array) =>
-        holderOf(keyspace, index, term, writes) !== undefined;
+        holderOf(keyspace, index, term, written) !== undefined;
       if (isTakenByEarlierWrite || added.some(isTakenByOtherKey)) {
         // `violatedIndex` reads the name from the end of this text.
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
@@ -89,12 +85,31 @@ export function holderOf(
   keyspace: Keyspace,
   index: Index,
   term: Uint8Array,
-  writes: KeyChanges,
+  written = new WrittenKeys([]),
 ): Uint8Array | undefined {
   const { revision } = keyspace;
   const indexes = keyspace.table(IndexTable);
   return indexes.rows
-    .holders(index.rows, term, revision, writes.length + 1)
-    .filter((key) => !writes.some((write) => write && equalBytes(write.at.key, key)))
+    .holders(index.rows, term, revision, written.count + 1)
+    .filter((key) => !written.has(key))
     .find((key) => keyspace.touch(index.namespace, key).live !== undefined);
+}
+
+/** Finds a key among the writes of a command in constant time: there may be 100,000, and as many terms. */
+class WrittenKeys {
+  readonly #writes: KeyChanges;
+  #keys: ReadonlySet<string | undefined> | undefined;
+
+  constructor(writes: KeyChanges) {
+    this.#writes = writes;
+  }
+
+  get count(): number {
+    return this.#writes.length;
+  }
+
+  has(key: Uint8Array): boolean {
+    this.#keys ??= new Set(this.#writes.map((write) => write && termText(write.at.key)));
+    return this.#keys.has(termText(key));
+  }
 }

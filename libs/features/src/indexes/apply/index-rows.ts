@@ -22,6 +22,7 @@ import {
   Slice,
   userKeyOf,
   versionPrefixLength,
+  type WorkMeter,
 } from '@kvstore/state-machine';
 import {
   assert,
@@ -32,6 +33,7 @@ import {
   prefixEnd,
   type Revision,
 } from '@kvstore/std';
+import { reverseWork, rowsWork } from './row-prices.ts';
 
 /** The entries of an index for one key. */
 export interface Row {
@@ -70,24 +72,29 @@ export function rowsNamespace(id: number): string {
 /** Writes the rows of all indexes. Each method takes the namespace of the rows. */
 export class IndexRows {
   readonly #store: OrderedStore;
+  readonly #work: WorkMeter;
   readonly #rowKey = new Scratch();
   readonly #versionKey = new Scratch();
   readonly #record = new Scratch();
 
-  constructor(store: OrderedStore) {
+  constructor(store: OrderedStore, work: WorkMeter) {
     this.#store = store;
+    this.#work = work;
   }
 
   /** Writes only what differs. */
   replace(rows: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);
+    this.#work.spend(rowsWork(rows, key, removed) + rowsWork(rows, key, added));
     for (const term of removed) this.remove(rows, this.#join(term, key), at);
     for (const term of added) {
       const { length } = term;
       this.#put(rows, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
     }
     const hadReverse = before?.hasReverse === true;
+    if (hadReverse || after?.hasReverse === true)
+      this.#work.spend(reverseWork(rows, key, after?.terms));
     if (after?.hasReverse === true) {
       const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
       if (!isUpToDate) this.#put(rows, this.#join(REVERSE, key), at, encodeTerms(after.terms));

@@ -4,6 +4,7 @@
  *   u64 id · u8 phase (+ 64: counts, + 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
  *   · if it counts: u64 left out
  */
+import type { IndexSpec } from '@kvstore/state-machine';
 import {
   ByteReader,
   ByteWriter,
@@ -12,10 +13,22 @@ import {
   encodeUtf8,
   type Revision,
 } from '@kvstore/std';
+import type { TermReader } from './terms.ts';
 
 const PHASES = ['building', 'ready', 'failed'] as const;
 const COUNTS = 64;
 const INHERITED = 128;
+
+export interface Index {
+  readonly namespace: string;
+  readonly name: string;
+  readonly body: Uint8Array;
+  readonly spec: IndexSpec;
+  readonly state: IndexState;
+  /** The namespace of its rows. */
+  readonly rows: string;
+  readonly terms: TermReader;
+}
 
 export interface IndexState {
   /** Identifies the namespace of the rows. Each build has a new id. */

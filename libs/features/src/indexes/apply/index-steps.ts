@@ -6,12 +6,20 @@
  * Invariant: a step that writes rows takes a revision of its own. Rows at an earlier revision would change
  * what replicas have already compared (`state-sum.ts`).
  */
-import { decodeRecord, type DefinitionId, type Keyspace } from '@kvstore/state-machine';
+import {
+  decodeRecord,
+  type DefinitionId,
+  type Keyspace,
+  leasedWork,
+  limitText,
+} from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
 import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
-import type { IndexState } from './index-state.ts';
-import { type Index, IndexTable, rowFor } from './index-table.ts';
+import type { Index, IndexState } from './index-state.ts';
+import { IndexTable } from './index-table.ts';
+import { replacementWork } from './index-work.ts';
+import { rowFor } from './indexed-key.ts';
 
 /** Keys or rows in one step. These must never change. A unique index also searches for each term. */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
@@ -24,6 +32,8 @@ type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
   readonly expired: Uint8Array[];
+  /** The keys of leases that get a row, and what each then adds to the end of its lease. */
+  readonly leased: { readonly key: Uint8Array; readonly lease: number; readonly work: number }[];
   /** Number of live keys without a term. */
   leftOut: number;
   /** The first value that cannot be indexed. */
@@ -60,29 +70,47 @@ function isCopy(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
 }
 
+/** A step that only gets to remove expired keys leaves the cursor where it is. */
 function build(keyspace: Keyspace, index: Index): void {
+  keyspace.work.interruptible(() => buildPage(keyspace, index));
+}
+
+function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
-  const { rows, expired, leftOut, unreadable, next } = readPage(keyspace, index);
+  const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
   for (const key of expired) keyspace.touch(index.namespace, key);
   const failed = isCopy(keyspace, index)
     ? undefined
-    : (unreadable ?? firstDuplicate(keyspace, index, rows));
+    : (unreadable ??
+      firstDuplicate(keyspace, index, rows) ??
+      overloadedLease(keyspace, index, leased));
   if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
   const at = rows.length > 0 ? keyspace.takeRevision() : keyspace.revision;
   for (const { key, row } of rows) indexes.write(index, key, at, undefined, row);
   indexes.countLeftOut(index, leftOut);
+  for (const { key, lease, work } of leased) {
+    keyspace.leases.setWorkOfKey(lease, { namespace: index.namespace, key }, work);
+  }
   if (next !== undefined) return indexes.update(index, { key: next });
   indexes.update(index, { phase: 'ready', readyAt: at, key: NOTHING });
 }
 
 function readPage(keyspace: Keyspace, index: Index): Page {
   const { prefix, isUnique } = index.spec;
-  const page: Page = { rows: [], expired: [], leftOut: 0, unreadable: undefined, next: undefined };
+  const page: Page = {
+    rows: [],
+    expired: [],
+    leased: [],
+    leftOut: 0,
+    unreadable: undefined,
+    next: undefined,
+  };
   let left: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (left <= 0) return { ...page, next: key };
+    if (left <= 0 || (page.leased.length > 0 && keyspace.work.isStepOver))
+      return { ...page, next: key };
     left -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
@@ -90,10 +118,14 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
-    const row = rowFor(index, record);
+    const row = rowFor(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });
       left -= row.terms.length - 1;
+      if (record.lease === undefined || !keyspace.work.isEnforced) continue;
+      const before = leasedWork(keyspace, keyspace.withRecord(index.namespace, key, stored.record));
+      const work = before + replacementWork(index.rows, key, row);
+      page.leased.push({ key, lease: record.lease, work });
     } else {
       page.leftOut += 1;
       if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
@@ -112,10 +144,28 @@ function firstDuplicate(
   for (const { key, row } of rows) {
     for (const term of row.terms) {
       const text = termText(term);
-      const otherKey = inPage.get(text) ?? holderOf(keyspace, index, term, []);
+      const otherKey = inPage.get(text) ?? holderOf(keyspace, index, term);
       if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
       inPage.set(text, key);
     }
+  }
+  return undefined;
+}
+
+/** The keys of a lease end in one revision, so their rows must fit the work limit together. */
+function overloadedLease(
+  keyspace: Keyspace,
+  { namespace }: Index,
+  leased: Page['leased'],
+): BuildFailure | undefined {
+  const { leases } = keyspace;
+  const growths = new Map<number, number>();
+  for (const { key, lease, work } of leased) {
+    const growth = (growths.get(lease) ?? 0) + work - leases.workOfKey(lease, { namespace, key });
+    growths.set(lease, growth);
+    if (leases.hasRoomFor(lease, growth, keyspace.work.limit.bytes)) continue;
+    const problem = `deleting the keys of its lease together would exceed ${limitText(keyspace)}: spread them over more leases, or raise the limit`;
+    return { key, otherKey: NOTHING, problem };
   }
   return undefined;
 }

@@ -11,44 +11,21 @@
  */
 import {
   decodeIndexSpec,
-  decodeRecord,
   type DefinitionId,
   type DefinitionTable,
   INDEX_OPTIONS_LEVEL,
-  type IndexSpec,
   type OrderedStore,
   readU64,
   readValueLength,
+  type WorkMeter,
 } from '@kvstore/state-machine';
 import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
 import { INDEX_KIND, INDEXES_PER_NAMESPACE_MAX } from './index-definition.ts';
 import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
-import { decodeIndexState, encodeIndexState, type IndexState } from './index-state.ts';
+import { decodeIndexState, encodeIndexState, type Index, type IndexState } from './index-state.ts';
+import { IndexedKey, type LookedUpKey } from './indexed-key.ts';
 import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from './system-keys.ts';
 import { type Indexable, TermReader } from './terms.ts';
-
-export interface Index {
-  readonly namespace: string;
-  readonly name: string;
-  readonly body: Uint8Array;
-  readonly spec: IndexSpec;
-  readonly state: IndexState;
-  /** The namespace of its rows. */
-  readonly rows: string;
-  readonly terms: TermReader;
-}
-
-/** A key that was looked up, in one of the indexes that cover it. */
-export interface IndexedKey {
-  readonly index: Index;
-  /** False if the build has not reached the key yet. A later step indexes it. */
-  readonly isMaintained: boolean;
-  readonly row: Row | undefined;
-  /** The key is maintained and has a value, but no term. */
-  readonly isLeftOut: boolean;
-  /** The last new value that was scanned, so that its check and its write share one scan. */
-  next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
-}
 
 export interface IndexSummary extends Readonly<Pick<IndexState, 'phase' | 'rows'>> {
   readonly namespace: string;
@@ -61,6 +38,7 @@ const NO_INDEXES: readonly Index[] = [];
 export class IndexTable {
   readonly rows: IndexRows;
   readonly #store: OrderedStore;
+  readonly #work: WorkMeter;
   /** Each list is sorted by name. */
   readonly #byNamespace = new Map<string, readonly Index[]>();
   readonly #building = new Set<Index>();
@@ -70,9 +48,10 @@ export class IndexTable {
   readonly #dirty = new Set<Index>();
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, definitions: DefinitionTable) {
+  constructor(store: OrderedStore, definitions: DefinitionTable, work: WorkMeter) {
+    this.#work = work;
     this.#store = store;
-    this.rows = new IndexRows(store);
+    this.rows = new IndexRows(store, work);
     for (const { id, body } of definitions.ofKind(INDEX_KIND)) {
       this.#insert(id, body, decodeIndexState(new Uint8Array(this.storedState(id))));
     }
@@ -198,16 +177,15 @@ export class IndexTable {
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
+    let lookedUp: LookedUpKey | undefined;
     let found: IndexedKey[] | undefined;
     for (const index of indexes) {
       const { spec, state } = index;
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
       const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
-      const hasMaintainedValue = isMaintained && live !== undefined;
-      const row = hasMaintainedValue ? this.#rowOf(index, key, live) : undefined;
-      const isLeftOut = hasMaintainedValue && row === undefined;
+      lookedUp ??= { rows: this.rows, work: this.#work, key, record: live && heldRecord(live) };
       found ??= [];
-      found.push({ index, isMaintained, row, isLeftOut, next: undefined });
+      found.push(new IndexedKey(index, isMaintained, lookedUp));
     }
     return found;
   }
@@ -216,8 +194,7 @@ export class IndexTable {
   changed(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
-      const next = to && nextRow(each, to);
-      const row = typeof next === 'string' ? undefined : next;
+      const row = each.nextRow(to);
       this.write(each.index, key, at, each.row, row);
       const isLeftOut = to !== undefined && row === undefined;
       if (isLeftOut !== each.isLeftOut) this.countLeftOut(each.index, isLeftOut ? 1 : -1);
@@ -265,31 +242,8 @@ export class IndexTable {
     if (state.phase === 'building') this.#building.add(index);
     return index;
   }
-
-  #rowOf(index: Index, key: Uint8Array, live: Uint8Array): Row | undefined {
-    if (needsReverse(readValueLength(live))) {
-      const terms = this.rows.reverse(index.rows, key);
-      return terms && { terms, hasReverse: true };
-    }
-    const record = decodeRecord(live);
-    assert(record.kind === 'value', 'a live key without a value');
-    const row = rowFor(index, record);
-    return typeof row === 'string' ? undefined : row;
-  }
 }
 
-/** Returns the row of a value, undefined if it has no term, or the reason why it cannot be indexed. */
-export function rowFor(index: Index, content: Indexable): Row | string | undefined {
-  const terms = index.terms.termsOf(content);
-  if (typeof terms === 'string') return terms;
-  if (terms.length === 0) return undefined;
-  return { terms, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
-}
-
-/** As `rowFor`, for a new value of a key. */
-export function nextRow(indexed: IndexedKey, content: Indexable): Row | string | undefined {
-  if (indexed.next?.content !== content) {
-    indexed.next = { content, row: rowFor(indexed.index, content) };
-  }
-  return indexed.next.row;
+function heldRecord(view: Uint8Array): LookedUpKey['record'] {
+  return needsReverse(readValueLength(view)) ? 'large' : new Uint8Array(view);
 }

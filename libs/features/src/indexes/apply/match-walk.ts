@@ -21,7 +21,7 @@ import {
 import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
 import { termText } from './index-refusals.ts';
 import { type RowBounds, RowWalk } from './index-rows.ts';
-import type { Index } from './index-table.ts';
+import type { Index } from './index-state.ts';
 
 export interface Selection {
   /** The bounds of the whole query, whichever page this is. */

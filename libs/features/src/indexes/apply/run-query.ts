@@ -13,7 +13,7 @@ import {
 } from '@kvstore/state-machine';
 import { type ByteWriter, prefixEnd, type Revision, sharesPrefix } from '@kvstore/std';
 import type { RowBounds } from './index-rows.ts';
-import type { Index } from './index-table.ts';
+import type { Index } from './index-state.ts';
 import { MatchWalk } from './match-walk.ts';
 
 /** The size of an item without its key and record. */

@@ -2,10 +2,10 @@
 import { type ApplyFeature, opaqueKind, writeMirrorState } from '@kvstore/state-machine';
 import { applyActiveAction } from './active/active-active.ts';
 import { runActiveQuery } from './active/active-query.ts';
-import { ActiveTable } from './active/active-table.ts';
+import { ActiveTable, PAIRS_PER_WRITE } from './active/active-table.ts';
 import { refusedAsActive } from './active/refusals.ts';
 import { FAILOVER_KIND, REGION_PEER } from './local-kinds.ts';
-import { applyMirrorStep } from './mirror/mirror-apply.ts';
+import { applyMirrorStep, continueBacklog } from './mirror/mirror-apply.ts';
 import { applyMirrorControl, become } from './mirror/mirror-control.ts';
 import { MirrorTable } from './mirror/mirror-table.ts';
 import { refusedByRole } from './mirror/read-only.ts';
@@ -18,12 +18,13 @@ export const regions: ApplyFeature = {
   open(keyspace, store, state) {
     const mirror = new MirrorTable(store, state);
     const active = new ActiveTable(store, state, mirror);
-    const { access, uploads } = keyspace;
+    const { access, uploads, work } = keyspace;
+    const waitForBacklog = () => (continueBacklog(keyspace) ? work.defer() : undefined);
     return {
       tables: [mirror, active],
       commands: {
-        'mirror-apply': (command) => applyMirrorStep(keyspace, command),
-        'mirror-control': (command) => applyMirrorControl(keyspace, command),
+        'mirror-apply': (command) => waitForBacklog() ?? applyMirrorStep(keyspace, command),
+        'mirror-control': (command) => waitForBacklog() ?? applyMirrorControl(keyspace, command),
         'active-active': (command) => applyActiveAction(keyspace, command),
       },
       queries: {
@@ -31,12 +32,16 @@ export const regions: ApplyFeature = {
         active: (query, { slice, writer }) =>
           runActiveQuery({ store, state, uploads, active }, query, slice, writer),
       },
+      beginEntry(hasCommands) {
+        if (!hasCommands && !work.isStepOver) continueBacklog(keyspace);
+      },
       endEntry: (hasCommands) => active.endEntry(hasCommands),
-      hasWork: () => active.hasWork,
+      hasWork: () => active.hasWork || mirror.hasBacklog,
       refuseCommand: (command) =>
         refusedByRole(keyspace, mirror.state, command) ??
         refusedAsActive(keyspace, active, command),
       isStandby: () => mirror.state.role === 'standby',
+      pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.written(namespace, key),
       startedOver(cause) {
         if (cause !== 'restore-from-files') mirror.startsOver();

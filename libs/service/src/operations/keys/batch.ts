@@ -23,7 +23,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, ti
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
   const puts = entries.map((entry, n) =>
-    putOf(entry, namespace, principal, partKey(idempotencyKey, n)),
+    putOf(entry, namespace, principal, partKey(idempotencyKey, n), summary),
   );
   const results = await Promise.all(
     entries.map(async (entry, n) => {
@@ -51,6 +51,7 @@ function putOf(
   namespace: string,
   principal: string,
   idempotencyKey: string | undefined,
+  partOf: object,
 ): PutRequest {
   const { if_version: version } = entry;
   const conditions = conditionsOf(
@@ -72,6 +73,7 @@ function putOf(
     ttlMs,
     contentEncoding,
     lease,
+    partOf,
   };
 }
 
@@ -90,6 +92,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
         conditions: [],
         principal,
         idempotencyKey: partKey(idempotencyKey, n),
+        partOf: summary,
       };
       const done = await kv.delete(command, timeoutMs);
       if (isFailure(done)) return summary.refused(key, done);

@@ -2,7 +2,8 @@
  * Applies the command `active-active`.
  *
  * Invariant: a step is refused unless it names the present one. A gateway reads that number before it asks the
- * peer, so parts are applied once, and in the order in which the peer has read them.
+ * peer, so parts are applied once, and in the order in which the peer has read them. A part that is cut short
+ * skips a step, so the gateway cannot go on with what follows it, and asks again from the stored cursor.
  */
 import {
   type ActiveAction,
@@ -19,7 +20,7 @@ import { IndexTable } from '../../../indexes/apply/index-table.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
 import { MirrorTable } from '../mirror/mirror-table.ts';
 import { ActiveTable } from './active-table.ts';
-import { merge, slotOf } from './merge.ts';
+import { CUT_SHORT, merge, slotOf } from './merge.ts';
 
 const NAMESPACES_MAX = 32;
 const NOTHING = new Uint8Array(0);
@@ -59,6 +60,15 @@ function carryOut(
     return undefined;
   }
   const refusal = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
+  if (refusal === CUT_SHORT) {
+    active.update(namespace, {
+      problem: '',
+      isBehind: true,
+      step: step + 2,
+      holder: action.holder,
+    });
+    return undefined;
+  }
   if (refusal !== undefined) return refusal;
   const progress =
     action.kind === 'merge'

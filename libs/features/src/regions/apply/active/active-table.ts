@@ -35,6 +35,8 @@ const TIME_MS_MAX = 2 ** 42;
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
 /** How many backlog entries one log entry frees. */
 const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
+/** A write stores its key with a stamp, and again in the backlog. */
+export const PAIRS_PER_WRITE = 2;
 const NOTHING = new Uint8Array(0);
 
 const ActivePart = { state: 0, stamp: 1, backlog: 2 } as const;

@@ -4,26 +4,32 @@
  * schemas do not apply.
  */
 import {
+  type ActivePosition,
   type ActiveState,
   isKey,
   type Keyspace,
   type MirroredChange,
   type MirrorItem,
   REGION_CHECKS_LEVEL,
+  STEP_WORK,
 } from '@kvstore/state-machine';
 import { DecodeError } from '@kvstore/std';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
+import { ChangeRoom } from '../mirror/change-room.ts';
 import { ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
+
+/** The part had more than a step of work, and only its first writes were applied. */
+export const CUT_SHORT = Symbol('cut short');
 
 /** Returns why it is refused. Then no key has changed. */
 export function merge(
   keyspace: Keyspace,
   state: ActiveState,
   bytes: Uint8Array,
-): string | undefined {
+): string | typeof CUT_SHORT | undefined {
   const active = keyspace.table(ActiveTable);
   const { namespace } = state;
   const part = partOf(bytes);
@@ -38,7 +44,9 @@ export function merge(
   const [first] = part.items;
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
 
-  const writes = (part.items as readonly MirroredChange[]).map((change, n) => {
+  const room = new ChangeRoom(keyspace, STEP_WORK);
+  const [omitted] = room.take(part.items as readonly MirroredChange[]);
+  const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     const own = active.stampOf(state, change.key);
     const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
@@ -52,12 +60,19 @@ export function merge(
   for (const { change, own } of winners) {
     if (own !== undefined) active.forget(namespace, { key: change.key, stamp: own });
   }
+  const cursor = omitted ? positionAfter(part, writes.length, omitted) : part.next;
   active.update(namespace, {
-    cursor: part.next,
-    clock: Math.max(state.clock, part.next.stamp),
+    cursor,
+    clock: Math.max(state.clock, cursor.stamp),
     conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
   });
-  return undefined;
+  return omitted && CUT_SHORT;
+}
+
+/** Where the peer would have ended the part after so many writes. Those of the first copy have the stamp 0. */
+function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
+  const stamp = stamps[writes - 1] as number;
+  return { stamp, key: stamp === 0 ? new Uint8Array(next.key) : undefined };
 }
 
 export function slotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {

@@ -4,7 +4,6 @@
  */
 import {
   CHUNK_BYTES_MAX,
-  decodeMirrorItems,
   invalidContent,
   isNamespace,
   type KeyAtHand,
@@ -73,12 +72,15 @@ export function withItsChunks(
 
 /** Drops the staged items and chunks of a revision whose `commit` has not arrived. */
 export function discardIncomplete(keyspace: Keyspace): void {
-  for (const item of keyspace.table(MirrorTable).takeStaged().flatMap(decodeMirrorItems)) {
-    const upload =
-      item.kind === 'put-upload' && chunksOf(keyspace, item, keyspace.table(MirrorTable));
-    if (upload) keyspace.uploads.discard(upload);
+  const mirror = keyspace.table(MirrorTable);
+  for (let part = 0; part < mirror.state.stagedParts; part++) {
+    for (const change of mirror.staged(part)) {
+      const upload = change.kind === 'put-upload' && chunksOf(keyspace, change, mirror);
+      if (upload) keyspace.uploads.discard(upload);
+    }
   }
-  discardUpload(keyspace, keyspace.table(MirrorTable));
+  mirror.clearStaged();
+  discardUpload(keyspace, mirror);
 }
 
 export function discardUpload(keyspace: Keyspace, slot: UploadSlot): void {
@@ -132,7 +134,7 @@ function recordsExpiry(keyspace: Keyspace, { live }: KeyAtHand): boolean {
   );
 }
 
-function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue {
+export function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue {
   const { value, contentType, tags, contentEncoding } = content;
   return { value, contentType, tags, ttlMs, contentEncoding, lease: undefined };
 }

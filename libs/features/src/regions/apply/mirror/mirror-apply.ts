@@ -5,8 +5,10 @@
  *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
  *      moves in the same entry as the keys. A refused item ends the turn, because no later step fits.
  *   2. A revision of the source is written as one revision. If it is larger than a command, its first
- *      parts are staged until its end comes. Only one of more than 50 MiB, a delete of many long keys, is
- *      written as several.
+ *      parts are staged until its end comes. Only one of more than 50 MiB, or above the work limit of
+ *      this store, is written as several.
+ *   3. What an entry has no work left for becomes the backlog, which later entries finish without a gateway.
+ *      Commands of the mirror wait for that, so no promotion comes between the parts of a revision.
  */
 import {
   after,
@@ -27,13 +29,14 @@ import {
   rejected,
   setAccess,
   setRetention,
+  STEP_WORK,
   type Write,
-  writeMirrorItem,
   type WriteType,
 } from '@kvstore/state-machine';
-import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
+import { assertNever, compareBytes, DecodeError } from '@kvstore/std';
 import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
-import { MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
+import { ChangeRoom } from './change-room.ts';
+import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /** Up to level 16, the largest revision has 512 values with 16 tags each, which is less than 20 parts. */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
@@ -43,6 +46,11 @@ const ORIGIN = {
   idempotencyKey: undefined,
   digest: 0,
 } as const;
+
+/** The item has to be applied again, in a later entry. */
+const UNFINISHED = Symbol('unfinished');
+/** Why a step does not go on. A string says why the item is invalid. */
+type Stop = string | typeof UNFINISHED | undefined;
 
 export function applyMirrorStep(
   keyspace: Keyspace,
@@ -55,10 +63,28 @@ export function applyMirrorStep(
     const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
     return rejected(RejectCode.conditionFailed, revision, detail);
   }
-  const outcome = new Step(keyspace).apply(items);
-  if (outcome.kind === 'rejected') mirror.update({ turn: turn + 1, holder: '' });
-  else mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
+  const decoded = itemsOf(items);
+  if (decoded === undefined) return refuseStep(keyspace, 'items that cannot be decoded');
+  const outcome = new Step(keyspace).apply({ pending: [], items: decoded });
+  if (outcome.kind !== 'rejected')
+    mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
   return outcome;
+}
+
+/** Takes a step of the backlog. Returns false if there is none. */
+export function continueBacklog(keyspace: Keyspace): boolean {
+  const mirror = keyspace.table(MirrorTable);
+  const backlog = mirror.takeBacklog();
+  if (backlog === undefined) return false;
+  mirror.update({ claimExpiresAt: after(keyspace.logTime, MIRROR_CLAIM_MS) });
+  new Step(keyspace).apply(backlog);
+  return true;
+}
+
+function refuseStep(keyspace: Keyspace, reason: string): Outcome {
+  const mirror = keyspace.table(MirrorTable);
+  mirror.update({ turn: mirror.state.turn + 1, holder: '' });
+  return rejected(RejectCode.invalidArgument, keyspace.revision, reason);
 }
 
 class Step {
@@ -74,27 +100,31 @@ class Step {
     this.#outcome = { kind: 'mirrored', turn: keyspace.table(MirrorTable).state.turn };
   }
 
-  apply(bytes: Uint8Array): Outcome {
-    const invalid = this.#applyItems(bytes) ?? this.#stage();
-    const { revision } = this.#keyspace;
+  apply({ pending, items }: Backlog): Outcome {
     const mirror = this.#keyspace.table(MirrorTable);
+    this.#pending = [...pending];
+    const invalid = this.#applyItems(items);
     mirror.update({ cursor: this.#cursor });
-    if (invalid === undefined) return this.#outcome;
-    return rejected(RejectCode.invalidArgument, revision, invalid);
+    return invalid === undefined ? this.#outcome : refuseStep(this.#keyspace, invalid);
   }
 
   /** Stops at the first invalid item, and returns the reason. */
-  #applyItems(bytes: Uint8Array): string | undefined {
-    const items = itemsOf(bytes);
-    if (items === undefined) return 'items that cannot be decoded';
-    for (const item of items) {
-      const invalid = this.#applyItem(item);
-      if (invalid !== undefined) return invalid;
+  #applyItems(items: readonly MirrorItem[]): string | undefined {
+    for (const [place, item] of items.entries()) {
+      const stop = place > 0 && this.#keyspace.work.isStepOver ? UNFINISHED : this.#applyItem(item);
+      if (stop === UNFINISHED) return this.#postpone(items.slice(place));
+      if (stop !== undefined) return stop;
     }
+    const stop = this.#stage();
+    return stop === UNFINISHED ? this.#postpone([]) : stop;
+  }
+
+  #postpone(items: readonly MirrorItem[]): undefined {
+    this.#keyspace.table(MirrorTable).setBacklog({ pending: this.#pending, items });
     return undefined;
   }
 
-  #applyItem(item: MirrorItem): string | undefined {
+  #applyItem(item: MirrorItem): Stop {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
     const { copy } = mirror.state;
@@ -113,9 +143,9 @@ class Step {
         return addChunk(keyspace, item.namespace, item.bytes);
       case 'commit': {
         if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
-        const invalid = this.#flush();
-        if (invalid === undefined) this.#cursor = item.revision;
-        return invalid;
+        const stop = this.#flush();
+        if (stop === undefined) this.#cursor = item.revision;
+        return stop;
       }
       case 'copy':
         this.#pending = [];
@@ -125,9 +155,9 @@ class Step {
         return undefined;
       case 'copied': {
         if (copy === undefined) return 'keys without a copy';
-        const invalid = this.#flush();
-        if (invalid === undefined) mirror.update({ copy: { ...copy, place: item.place } });
-        return invalid;
+        const stop = this.#flush();
+        if (stop === undefined) mirror.update({ copy: { ...copy, place: item.place } });
+        return stop;
       }
       case 'sweep': {
         const { namespace, from } = item;
@@ -174,18 +204,24 @@ class Step {
     return outcome.kind === 'rejected' ? outcome.detail : undefined;
   }
 
-  #flush(): string | undefined {
-    const mirror = this.#keyspace.table(MirrorTable);
-    let changes = this.#pending;
-    this.#pending = [];
-    if (mirror.state.stagedParts > 0) {
-      const staged = mirror.takeStaged().flatMap(decodeMirrorItems) as MirroredChange[];
-      changes = staged.concat(changes);
+  /** Writes the staged and pending changes in one revision, or as many of them as fit. */
+  #flush(): Stop {
+    const keyspace = this.#keyspace;
+    const mirror = keyspace.table(MirrorTable);
+    const { copy, stagedParts } = mirror.state;
+    const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
+    for (let part = 0; part < stagedParts; part++) {
+      const rest = room.take(mirror.staged(part));
+      mirror.replaceStaged(part, rest);
+      if (rest.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;
     }
-    return applyChanges(this.#keyspace, changes);
+    mirror.clearStaged();
+    this.#pending = [...room.take(this.#pending)];
+    const invalid = applyChanges(keyspace, room.changes);
+    return invalid ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }
 
-  #stage(): string | undefined {
+  #stage(): Stop {
     const { featureLevel } = this.#keyspace;
     const mirror = this.#keyspace.table(MirrorTable);
     const { stagedParts } = mirror.state;
@@ -194,9 +230,7 @@ class Step {
       return 'a revision that is too large';
     // Why not refused: the mirror would never get past it. Repeating its deletes is harmless.
     if (stagedParts === StagedPartsMax.later) return this.#flush();
-    const writer = new ByteWriter();
-    for (const change of this.#pending) writeMirrorItem(writer, change);
-    mirror.stage(writer.finish());
+    mirror.stage(this.#pending);
     return undefined;
   }
 }

@@ -3,11 +3,14 @@
  * It also stages the items of a revision until its `commit` arrives.
  *
  * Invariants
- *   1. Unless there is a `copy`, the keys of a standby are those of its source at `cursor`, without keys
+ *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at `cursor`, without keys
  *      of leases and expired ones.
  *   2. `turn` rises with every claim and every change of the role. Steps of an earlier turn are refused.
  */
 import {
+  decodeMirrorItems,
+  type MirroredChange,
+  type MirrorItem,
   MIRRORS_LEVEL,
   type MirrorState,
   type OrderedStore,
@@ -15,11 +18,13 @@ import {
   Space,
   System,
   type SystemState,
+  writeMirrorItem,
   writeMirrorState,
 } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, logTimeMs, revision } from '@kvstore/std';
 
 const MIRROR_KEY: Uint8Array = Uint8Array.of(Space.system, System.mirror);
+const BACKLOG_KEY: Uint8Array = Uint8Array.of(Space.system, System.mirrorBacklog);
 /** Another gateway takes over after this much log time without a step. */
 export const MIRROR_CLAIM_MS = 5_000;
 
@@ -47,10 +52,18 @@ export const NO_MIRROR: MirrorState = {
   upload: undefined,
 };
 
+/** The rest of an accepted step, for which its entry had no work left. Stored as two lists of items. */
+export interface Backlog {
+  /** Changes that follow the staged ones, and precede `items`. */
+  readonly pending: readonly MirroredChange[];
+  readonly items: readonly MirrorItem[];
+}
+
 export class MirrorTable {
   readonly #store: OrderedStore;
   readonly #system: SystemState;
   #state: MirrorState;
+  #hasBacklog: boolean;
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, system: SystemState) {
@@ -59,6 +72,7 @@ export class MirrorTable {
     const stored = store.get(MIRROR_KEY);
     this.#state =
       stored === undefined ? NO_MIRROR : readMirrorState(new ByteReader(stored.slice()));
+    this.#hasBacklog = store.get(BACKLOG_KEY) !== undefined;
   }
 
   get state(): MirrorState {
@@ -78,22 +92,53 @@ export class MirrorTable {
     this.update({ lineage: this.#state.lineage + 1 });
   }
 
-  stage(part: Uint8Array): void {
+  stage(changes: readonly MirroredChange[]): void {
     const { stagedParts } = this.#state;
-    this.#store.put(mirrorPartKey(stagedParts), part);
+    this.replaceStaged(stagedParts, changes);
     this.update({ stagedParts: stagedParts + 1 });
   }
 
-  /** Removes the staged parts, and returns them in order. */
-  takeStaged(): readonly Uint8Array[] {
-    const parts = Array.from({ length: this.#state.stagedParts }, (_, n) => {
-      const part = (this.#store.get(mirrorPartKey(n)) as Uint8Array).slice();
-      this.#store.delete(mirrorPartKey(n));
-      return part;
-    });
-    if (parts.length > 0) this.update({ stagedParts: 0 });
-    return parts;
+  /** A copy of one staged part. */
+  staged(part: number): readonly MirroredChange[] {
+    const stored = this.#store.get(mirrorPartKey(part)) as Uint8Array;
+    return decodeMirrorItems(new Uint8Array(stored)) as readonly MirroredChange[];
   }
+
+  replaceStaged(part: number, changes: readonly MirroredChange[]): void {
+    this.#store.put(mirrorPartKey(part), encodeItems(changes));
+  }
+
+  clearStaged(): void {
+    const { stagedParts } = this.#state;
+    for (let part = 0; part < stagedParts; part++) this.#store.delete(mirrorPartKey(part));
+    if (stagedParts > 0) this.update({ stagedParts: 0 });
+  }
+
+  get hasBacklog(): boolean {
+    return this.#hasBacklog;
+  }
+
+  setBacklog({ pending, items }: Backlog): void {
+    const writer = new ByteWriter().bytes32(encodeItems(pending)).bytes32(encodeItems(items));
+    this.#store.put(BACKLOG_KEY, writer.finish());
+    this.#hasBacklog = true;
+  }
+
+  /** Removes the backlog, and returns a copy. */
+  takeBacklog(): Backlog | undefined {
+    if (!this.#hasBacklog) return undefined;
+    const reader = new ByteReader(new Uint8Array(this.#store.get(BACKLOG_KEY) as Uint8Array));
+    this.#store.delete(BACKLOG_KEY);
+    this.#hasBacklog = false;
+    const pending = decodeMirrorItems(reader.bytes32()) as readonly MirroredChange[];
+    return { pending, items: decodeMirrorItems(reader.bytes32()) };
+  }
+}
+
+function encodeItems(items: readonly MirrorItem[]): Uint8Array {
+  const writer = new ByteWriter();
+  for (const item of items) writeMirrorItem(writer, item);
+  return writer.finish();
 }
 
 function mirrorPartKey(n: number): Uint8Array {

@@ -16,6 +16,7 @@ import {
   addIndex,
   found,
   indexQuery,
+  settle,
 } from '../../../../../state-machine/src/indexes.test-support.ts';
 import {
   del,
@@ -23,6 +24,15 @@ import {
   TestMachine,
   write,
 } from '../../../../../state-machine/src/machine.test-support.ts';
+import {
+  BY_TAG,
+  heavyKey,
+  heavyValue,
+  isDeferred,
+  MIB,
+  runAll,
+  TOO_MANY,
+} from '../../../../../state-machine/src/work/heavy.test-support.ts';
 import { holdName } from '../../../sinks/apply/hold-name.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { MIRROR_CLAIM_MS } from './mirror-table.ts';
@@ -306,4 +316,38 @@ test('the hold of a standby outlasts a long outage', () => {
   store.run([change(id, { kind: 'set', body }), put('a', '1'), put('a', '2'), put('a', '3')]);
   store.clock(9 * HOLD_MAX.ageMs);
   expect(store.machine.retained.oldest).toBe(1);
+});
+
+describe('changes with much work', () => {
+  const heavy = Array.from({ length: TOO_MANY + 5 }, (_, n) => set(heavyKey(n), heavyValue(n)));
+
+  function indexedStandby(): Store {
+    const store = standby();
+    assert(BY_TAG.change.kind === 'set', 'the index has no body');
+    store.step({ kind: 'definition', id: BY_TAG.id, body: BY_TAG.change.body });
+    return store;
+  }
+
+  test('are finished by later entries, each revision as a whole', () => {
+    const store = indexedStandby();
+    const items = [...heavy.slice(0, 10), commit(1), ...heavy.slice(10, 12), commit(2)];
+    expect(store.step(...items)).toMatchObject({ kind: 'mirrored' });
+    expect([store.state.cursor, store.machine.statistics.keys]).toEqual([1, 10]);
+    settle(store);
+    expect([store.state.cursor, store.machine.revision]).toEqual([2, BASE + 2]);
+    expect(store.machine.statistics.keys).toBe(12);
+  });
+
+  test('are divided above the work limit, and a promotion waits for the last part', () => {
+    const store = indexedStandby();
+    store.step(...heavy.slice(0, 5));
+    store.step(...heavy.slice(5, -2));
+    store.step(...heavy.slice(-2), ...large('z', 'chunks'), commit(1));
+    expect(store.store.writtenBytes).toBeLessThan(16 * MIB);
+    store.restart();
+    expect(isDeferred(store.do(FORCE))).toBe(true);
+    runAll(store, [control(FORCE)]);
+    expect(store.state).toMatchObject({ role: 'primary', cursor: 1 });
+    expect([store.machine.statistics.keys, store.text('z')]).toEqual([heavy.length + 1, 'chunks']);
+  });
 });

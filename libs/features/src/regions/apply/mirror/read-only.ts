@@ -51,6 +51,7 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
       return isEdge || command.change.kind === 'claim' || !policy.isCopied(command.id);
     }
     case 'upload-discard':
+    case 'set-work-limit':
     case 'compact':
     case 'mark-compacted':
     case 'mirror-apply':

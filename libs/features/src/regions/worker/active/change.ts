@@ -1,17 +1,19 @@
 /** Sends one action for an active-active namespace to the own cluster. */
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { type ActiveAction, RejectCode } from '@kvstore/state-machine';
+import { assert } from '@kvstore/std';
 import { type MirrorClient, ORIGIN, refuse, TIMEOUT_MS } from '../mirror/store.ts';
 
-/** CONDITION_FAILED only if apply refuses the action itself. */
+/** Resolves with the next step of the namespace. CONDITION_FAILED only if apply refuses the action itself. */
 export async function change(
   client: MirrorClient,
   namespace: string,
   action: ActiveAction,
-): Promise<void> {
+): Promise<number> {
   const request = { kind: 'active-active', ...ORIGIN, namespace, action } as const;
   const { outcome } = orThrow(await client.write(request, TIMEOUT_MS));
-  if (outcome.kind !== 'rejected') return;
+  if (outcome.kind === 'mirrored') return outcome.turn;
+  assert(outcome.kind === 'rejected', 'a write with the outcome of another kind');
   const detail = `Nothing was changed in the namespace ${namespace}: ${outcome.detail}.`;
   if (outcome.code === RejectCode.activeActive) refuse(detail);
   const code = outcome.code === RejectCode.notPrimary ? 'NOT_PRIMARY' : 'UNAVAILABLE';

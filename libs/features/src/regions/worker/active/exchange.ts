@@ -143,6 +143,12 @@ export class Exchange {
   }
 
   async #pull(namespace: string): Promise<void> {
+    let end = await this.#pullFromCursor(namespace);
+    while (end === 'cut-short') end = await this.#pullFromCursor(namespace);
+  }
+
+  /** `cut-short`: apply has taken only the first writes of a part, because of their work. */
+  async #pullFromCursor(namespace: string): Promise<'cut-short' | void> {
     const { client, gateway: holder } = this.#parts;
     const state = await stateOf(client, namespace);
     if (state?.phase !== 'running') return;
@@ -161,10 +167,14 @@ export class Exchange {
         const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
         const part = Buffer.from(text, 'base64');
         const action = { kind: 'merge', step, holder, isFirst: n === 0, syncedAt, part } as const;
-        const why = await change(client, namespace, action).catch(failureOf);
-        if (why?.code === 'CONDITION_FAILED') return report(`${why.detail} ${JOIN_AGAIN}`);
-        if (why !== undefined) return;
-        [step, reported] = [step + 1, ''];
+        const next = await change(client, namespace, action).catch(failureOf);
+        if (typeof next !== 'number') {
+          return next.code === 'CONDITION_FAILED'
+            ? report(`${next.detail} ${JOIN_AGAIN}`)
+            : undefined;
+        }
+        if (next !== step + 1) return 'cut-short';
+        [step, reported] = [next, ''];
       }
       position = page.next;
       if (!page.more) await this.#pause(GATHER_MS);

@@ -1,0 +1,67 @@
+/**
+ * Paces a gateway whose writes apply has deferred, because their entry had no work left.
+ *
+ * Invariants
+ *   1. After a deferral nothing is sent until all outstanding batches have ended. Apply defers those too, so
+ *      the writes go back to the queue in their order.
+ *   2. Then one batch is outstanding at a time, and twice as many after each that is applied in full. So
+ *      deferred writes add little to the log.
+ */
+import { Limits } from '@kvstore/contract';
+import { type Outcome, RejectCode } from '@kvstore/state-machine';
+import type { OutstandingBatch, PendingWrite } from '../outstanding-batch.ts';
+import { type Flow, flowOf, othersFirst } from './flows.ts';
+
+const NONE: readonly PendingWrite[] = [];
+
+export class Deferrals {
+  /** Writes that were deferred so far. */
+  count = 0;
+  /** The batch of each write that was deferred since the queue was last ordered. */
+  readonly #batchOf = new Map<PendingWrite, number>();
+  #window: number = Limits.sessionBatchesMax;
+  /** The flow of the last applied write, which has probably used up the work of its entry. */
+  #lastFlow: Flow | undefined;
+
+  /** Removes the deferred writes from an applied batch. The caller queues them again. */
+  take(
+    { batchNo, waiting }: OutstandingBatch,
+    outcomes: readonly Outcome[],
+  ): readonly PendingWrite[] {
+    const first = outcomes.findIndex(isDeferred);
+    const lastApplied = waiting[(first === -1 ? outcomes.length : first) - 1];
+    this.#lastFlow = (lastApplied && flowOf(lastApplied.command)) ?? this.#lastFlow;
+    if (first === -1) {
+      this.#window = Math.min(2 * this.#window, Limits.sessionBatchesMax);
+      return NONE;
+    }
+    const deferred: PendingWrite[] = [];
+    for (const [place, write] of waiting.entries()) {
+      if (write === undefined || !isDeferred(outcomes[place] as Outcome)) continue;
+      waiting[place] = undefined;
+      this.#batchOf.set(write, batchNo);
+      deferred.push(write);
+    }
+    this.count += deferred.length;
+    return deferred;
+  }
+
+  /** Whether another batch may be sent beside so many. */
+  allowsBatch(outstanding: number): boolean {
+    return this.#batchOf.size === 0 && outstanding < this.#window;
+  }
+
+  /** Called while no batch is outstanding. Returns the queue in the order in which it is to be sent. */
+  resume(queue: PendingWrite[]): PendingWrite[] {
+    if (this.#batchOf.size === 0) return queue;
+    const batchOf = (write: PendingWrite) => this.#batchOf.get(write) ?? Number.MAX_SAFE_INTEGER;
+    const ordered = queue.toSorted((a, b) => batchOf(a) - batchOf(b));
+    this.#batchOf.clear();
+    this.#window = 1;
+    return this.#lastFlow === undefined ? ordered : othersFirst(ordered, this.#lastFlow);
+  }
+}
+
+function isDeferred(outcome: Outcome): boolean {
+  return outcome.kind === 'rejected' && outcome.code === RejectCode.deferred;
+}

@@ -1,0 +1,92 @@
+/**
+ * Lets light writes pass heavy ones. A flow is the items of one batch request, or else the writes of one kind,
+ * principal and namespace. The flow that has used up the work of an entry goes to the end of the queue.
+ *
+ * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
+ */
+import { type Encodable, partsOf, type WriteRequest } from '@kvstore/state-machine';
+import { compareBytes, xxh32 } from '@kvstore/std';
+import type { PendingWrite } from '../outstanding-batch.ts';
+
+export interface Flow extends Pick<WriteRequest, 'kind' | 'principal' | 'namespace'> {
+  readonly partOf: object | undefined;
+}
+
+/** One key, or a range. An empty `end` has no bound. */
+interface Span {
+  readonly key: Uint8Array;
+  readonly end?: Uint8Array | undefined;
+}
+
+const UNBOUNDED = new Uint8Array(0);
+
+/** Undefined for the commands of a session. */
+export function flowOf(command: Encodable): Flow | undefined {
+  if (!('principal' in command)) return undefined;
+  const { kind, principal, namespace, partOf } = command;
+  return { kind, principal, namespace, partOf };
+}
+
+/** Moves the writes of the flow to the end, with those that have to follow one of them. */
+export function othersFirst(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
+  const first: PendingWrite[] = [];
+  const last: PendingWrite[] = [];
+  const held = new HeldKeys();
+  const goesLast = (command: Encodable): boolean => {
+    if (!('principal' in command)) return false;
+    if (command.principal !== flow.principal || command.namespace !== flow.namespace) return false;
+    const spans = spansOf(command);
+    const isOfFlow = command.kind === flow.kind && command.partOf === flow.partOf;
+    if (!isOfFlow && !spans.some((span) => held.mayOverlap(span))) return false;
+    for (const span of spans) held.add(span);
+    return true;
+  };
+  for (const write of queue) (goesLast(write.command) ? last : first).push(write);
+  return first.concat(last);
+}
+
+function spansOf(command: WriteRequest): readonly Span[] {
+  if ('key' in command) return [command];
+  if (command.kind === 'delete-range') return [{ key: command.from, end: command.to ?? UNBOUNDED }];
+  if (command.kind === 'transaction') {
+    return [...command.compares, ...command.success, ...command.failure];
+  }
+  if (command.kind !== 'nested-transaction') return [];
+  const { compares, leaves } = partsOf(command);
+  return [...compares, ...leaves];
+}
+
+/** A set of keys and ranges with tests in constant time. A false match only makes a write wait longer. */
+class HeldKeys {
+  readonly #hashes = new Set<number>();
+  /** The smallest spans that cover all ranges, and everything. */
+  #ranges: Span | undefined;
+  #all: Span | undefined;
+
+  add(span: Span): void {
+    if (span.end === undefined) this.#hashes.add(xxh32(span.key, 0));
+    else this.#ranges = cover(this.#ranges, span);
+    this.#all = cover(this.#all, span);
+  }
+
+  mayOverlap(span: Span): boolean {
+    if (span.end !== undefined) return touches(this.#all, span);
+    return this.#hashes.has(xxh32(span.key, 0)) || touches(this.#ranges, span);
+  }
+}
+
+function cover(a: Span | undefined, b: Span): Span {
+  if (a === undefined) return b;
+  const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;
+  const { end = b.key } = b;
+  return { key, end: end.length > 0 && reaches(a, end) ? (a.end ?? a.key) : end };
+}
+
+function touches(a: Span | undefined, b: Span): boolean {
+  return a !== undefined && reaches(a, b.key) && reaches(b, a.key);
+}
+
+/** Counts the end as a part of the span. */
+function reaches({ key, end = key }: Span, other: Uint8Array): boolean {
+  return end.length === 0 || compareBytes(other, end) <= 0;
+}

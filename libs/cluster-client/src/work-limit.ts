@@ -1,0 +1,117 @@
+/**
+ * Keeps the work limit at what the memory of the smallest member allows, unless an operator has set it.
+ * The members are asked when the feature level rises, a storage starts, or the members change.
+ *
+ * Invariants
+ *   1. The limit rises only if the storages of all members have answered.
+ *   2. While the limit is right, no requests are sent and no timer runs.
+ */
+import {
+  type WorkLimit,
+  WORK_LIMIT_LEVEL,
+  workLimitFor,
+  type WriteRequest,
+} from '@kvstore/state-machine';
+import { Backoff, type Timer, type Timers } from '@kvstore/std';
+import type { KvClient, NodeStatus } from './kv-client.ts';
+
+const ANSWER_MS = 2_000;
+const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
+
+/** The work limit and the memory behind it, as the storages report them. */
+export interface WorkLimitView {
+  /** From the storage that has applied most. Undefined: its data has no limit yet. */
+  readonly limit: WorkLimit | undefined;
+  readonly smallestMember: string;
+  readonly memoryBytes: number;
+  /** The limit that this memory allows. */
+  readonly safeBytes: number;
+  /** The members whose memory is not known. */
+  readonly silent: readonly string[];
+}
+
+/** Undefined if no storage has reported its memory. */
+export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | undefined {
+  const reports = nodes.flatMap(({ node, storage }) =>
+    storage?.memory === undefined ? [] : { node, storage, memoryBytes: storage.memory.limitBytes },
+  );
+  const [smallest] = reports.toSorted((a, b) => a.memoryBytes - b.memoryBytes);
+  const [newest] = reports.toSorted((a, b) => b.storage.appliedIndex - a.storage.appliedIndex);
+  if (smallest === undefined) return undefined;
+  return {
+    limit: newest?.storage.workLimit,
+    smallestMember: smallest.node,
+    memoryBytes: smallest.memoryBytes,
+    safeBytes: workLimitFor(smallest.memoryBytes),
+    silent: nodes.filter(({ storage }) => storage?.memory === undefined).map(({ node }) => node),
+  };
+}
+
+/** Sets the limit that the view allows, unless an operator has set one. */
+export function automaticLimit({ safeBytes: bytes }: WorkLimitView): WriteRequest {
+  return {
+    kind: 'set-work-limit',
+    namespace: 'default',
+    principal: 'work-limit',
+    idempotencyKey: undefined,
+    limit: { bytes, isAutomatic: true },
+    ifAutomatic: true,
+  };
+}
+
+export interface WorkLimitTrackerOptions {
+  readonly client: Pick<KvClient, 'write' | 'featureLevel'>;
+  readonly ask: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
+  readonly timers: Timers;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export class WorkLimitTracker {
+  readonly #options: WorkLimitTrackerOptions;
+  readonly #backoff = new Backoff(RETRY);
+  #timer: Timer | undefined;
+  #isChecking = false;
+  /** Something has changed since the present check began. */
+  #isStale = false;
+  #stopped = false;
+
+  constructor(options: WorkLimitTrackerOptions) {
+    this.#options = options;
+  }
+
+  /** The smallest member may be another one now. */
+  changed(): void {
+    this.#backoff.reset();
+    if (this.#isChecking) this.#isStale = true;
+    else this.#check();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #check(): void {
+    const { client, timers, onFatal } = this.#options;
+    if (this.#stopped || client.featureLevel < WORK_LIMIT_LEVEL) return;
+    this.#timer?.cancel();
+    this.#isChecking = true;
+    this.#isStale = false;
+    this.#adjust().then((isRight) => {
+      this.#isChecking = false;
+      if (this.#stopped || (isRight && !this.#isStale)) return;
+      this.#timer = timers.after(this.#backoff.nextMs(), () => this.#check());
+    }, onFatal);
+  }
+
+  /** Resolves with whether the limit was found right. A change is checked again: another gateway may have raced it. */
+  async #adjust(): Promise<boolean> {
+    const view = workLimitView(await this.#options.ask(ANSWER_MS));
+    if (view?.limit === undefined) return false;
+    const { limit, safeBytes, silent } = view;
+    if (!limit.isAutomatic) return true;
+    const isChangeDue = silent.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
+    if (isChangeDue) await this.#options.client.write(automaticLimit(view), ANSWER_MS);
+    return !isChangeDue && silent.length === 0;
+  }
+}

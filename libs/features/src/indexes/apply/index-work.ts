@@ -1,0 +1,40 @@
+/** Predicts the work that the indexes of a key add to a change of it. */
+import type { KeyAtHand } from '@kvstore/state-machine';
+import { type Row, termsOnlyIn } from './index-rows.ts';
+import { indexedOf } from './indexed-key.ts';
+import { reverseWork, rowsWork, termsWork } from './row-prices.ts';
+import type { Indexable } from './terms.ts';
+
+/** The key gets `content`, or is removed if that is undefined. */
+export function updateWork(at: KeyAtHand, content: Indexable | undefined): number {
+  let work = 0;
+  for (const each of indexedOf(at)) {
+    const after = each.nextRow(content);
+    work += each.isMaintained
+      ? replacementWork(each.index.rows, at.key, each.row, after)
+      : termsWork(after?.terms);
+  }
+  return work;
+}
+
+/** The key is removed later, when it has `content`, or its present value if that is undefined. */
+export function removalWork(at: KeyAtHand, content: Indexable | undefined): number {
+  let work = 0;
+  for (const each of indexedOf(at)) {
+    if (!each.isMaintained) continue;
+    work += replacementWork(each.index.rows, at.key, content ? each.nextRow(content) : each.row);
+  }
+  return work;
+}
+
+/** The work of `IndexRows.replace`, with that of finding the terms. */
+export function replacementWork(rows: string, key: Uint8Array, before?: Row, after?: Row): number {
+  const hasReverse = before?.hasReverse === true || after?.hasReverse === true;
+  return (
+    termsWork(before?.terms) +
+    termsWork(after?.terms) +
+    rowsWork(rows, key, termsOnlyIn(before, after)) +
+    rowsWork(rows, key, termsOnlyIn(after, before)) +
+    (hasReverse ? reverseWork(rows, key, after?.terms) : 0)
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * A key that was looked up, in one of the indexes that cover it. Its terms are found when they are first
+ * needed: they can take thousands of times the memory of the key, and a command may only read the key.
+ */
+import { decodeRecord, type KeyAtHand, scanWork, type WorkMeter } from '@kvstore/state-machine';
+import { assert } from '@kvstore/std';
+import { type IndexRows, needsReverse, type Row } from './index-rows.ts';
+import type { Index } from './index-state.ts';
+import { termsWork } from './row-prices.ts';
+import type { Indexable } from './terms.ts';
+
+/** What the indexes of one key share. */
+export interface LookedUpKey {
+  readonly rows: IndexRows;
+  readonly work: WorkMeter;
+  readonly key: Uint8Array;
+  /** A copy of a small record. A large one has reverse rows. Undefined: the key does not exist. */
+  readonly record: Uint8Array | 'large' | undefined;
+}
+
+export class IndexedKey {
+  readonly index: Index;
+  /** False if the build has not reached the key yet. A later step indexes it. */
+  readonly isMaintained: boolean;
+  readonly #of: LookedUpKey;
+  #row: Row | undefined | 'unread' = 'unread';
+  /** The last new value that was scanned, so that its checks and its write share one scan. */
+  #next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
+
+  constructor(index: Index, isMaintained: boolean, of: LookedUpKey) {
+    this.index = index;
+    this.isMaintained = isMaintained;
+    this.#of = of;
+  }
+
+  /** The stored row. Must be read before the rows of the key are written. */
+  get row(): Row | undefined {
+    if (this.#row === 'unread') this.#row = this.#readRow();
+    return this.#row;
+  }
+
+  /** The key is maintained and has a value, but no term. */
+  get isLeftOut(): boolean {
+    return this.isMaintained && this.#of.record !== undefined && this.row === undefined;
+  }
+
+  /** As `rowFor`, for a new value of the key. */
+  nextRowOrProblem(content: Indexable): Row | string | undefined {
+    if (this.#next?.content !== content) {
+      this.#next = { content, row: rowFor(this.index, content, this.#of.work) };
+    }
+    return this.#next.row;
+  }
+
+  /** The row after the key has got this value, or was removed if that is undefined. */
+  nextRow(content: Indexable | undefined): Row | undefined {
+    const row = content && this.nextRowOrProblem(content);
+    return typeof row === 'string' ? undefined : row;
+  }
+
+  #readRow(): Row | undefined {
+    const { rows, work, key, record } = this.#of;
+    if (!this.isMaintained || record === undefined) return undefined;
+    if (record === 'large') {
+      const terms = rows.reverse(this.index.rows, key);
+      work.spend(termsWork(terms));
+      return terms && { terms, hasReverse: true };
+    }
+    const value = decodeRecord(record);
+    assert(value.kind === 'value', 'a live key without a value');
+    const row = rowFor(this.index, value, work);
+    return typeof row === 'string' ? undefined : row;
+  }
+}
+
+/** The indexes of a key, as `IndexTable.lookUp` has found them. */
+export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
+  return (derived as readonly IndexedKey[] | undefined) ?? [];
+}
+
+/** Returns the row of a value, undefined if it has no term, or the reason why it cannot be indexed. */
+export function rowFor(
+  index: Index,
+  content: Indexable,
+  work: WorkMeter,
+): Row | string | undefined {
+  const terms = index.terms.termsOf(content);
+  work.spend(scanWork(content.value.length));
+  if (typeof terms === 'string') return terms;
+  if (terms.length === 0) return undefined;
+  work.spend(termsWork(terms));
+  return { terms, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
+}

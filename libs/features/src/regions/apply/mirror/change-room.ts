@@ -1,0 +1,52 @@
+/** Decides how many changes from another store are written in one revision. None is ever refused for its work. */
+import {
+  changeWork,
+  isNamespace,
+  type Keyspace,
+  type MirroredChange,
+} from '@kvstore/state-machine';
+import { valueOf } from './apply-changes.ts';
+
+export class ChangeRoom {
+  /** The changes that fit, in order. The first one always does. */
+  readonly changes: MirroredChange[] = [];
+  readonly #keyspace: Keyspace;
+  #left: number;
+
+  constructor(keyspace: Keyspace, workMax: number) {
+    this.#keyspace = keyspace;
+    this.#left = workMax;
+  }
+
+  /** Takes changes from the beginning of the list, and returns the others. */
+  take(offered: readonly MirroredChange[]): readonly MirroredChange[] {
+    for (const [place, change] of offered.entries()) {
+      if (!this.#fits(change)) return offered.slice(place);
+      this.changes.push(change);
+    }
+    return [];
+  }
+
+  #fits(change: MirroredChange): boolean {
+    const [first] = this.changes;
+    if (first === undefined || !this.#keyspace.work.isEnforced) return true;
+    // Why only now: most revisions have one change, whose work need not be known.
+    if (this.changes.length === 1) this.#left -= this.#workOf(first);
+    this.#left -= this.#workOf(change);
+    return this.#left >= 0;
+  }
+
+  #workOf(change: MirroredChange): number {
+    const keyspace = this.#keyspace;
+    const { namespace, key } = change;
+    if (!isNamespace(namespace)) return 0;
+    const at = keyspace.peek(namespace, key);
+    if (change.kind === 'delete') return changeWork(keyspace, at, undefined);
+    const content = valueOf(change.content, change.content.expiresAt);
+    const endsAt = Math.min(at.live?.expiresAt ?? Infinity, change.content.expiresAt ?? Infinity);
+    if (endsAt > keyspace.logTime) return changeWork(keyspace, at, content);
+    // An expired key loses all its index rows, also those that the new value has again.
+    const removed = keyspace.withRecord(namespace, key, undefined);
+    return changeWork(keyspace, at, undefined) + changeWork(keyspace, removed, content);
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Sets the work limit (`work/work-limit.ts`). As with `compact`, the namespace only names the log.
+ *
+ *   u64 bytes · u8 is automatic · u8 only if automatic
+ */
+import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
+import {
+  readWorkLimit,
+  WORK_LIMIT_MAX,
+  WORK_LIMIT_MIN,
+  type WorkLimit,
+  writeWorkLimit,
+} from '../work/work-limit.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export interface SetWorkLimitCommand extends Write {
+  readonly kind: 'set-work-limit';
+  readonly limit: WorkLimit;
+  /** A limit that an operator has set stays as it is. */
+  readonly ifAutomatic: boolean;
+}
+
+const NOTHING = new Uint8Array(0);
+
+export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
+  number: 33,
+  level: () => WORK_LIMIT_LEVEL,
+  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  encode(writer, { limit, ifAutomatic }) {
+    writeWorkLimit(writer, limit).u8(Number(ifAutomatic));
+  },
+  decode: (reader, origin) => ({
+    kind: 'set-work-limit',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    limit: readWorkLimit(reader),
+    ifAutomatic: reader.flag(),
+  }),
+  invalidReason: ({ limit }) =>
+    limit.bytes < WORK_LIMIT_MIN || limit.bytes > WORK_LIMIT_MAX
+      ? `the work limit is ${WORK_LIMIT_MIN} to ${WORK_LIMIT_MAX} bytes`
+      : undefined,
+  apply({ work }, { limit, ifAutomatic }) {
+    if (!ifAutomatic || work.limit.isAutomatic) work.setLimit(limit);
+    return { kind: 'work-limit', ...work.limit };
+  },
+};

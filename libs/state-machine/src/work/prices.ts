@@ -1,0 +1,34 @@
+/**
+ * Work is measured in bytes: about the memory that applying a change takes. Reading and parsing are
+ * converted to the bytes that take as long to write.
+ *
+ * Invariant: these prices decide outcomes, so changing one takes a new feature level.
+ */
+import type { NewValue } from '../key-change.ts';
+import { textLength, type UserKey } from '../ordered-keys.ts';
+
+/** A node of the memtable, and the fixed fields of its key and value. */
+export const PAIR_WORK = 72;
+const READ_BYTES_PER_WORK = 32;
+const SCANNED_BYTES_PER_WORK = 4;
+
+/** Writing one pair that contains this key. */
+export function pairWork({ namespace, key }: UserKey): number {
+  return PAIR_WORK + namespace.length + textLength(key);
+}
+
+export function valueWork({ value, contentType, tags }: NewValue): number {
+  let work = value.length + contentType.length;
+  for (const tag of tags) work += tag.name.length + tag.value.length;
+  return work;
+}
+
+/** Reading stored bytes. */
+export function readWork(bytes: number): number {
+  return Math.floor(bytes / READ_BYTES_PER_WORK);
+}
+
+/** Scanning JSON. */
+export function scanWork(bytes: number): number {
+  return Math.floor(bytes / SCANNED_BYTES_PER_WORK);
+}

@@ -1,0 +1,50 @@
+/**
+ * The work limit: the most work that one atomic change of several keys may cause. The limit is replicated
+ * state, so all members decide alike. Apply never reads the local memory.
+ *
+ *   stored: u64 bytes · u8 is automatic
+ */
+import { ByteReader, ByteWriter } from '@kvstore/std';
+import { Space, System } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+
+const MIB = 1024 ** 2;
+/** The limit of a store that has none yet. Deleting any single key fits it. */
+export const WORK_LIMIT_MIN = 16 * MIB;
+export const WORK_LIMIT_MAX = 2_048 * MIB;
+/** The memory of a node without data. */
+const IDLE_BYTES = 128 * MIB;
+/** A flush copies a change, and caches and requests need the rest. */
+const MEMORY_PER_WORK = 8;
+const KEY = Uint8Array.of(Space.system, System.workLimit);
+
+export interface WorkLimit {
+  readonly bytes: number;
+  /** Gateways keep the limit at `workLimitFor` the smallest member. False: an operator has set it. */
+  readonly isAutomatic: boolean;
+}
+
+/** The highest limit that is safe for a storage with this much memory. */
+export function workLimitFor(memoryBytes: number): number {
+  const bytes = Math.floor((memoryBytes - IDLE_BYTES) / MEMORY_PER_WORK / MIB) * MIB;
+  return Math.min(WORK_LIMIT_MAX, Math.max(WORK_LIMIT_MIN, bytes));
+}
+
+/** Throws `DecodeError`. */
+export function loadWorkLimit(store: OrderedStore): WorkLimit {
+  const stored = store.get(KEY);
+  if (stored === undefined) return { bytes: WORK_LIMIT_MIN, isAutomatic: true };
+  return readWorkLimit(new ByteReader(stored));
+}
+
+export function saveWorkLimit(store: OrderedStore, limit: WorkLimit): void {
+  store.put(KEY, writeWorkLimit(new ByteWriter(9), limit).finish());
+}
+
+export function writeWorkLimit(writer: ByteWriter, { bytes, isAutomatic }: WorkLimit): ByteWriter {
+  return writer.u64(bytes).u8(Number(isAutomatic));
+}
+
+export function readWorkLimit(reader: ByteReader): WorkLimit {
+  return { bytes: reader.u64(), isAutomatic: reader.flag() };
+}

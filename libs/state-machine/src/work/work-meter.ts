@@ -1,0 +1,120 @@
+/**
+ * Counts the work of the entry that is being applied (`prices.ts`), and says when to stop.
+ *
+ * Invariants
+ *   1. Only what every replica stores is counted, so all replicas stop at the same point.
+ *   2. Below `WORK_LIMIT_LEVEL` the count decides nothing.
+ *   3. The count begins at 0 in every entry, so a restart loses nothing.
+ */
+import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import { deferred, type Rejected } from '../outcome.ts';
+import type { SystemState } from '../system-state.ts';
+import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
+
+/** Work that can be divided is done in steps of this size. */
+export const STEP_WORK = 4 * 1024 ** 2;
+
+/** Learns of heavy entries while they are applied. An observer must not change the state. */
+export interface WorkObserver {
+  readonly threshold: number;
+  /** Called when the work of an entry reaches the threshold, and whenever it has doubled. */
+  onHeavy(work: number): void;
+}
+
+class Interruption extends Error {}
+
+export class WorkMeter {
+  readonly #store: OrderedStore;
+  readonly #state: SystemState;
+  #limit: WorkLimit;
+  #spent = 0;
+  #stepBeganAt = 0;
+  /** The work of removing expired keys within `interruptible`. Undefined outside of it. */
+  #expiryWork: number | undefined;
+  #observer: WorkObserver | undefined;
+  #reportAt = Infinity;
+
+  /** Throws `DecodeError`. */
+  constructor(store: OrderedStore, state: SystemState) {
+    this.#store = store;
+    this.#state = state;
+    this.#limit = loadWorkLimit(store);
+  }
+
+  get isEnforced(): boolean {
+    return this.#state.featureLevel >= WORK_LIMIT_LEVEL;
+  }
+
+  get limit(): WorkLimit {
+    return this.#limit;
+  }
+
+  /** The work of the entry so far. */
+  get spent(): number {
+    return this.#spent;
+  }
+
+  /** Whether further work has to wait for another entry. */
+  get isStepOver(): boolean {
+    return this.#spent - this.#stepBeganAt >= STEP_WORK && this.isEnforced;
+  }
+
+  setLimit(limit: WorkLimit): void {
+    this.#limit = limit;
+    saveWorkLimit(this.#store, limit);
+  }
+
+  beginEntry(observer?: WorkObserver): void {
+    this.#spent = 0;
+    this.#stepBeganAt = 0;
+    this.#observer = observer;
+    this.#reportAt = observer?.threshold ?? Infinity;
+  }
+
+  /** Commands get a step of their own, so that expiries cannot starve them. */
+  beginStep(): void {
+    this.#stepBeganAt = this.#spent;
+  }
+
+  spend(work: number): void {
+    this.#spent += work;
+    if (this.#spent < this.#reportAt) return;
+    this.#reportAt = 2 * this.#spent;
+    this.#observer?.onHeavy(this.#spent);
+  }
+
+  /**
+   * Returns the outcome of a command that has had no effect, and that its gateway sends again. The step
+   * ends, so that no later command overtakes this one.
+   */
+  defer(): Rejected {
+    this.#stepBeganAt = -Infinity;
+    return deferred(this.#state.revision);
+  }
+
+  /**
+   * Runs code that looks up many keys before its first write. Each lookup may remove an expired key. After a
+   * step of such removals the code is abandoned, and the result is a deferral. The removals stay, so the next
+   * attempt gets further.
+   */
+  interruptible<Result>(run: () => Result): Result | Rejected {
+    if (this.#expiryWork !== undefined || !this.isEnforced) return run();
+    this.#expiryWork = 0;
+    try {
+      return run();
+    } catch (error) {
+      if (error instanceof Interruption) return this.defer();
+      throw error;
+    } finally {
+      this.#expiryWork = undefined;
+    }
+  }
+
+  /** A lookup has spent this work on an expired key. Within `interruptible`, this may not return. */
+  expiredOnLookup(work: number): void {
+    if (this.#expiryWork === undefined) return;
+    this.#expiryWork += work;
+    if (this.#expiryWork >= STEP_WORK) throw new Interruption();
+  }
+}

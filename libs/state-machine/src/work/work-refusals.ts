@@ -1,0 +1,56 @@
+/**
+ * Refuses what must be atomic and would exceed the work limit: a transaction, or the later end of a lease.
+ * The check runs in apply, so it sees exactly the indexes that the write would update.
+ */
+import type { KeyWrite } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../outcome.ts';
+import { changeWork, copyWork, leasedWork } from './change-work.ts';
+
+/** `otherWork` is that of the command's changes that are not among `writes`. */
+export function refusedByWork(
+  keyspace: Keyspace,
+  writes: readonly KeyWrite[],
+  otherWork = 0,
+): Rejected | undefined {
+  if (!keyspace.work.isEnforced) return undefined;
+  const isOneKey = writes.length === 1 && otherWork === 0;
+  if (!isOneKey && exceedsLimit(keyspace, writes, otherWork)) return tooMuchWork(keyspace);
+  if (!overloadsLease(keyspace, writes)) return undefined;
+  const detail = `deleting the keys of this lease together, with their index rows, would exceed ${limitText(keyspace)}`;
+  return rejected(RejectCode.leaseWorkLimit, keyspace.revision, detail);
+}
+
+export function tooMuchWork(keyspace: Keyspace): Rejected {
+  const detail = `changing these keys together, with their index rows, would exceed ${limitText(keyspace)}`;
+  return rejected(RejectCode.workLimit, keyspace.revision, detail);
+}
+
+export function limitText({ work }: Keyspace): string {
+  return `the work limit of ${work.limit.bytes} bytes`;
+}
+
+/** Stops at the limit, because predicting the work of a key holds its terms in memory. */
+function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
+  let left = keyspace.work.limit.bytes - otherWork;
+  for (const { at, content, isRead, keepsValue } of writes) {
+    if (isRead === true) continue;
+    left -= keepsValue === true ? copyWork(keyspace, at) : changeWork(keyspace, at, content);
+    if (left < 0) return true;
+  }
+  return false;
+}
+
+function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolean {
+  const { leases, work } = keyspace;
+  let growths: Map<number, number> | undefined;
+  for (const { at, content, lease } of writes) {
+    const id = content?.ttlMs === 'keep' ? at.live?.lease : lease;
+    if (id === undefined) continue;
+    const before = id === at.live?.lease ? leases.workOfKey(id, at) : 0;
+    growths ??= new Map();
+    growths.set(id, (growths.get(id) ?? 0) + leasedWork(keyspace, at, content) - before);
+  }
+  if (growths === undefined) return false;
+  return [...growths].some(([id, growth]) => !leases.hasRoomFor(id, growth, work.limit.bytes));
+}
