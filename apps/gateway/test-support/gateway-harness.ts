@@ -13,6 +13,7 @@ import { ControlTransport, type HttpLimits, type Problem, Self } from '@kvstore/
 import { HealthRegistry } from '@kvstore/process';
 import {
   Access,
+  AnswerBudget,
   type Authenticator,
   NO_AUTHENTICATION,
   type RequestAudit,
@@ -55,6 +56,8 @@ export class GatewayHarness {
   failover: RegionParts['failover'];
   /** Set it before `start`. */
   etcd: GatewayOptions['etcd'];
+  /** Set it before `start`. */
+  answers = new AnswerBudget();
   #gateway: Gateway | undefined;
 
   async start(
@@ -69,6 +72,7 @@ export class GatewayHarness {
       httpPort: 0,
       grpcPort: 0,
       etcd: this.etcd,
+      answers: this.answers,
       client: this.client,
       identity: {
         cluster: 'dev',

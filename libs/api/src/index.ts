@@ -11,6 +11,13 @@ export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';
 export { decodeJson } from './json/decode-json.ts';
 export { encodeJson, jsonParts } from './json/encode-json.ts';
+export {
+  PIECE_BYTES_MAX,
+  PIECE_BYTES_MIN,
+  piecesOf,
+  SLICE_BYTES,
+  stringParts,
+} from './json/json-pieces.ts';
 export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';

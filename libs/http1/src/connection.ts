@@ -221,6 +221,10 @@ export class Http1Connection implements AnswerSink {
 
   // --- answers ------------------------------------------------------------------------------------
 
+  isBackedUp(request: Http1Request): boolean {
+    return request !== this.#first || this.socket.writableLength > 0;
+  }
+
   answered(request: Http1Request): void {
     if (this.#state === 'gone') {
       // Why: the code that waits for the end of the answer must not wait forever.
@@ -403,6 +407,9 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropParts();
+    // Answers in parts that still wait for their turn must end too.
+    let waiting = this.#writesParts ? this.#first?.next : this.#first;
+    for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
     this.#first = undefined;
     this.#last = undefined;
     this.#taken();

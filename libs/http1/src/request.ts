@@ -6,6 +6,7 @@ import { answerText, type AnswerBody } from './answer.ts';
 /** Takes the answers of one connection. */
 export interface AnswerSink {
   readonly socket: Socket;
+  isBackedUp(request: Http1Request): boolean;
   /** `request` has its answer; those before it may not have theirs. */
   answered(request: Http1Request): void;
 }
@@ -56,6 +57,11 @@ export class Http1Request {
   /** Of its connection. */
   get socket(): Socket {
     return this.#sink.socket;
+  }
+
+  /** Whether earlier answers on its connection are still unsent. */
+  get isBackedUp(): boolean {
+    return this.#sink.isBackedUp(this);
   }
 
   get answered(): boolean {

@@ -9,8 +9,9 @@
  *      then read the feed directly.
  *   2. Every call is answered once and recorded once, whatever is thrown.
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
+ *   4. The memory of an answer is released when it is sent, however the call ends.
  */
-import { FieldError } from '@kvstore/api';
+import { FieldError, operationOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
@@ -18,6 +19,8 @@ import type { Instances } from '@kvstore/std';
 import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
+import { AnswerMemory } from './answers/answer-memory.ts';
+import { withCountedReply } from './answers/counted-reads.ts';
 import type { ApiFeature, ApiHooks } from './api-feature.ts';
 import type { OperationAudit, RequestAudit } from './audit/request-audit.ts';
 import type { Subject } from './audit/subject.ts';
@@ -124,6 +127,7 @@ export class Calls {
     let handler = owner.handlers[name] as Handler<Name>;
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
     const traits: OperationTraits = owner.traits?.[name] ?? {};
+    if (isDeclaredRead(name) && traits.reservesMemory !== true) handler = withCountedReply(handler);
     const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
     const monitor = this.#parts.monitor.operation(protocol, label, traits);
     return this.#endpointOf({ name, handler, codec, monitor, audit, traits });
@@ -222,6 +226,7 @@ export class Calls {
   ): Promise<Answer> {
     let why: Failure | undefined;
     const audited = audit?.begin(call);
+    const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
       // Why decoded first: a ticket replaces credentials, and the handler checks it.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
@@ -232,7 +237,7 @@ export class Calls {
       if (isFailure(store)) return codec.fail(call, (why = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
-      const context = this.#contextOf(call, store);
+      const context = this.#contextOf(call, store, memory);
       audited?.decoded(input, store.client);
       const refusal =
         checkTimeout(context.timeoutMs) ??
@@ -246,15 +251,17 @@ export class Calls {
       why = this.failureOf(error, call.requestId, name);
       return codec.fail(call, why);
     } finally {
+      if (memory !== call.memory) releaseWhenSent(memory, call);
       monitor.record(why?.code ?? 'OK', call.arrivedMs, call, trace);
       audited?.end(why);
     }
   }
 
-  #contextOf(call: Call, { caller, client, kv }: Store): OperationContext {
+  #contextOf(call: Call, { caller, client, kv }: Store, memory: AnswerMemory): OperationContext {
     const { authenticator, identity, monitor, restoreAccess, gateway } = this.#parts;
     return {
       call,
+      memory,
       caller,
       client,
       kv,
@@ -273,4 +280,14 @@ export class Calls {
 
 function isTraceable(call: Call): call is TraceableCall {
   return 'setTraceResponse' in call;
+}
+
+function isDeclaredRead(name: HandlerName): boolean {
+  return name !== 'ListAll' && operationOf(name).routes.some(({ method }) => method === 'GET');
+}
+
+function releaseWhenSent(memory: AnswerMemory, call: Call): void {
+  if (call.holdUntilSent === undefined) return memory.close();
+  memory.settle();
+  call.holdUntilSent(memory);
 }

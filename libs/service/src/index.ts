@@ -20,6 +20,8 @@ export { Stores } from './access/stores.ts';
 export type { WriteGate } from './access/write-gate.ts';
 export { AnswerBudget } from './answers/answer-budget.ts';
 export { AnswerMemory } from './answers/answer-memory.ts';
+export { valueInOnePiece, valueInParts } from './answers/counted-reads.ts';
+export { ENTRY_BYTES, footprint } from './answers/footprint.ts';
 export type {
   ApiFeature,
   ApiHooks,

@@ -2,6 +2,7 @@
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, orThrow } from '@kvstore/contract';
+import { valueInOnePiece } from './answers/counted-reads.ts';
 import type { Calls, Codec } from './call.ts';
 import type { Protocol } from './monitoring/request-log.ts';
 import { entryOf, decodeKey } from './operations/entry.ts';
@@ -58,8 +59,8 @@ export function deleteInputOf(
 export interface MessageCall<Name extends OperationName> extends Call {
   /** May throw `FailureException`. */
   request(): RequestOf<Name>;
-  /** Takes what releases a large value after it is sent. Without it, `Get` omits large values. */
-  readonly holdValue?: ((release: () => void) => void) | undefined;
+  /** Whether `Get` reads a value that is stored in chunks. */
+  readonly needsValue?: boolean;
 }
 
 type Answer<Name extends OperationName> = ReplyOf<Name> | Failure;
@@ -96,14 +97,12 @@ const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
   Transaction: { decode: (call) => call.request(), encode: (_call, answer) => answer.message() },
   Get: {
     decode: (call) => getInputOf(call.request()),
-    async encode({ holdValue }, found, { read }, { kv, timeoutMs }) {
+    async encode({ needsValue }, found, { read }, context) {
       const { entry, revision } = found;
-      let { value } = entry;
-      if (isChunked(entry) && holdValue !== undefined) {
-        const whole = orThrow(await kv.wholeValueOf(found, timeoutMs));
-        holdValue(whole.release);
-        value = whole.value;
-      }
+      const value =
+        isChunked(entry) && needsValue
+          ? orThrow(await valueInOnePiece(found, context))
+          : entry.value;
       const shown = entryOf(read.namespace, decodeKey(read.key), entry);
       return { ...shown, omitted_bytes: undefined, value, revision };
     },

@@ -15,8 +15,9 @@ import {
 } from '@kvstore/features/etcd/api';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import { type AnswerMemory, type Credentials, TRACE_RESPONSE } from '@kvstore/service';
 import { readMessage, timeoutOf } from '../grpc/grpc-call.ts';
+import { holdUntilSent } from '../grpc/hold-until-sent.ts';
 import { originOfCall } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import type { EtcdRoutes } from './routes.ts';
@@ -92,6 +93,14 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
 
   hasLeft(): boolean {
     return this.call.cancelled || this.#stream?.isEnded === true;
+  }
+
+  isBackedUp(): boolean {
+    return this.call.isBackedUp;
+  }
+
+  holdUntilSent(memory: AnswerMemory): void {
+    holdUntilSent(this.call, memory);
   }
 
   setTraceResponse(value: string): void {

@@ -1,7 +1,6 @@
 /** A call of etcd's JSON gateway. A stream is a chunked response with one line for each message. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { type Failure, Limits } from '@kvstore/contract';
 import {
   cancelReasonOf,
@@ -17,7 +16,8 @@ import {
   partsOf,
 } from '@kvstore/features/etcd/api';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import { type AnswerMemory, type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import { isBackedUp, onClosed, writeParts } from '../http/node-response.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 
@@ -74,6 +74,17 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return this.socket.destroyed;
   }
 
+  isBackedUp(): boolean {
+    return isBackedUp(this.#response);
+  }
+
+  holdUntilSent(memory: AnswerMemory): void {
+    const response = this.#response;
+    if (!memory.isCounted || !response.writableEnded) return memory.close();
+    memory.cover(response.writableLength);
+    onClosed(response.setTimeout(STALLED_MS_MAX), () => memory.close());
+  }
+
   setTraceResponse(value: string): void {
     this.#response.setHeader(TRACE_RESPONSE, value);
   }
@@ -87,14 +98,9 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   /** A failure closes the connection before the last chunk. */
-  async answerInParts(layout: Layout, message: Message): Promise<void> {
-    const response = this.#response.setTimeout(STALLED_MS_MAX).writeHead(200, JSON_TYPE);
-    try {
-      await pipeline(partsOf(jsonPieces(layout, message)), response);
-    } catch (error) {
-      const hasLeft = (error as NodeJS.ErrnoException).code?.startsWith('ERR_STREAM_') === true;
-      if (!hasLeft) throw error;
-    }
+  answerInParts(layout: Layout, message: Message): Promise<void> {
+    const response = this.#response.writeHead(200, JSON_TYPE);
+    return writeParts(response, partsOf(jsonPieces(layout, message)), STALLED_MS_MAX);
   }
 
   send(layout: Layout, message: object): boolean {
@@ -149,5 +155,6 @@ export function answerError(
 }
 
 export function answerJson(response: ServerResponse, status: number, json: string): void {
-  response.writeHead(status, { ...JSON_TYPE, 'content-length': Buffer.byteLength(json) }).end(json);
+  const body = Buffer.from(json);
+  response.writeHead(status, { ...JSON_TYPE, 'content-length': body.length }).end(body);
 }

@@ -8,7 +8,13 @@
  */
 import { failure, FailureException, refuse } from '@kvstore/contract';
 import type { RequestCode } from '@kvstore/metrics';
-import type { Calls, OperationMonitor, Service } from '@kvstore/service';
+import {
+  type AnswerBudget,
+  AnswerMemory,
+  type Calls,
+  type OperationMonitor,
+  type Service,
+} from '@kvstore/service';
 import { OperationTypeNode } from 'graphql';
 import {
   acceptsJson,
@@ -52,6 +58,7 @@ export class GraphqlEdge {
   /** Handles a WebSocket. */
   readonly handlerFactory: SocketHandlerFactory;
   readonly documents: DocumentCache;
+  readonly #answers: AnswerBudget;
   readonly #calls: Calls;
   readonly #engine: Engine;
   readonly #endpoints: Endpoints;
@@ -62,6 +69,7 @@ export class GraphqlEdge {
   readonly #loadedMs = performance.now();
 
   constructor(service: Service, engine: Engine) {
+    this.#answers = service.answers;
     this.#calls = service.calls;
     this.#refused = service.monitor.operation('graphql', 'document');
     this.#engine = engine;
@@ -92,31 +100,32 @@ export class GraphqlEdge {
   async #answer(exchange: KeyExchange, body: Uint8Array, stream?: GraphqlStream): Promise<Outcome> {
     const accept = exchange.field('accept');
     const type = namedType(accept, GRAPHQL_TYPES);
-    let context: GraphqlContext | undefined;
-    let outcome: Outcome;
+    const takesOnlyEvents = stream !== undefined && type === undefined && !acceptsJson(accept);
+    const sentType = takesOnlyEvents ? EVENT_STREAM : (type ?? 'application/json');
+    const memory = new AnswerMemory(this.#answers, exchange);
     try {
       if (type === undefined && stream === undefined) requireJson(accept);
       const request = decodeRequest(exchange, body);
+      exchange.timeoutMs = request.timeoutMs;
       // The first requests have waited for this code to load, which is not taken from their time.
       const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedMs) + request.timeoutMs;
-      // A batch shares it, and so the limits of time and of values.
-      context = new GraphqlContext(this.#endpoints, exchange, deadlineMs);
-      outcome = Array.isArray(request.body)
+      // A batch shares it, and so the limits of time, values and memory.
+      const context = new GraphqlContext(this.#endpoints, exchange, deadlineMs, memory);
+      const outcome = Array.isArray(request.body)
         ? await this.#runBatch(request, exchange, context)
         : await this.#run(request, exchange, context, stream);
+      const { status, json } = outcome;
+      if (json !== undefined)
+        await respond(exchange, sentType, { status, json, text: context.text }, memory);
+      return outcome;
     } catch (error) {
-      outcome = await this.#refusal(error, exchange);
-    }
-    const { status, json } = outcome;
-    if (json === undefined) return outcome;
-    const takesOnlyEvents = stream !== undefined && type === undefined && !acceptsJson(accept);
-    try {
-      if (takesOnlyEvents) await stream.complete(json);
-      else await respond(exchange, status, type, json, context?.holdsValues === true);
+      if (exchange.hasBegun) throw error;
+      const refusal = await this.#refusal(error, exchange);
+      await respond(exchange, sentType, { ...refusal, text: undefined }, memory);
+      return refusal;
     } finally {
-      context?.sent();
+      memory.close();
     }
-    return outcome;
   }
 
   /** One after another, so that each request sees the writes of those before it. */
@@ -147,7 +156,8 @@ export class GraphqlEdge {
       await stream.subscribe(prepared, extensions);
       return SUBSCRIBED;
     }
-    const executed = await execute(prepared, context);
+    context.text.isWrite ||= prepared.plan.operation === OperationTypeNode.MUTATION;
+    const executed = await execute(prepared, context, undefined, context.text);
     const errors = answeredErrors(executed.errors, this.#calls, exchange.requestId);
     const code = errors[0]?.extensions.code ?? 'OK';
     return { status: 200, json: resultJson(errors, executed.data), code };
@@ -162,7 +172,10 @@ export class GraphqlEdge {
     throw new FailureException(failure('METHOD_NOT_ALLOWED', detail));
   }
 
-  async #refusal(error: unknown, exchange: KeyExchange): Promise<Outcome> {
+  async #refusal(
+    error: unknown,
+    exchange: KeyExchange,
+  ): Promise<Outcome & { readonly json: string }> {
     const limited = await this.#calls.countRefused(exchange.credentials);
     const thrown = limited === undefined ? error : new FailureException(limited);
     const { requestId, arrivedMs, socket, forwardedFor } = exchange;

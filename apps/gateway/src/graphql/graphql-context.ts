@@ -1,8 +1,15 @@
 /** The context of one running document. Resolvers use it to call the store. */
 import type { OperationName, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
-import { type Call, type Calls, type MessageEndpoint, messageEndpoint } from '@kvstore/service';
+import {
+  type AnswerMemory,
+  type Call,
+  type Calls,
+  type MessageEndpoint,
+  messageEndpoint,
+} from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
+import { AnswerText } from './answer-text.ts';
 import { requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 
@@ -27,15 +34,17 @@ export class Endpoints {
 }
 
 export class GraphqlContext {
+  readonly text: AnswerText;
   readonly #endpoints: Endpoints;
   readonly #document: Call;
   readonly #deadlineMs: number;
   readonly #room = new ValueRoom();
-  readonly #held: (() => void)[] = [];
-  #isSent = false;
+  readonly #memory: AnswerMemory;
   readonly #running = new Semaphore(RUNNING_MAX);
 
-  constructor(endpoints: Endpoints, document: Call, deadlineMs: number) {
+  constructor(endpoints: Endpoints, document: Call, deadlineMs: number, memory: AnswerMemory) {
+    this.text = new AnswerText(memory, deadlineMs);
+    this.#memory = memory;
     this.#endpoints = endpoints;
     this.#document = document;
     this.#deadlineMs = deadlineMs;
@@ -49,6 +58,8 @@ export class GraphqlContext {
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
     const request = requestOf(name, args);
+    // Other answers must not wait behind one that waits for a lock.
+    if (name === 'LockAcquire') this.#memory.settle();
     const answer = await this.#running.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#document;
       const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
@@ -60,7 +71,8 @@ export class GraphqlContext {
         arrivedMs,
         timeoutMs,
         hasLeft: () => this.#document.hasLeft(),
-        holdValue: needsValue ? (release) => this.#hold(release) : undefined,
+        memory: this.#memory,
+        needsValue,
         request() {
           if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', LATE));
           return request;
@@ -70,23 +82,7 @@ export class GraphqlContext {
     return orThrow(answer);
   }
 
-  get holdsValues(): boolean {
-    return this.#held.length > 0;
-  }
-
-  /** The answer is sent. Large values count for the memory of the gateway until then. */
-  sent(): void {
-    this.#isSent = true;
-    for (const release of this.#held.splice(0)) release();
-  }
-
   countValue(bytes: number): void {
     this.#room.countValue(bytes);
-  }
-
-  /** A read ends after the answer if the error of another field has made all data null. */
-  #hold(release: () => void): void {
-    if (this.#isSent) release();
-    else this.#held.push(release);
   }
 }

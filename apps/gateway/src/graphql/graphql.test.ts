@@ -1,3 +1,4 @@
+import { AnswerMemory } from '@kvstore/service';
 import 'reflect-metadata';
 import { failure } from '@kvstore/contract';
 import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
@@ -292,7 +293,8 @@ test('a field that begins after the time of its document asks for nothing', asyn
     timeoutMs: 0,
     hasLeft: () => false,
   };
-  const context = new GraphqlContext(new Endpoints(gateway.gateway.service.calls), document, 0);
+  const { calls, answers } = gateway.gateway.service;
+  const context = new GraphqlContext(new Endpoints(calls), document, 0, new AnswerMemory(answers));
   await expect(context.run('Put', { key: 'a' })).rejects.toMatchObject({
     failure: { code: 'DEADLINE_EXCEEDED' },
   });

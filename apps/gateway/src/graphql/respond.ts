@@ -1,33 +1,38 @@
-/** Sends the JSON answer to a GraphQL request, on either HTTP edge. */
-import { Readable } from 'node:stream';
+/** Sends the result of a GraphQL request, on either HTTP edge. */
+import { piecesOf } from '@kvstore/api';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import type { AnswerMemory } from '@kvstore/service';
+import { EVENT_STREAM } from '../http/accept.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
+import { sendJson } from '../http/send-answer.ts';
+import type { AnswerText } from './answer-text.ts';
 
 const ANSWER_LINES =
   'cache-control: no-store\r\nx-content-type-options: nosniff\r\nvary: Accept\r\n';
-const PIECE_BYTES = 256 * 1024;
+const EVENT_LINES = `content-type: ${EVENT_STREAM}\r\ncache-control: no-store, no-transform\r\n`;
 
-/** With `waits`, it resolves only when the client has taken the answer or has gone. */
-export function respond(
-  exchange: KeyExchange,
-  status: number,
-  type: string | undefined,
-  json: string,
-  waits: boolean,
-): Promise<void> | void {
-  let lines = `content-type: ${type ?? 'application/json'}; charset=utf-8\r\n${ANSWER_LINES}`;
-  lines += `${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
-  if (status === 405) lines += 'allow: POST\r\n';
-  const body = Buffer.from(json);
-  if (!waits) return exchange.respond(status, lines, body);
-  return exchange.respondParts(status, lines, {
-    kind: 'value',
-    bytes: body.length,
-    parts: Readable.from(piecesOf(body)),
-  });
+interface Result {
+  readonly status: number;
+  readonly json: string;
+  /** Expands the placeholders of `json`. Undefined: the request was refused. */
+  readonly text: AnswerText | undefined;
 }
 
-/** A connection is cut if one piece stalls, so a slow client needs small ones. */
-function* piecesOf(body: Buffer): Generator<Buffer> {
-  for (let at = 0; at < body.length; at += PIECE_BYTES) yield body.subarray(at, at + PIECE_BYTES);
+/** With the type `EVENT_STREAM`, the result is the only event of a stream. Throws `FailureException` before anything is sent. */
+export function respond(
+  exchange: KeyExchange,
+  type: string,
+  { status, json, text }: Result,
+  memory: AnswerMemory,
+): Promise<void> | void {
+  const isEvent = type === EVENT_STREAM;
+  let fields = isEvent ? EVENT_LINES : `content-type: ${type}; charset=utf-8\r\n${ANSWER_LINES}`;
+  fields += `${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
+  if (status === 405) fields += 'allow: POST\r\n';
+  const body = isEvent ? `event: next\ndata: ${json}\n\nevent: complete\ndata:\n\n` : json;
+  const shownStatus = isEvent ? 200 : status;
+  if (text === undefined) return exchange.respond(shownStatus, fields, Buffer.from(body));
+  const pieces = () => piecesOf(text.parts(body));
+  const answer = { status: shownStatus, fields, pieces, isWrite: text.isWrite };
+  return sendJson(exchange, answer, { memory, timeoutMs: exchange.timeoutMs });
 }

@@ -5,6 +5,7 @@ import { type Failure, failure, FailureException, Limits, refuse } from '@kvstor
 import type { StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
+  type AnswerMemory,
   type Credentials,
   type OutgoingValue,
   TRACE_RESPONSE,
@@ -13,6 +14,7 @@ import {
 import { DecodeError } from '@kvstore/std';
 import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
+import { holdUntilSent } from './hold-until-sent.ts';
 
 /** The part of a caller's deadline that is reserved for sending the answer. */
 const ANSWER_MS_MAX = 50;
@@ -55,6 +57,14 @@ export class GrpcCall implements TraceableCall {
 
   hasLeft(): boolean {
     return this.#call.cancelled;
+  }
+
+  isBackedUp(): boolean {
+    return this.#call.isBackedUp;
+  }
+
+  holdUntilSent(memory: AnswerMemory): void {
+    holdUntilSent(this.#call, memory);
   }
 
   setTraceResponse(value: string): void {

@@ -22,6 +22,7 @@ import {
   type OperationContext,
   putInputOf,
   refuseField,
+  valueInParts,
 } from '@kvstore/service';
 import { encodeDeleted, encodeFound, encodeFoundBefore, encodePut } from './encode.ts';
 import type { GrpcCall } from './grpc-call.ts';
@@ -93,8 +94,8 @@ async function respondLarge(
   call: GrpcCall,
   found: Found,
   { read }: GetInput,
-  { kv, timeoutMs }: OperationContext,
+  context: OperationContext,
 ): Promise<void> {
-  const value = orThrow(await kv.valueOf(found, timeoutMs));
+  const value = orThrow(await valueInParts(found, context));
   await call.respondParts(encodeFoundBefore(read, found, value.bytes), value);
 }

@@ -38,7 +38,7 @@ export function refuseCoding(field: string | undefined): void {
 }
 
 /**
- * Whether a client with this `Accept-Encoding` needs a value decompressed that is not in its entry. Throws
+ * Whether a client with this `Accept-Encoding` needs the value decompressed. Throws
  * `FailureException` if the value is too large for that.
  */
 export function needsDecompression(accepted: string | undefined, entry: KvEntry): boolean {

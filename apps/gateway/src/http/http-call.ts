@@ -1,10 +1,10 @@
 /** A request that came through node:http, Fastify and Nest, as a call of the service. */
-import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Limits } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE, type TraceableCall } from '@kvstore/service';
 import { originOfRequest } from '../tls/client-certificate.ts';
+import { isBackedUp } from './node-response.ts';
 
 export class HttpCall implements TraceableCall {
   readonly request: HttpRequest;
@@ -40,6 +40,10 @@ export class HttpCall implements TraceableCall {
     return this.socket.destroyed;
   }
 
+  isBackedUp(): boolean {
+    return isBackedUp(this.reply.raw);
+  }
+
   get retryAge(): string | undefined {
     return this.field('kv-retry-age');
   }
@@ -51,21 +55,4 @@ export class HttpCall implements TraceableCall {
   setTraceResponse(value: string): void {
     this.reply.raw.setHeader(TRACE_RESPONSE, value);
   }
-}
-
-/** Waits until the client has read what was written. False: it has gone, or stalled and was cut off. */
-export function isDrained(response: ServerResponse, stallMsMax: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const settle = (result: boolean): void => {
-      clearTimeout(stalled);
-      response.off('drain', drained).off('close', closed);
-      if (!result) response.destroy();
-      resolve(result);
-    };
-    const drained = (): void => settle(true);
-    const closed = (): void => settle(false);
-    const stalled = setTimeout(closed, stallMsMax);
-    response.on('drain', drained).on('close', closed);
-    if (response.destroyed) closed();
-  });
 }

@@ -7,16 +7,7 @@ export function answerDocument(
   document: object,
   fields: Readonly<Record<string, string | number>> = {},
 ): void {
-  answerJson(request, reply, Buffer.from(JSON.stringify(document)), fields);
-}
-
-export function answerJson(
-  request: HttpRequest,
-  reply: HttpReply,
-  json: Uint8Array,
-  fields: Readonly<Record<string, string | number>>,
-): void {
-  answerBytes(request, reply, json, {
+  answerBytes(request, reply, Buffer.from(JSON.stringify(document)), {
     'content-type': 'application/json',
     'cache-control': 'no-store',
     ...fields,

@@ -9,6 +9,7 @@ import type { Draft } from '../draft.ts';
 import type { FieldSchema, MessageSchema } from '../schema.ts';
 import { ENCODING, encodingOf, textOfBytes, type Encoding } from './encoding.ts';
 import { isoTime } from './iso-time.ts';
+import { SLICE_BYTES, stringParts } from './json-pieces.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 /** `encoding`: of all the bytes of the message that has the value. */
@@ -31,33 +32,56 @@ export function encodeJson<M>(schema: MessageSchema<M>, message: Draft<M>): stri
 
 /**
  * The same text in parts, so that the caller can pause between them: an answer may have a thousand entries. Each item of a
- * list is a part. A message with bytes of its own is one part.
+ * list is a part, and a long value is several.
  */
 export function* jsonParts<M>(schema: MessageSchema<M>, message: Draft<M>): Generator<string> {
-  if (schema.fields.some(({ type }) => type === 'bytes')) {
-    yield encodeJson(schema, message);
-    return;
-  }
+  const encoding = encodingOfAll(namesOfBytesIn(schema), message as Fields);
+  let hasEncoding = false;
   let before = '{';
-  for (const [name, field] of Object.entries(message)) {
-    if (field === undefined) continue;
-    const member = schema.byName.get(name);
-    assert(member !== undefined, `${schema.name} has no field ${name}`);
-    const { head, write, writeItem } = memberOf(member);
+  for (const [name, value] of Object.entries(message)) {
+    if (value === undefined) continue;
+    const field = schema.byName.get(name);
+    assert(field !== undefined, `${schema.name} has no field ${name}`);
+    const { head, isBytes, write, writeItem } = memberOf(field);
     yield before + head;
     before = ',';
-    if (writeItem === undefined || field === null) {
-      yield field === null ? 'null' : write(field, 'utf8');
-      continue;
-    }
-    let beforeItem = '[';
-    for (const item of field as readonly unknown[]) {
-      yield beforeItem + writeItem(item, 'utf8');
-      beforeItem = ',';
-    }
-    yield beforeItem === '[' ? '[]' : ']';
+    if (value === null) yield 'null';
+    else if (writeItem !== undefined)
+      yield* listParts(field, value as Fields[], writeItem, encoding);
+    else if (isBytes) yield* stringParts(value as Uint8Array, encoding);
+    else yield write(value, encoding);
+    if (hasEncoding || !isBytes || value === null) continue;
+    yield `,"${ENCODING}":"${encoding}"`;
+    hasEncoding = true;
   }
   yield before === '{' ? '{}' : '}';
+}
+
+function* listParts(
+  { type }: FieldSchema,
+  items: readonly Fields[],
+  write: Write,
+  encoding: Encoding,
+): Generator<string> {
+  const schema = typeof type === 'object' && type.is === 'message' ? type : undefined;
+  const namesOfBytes = schema === undefined ? [] : namesOfBytesIn(schema);
+  let before = '[';
+  for (const item of items) {
+    if (schema !== undefined && namesOfBytes.some((name) => isLong(item[name]))) {
+      yield before;
+      yield* jsonParts(schema, item);
+    } else yield before + write(item, encoding);
+    before = ',';
+  }
+  yield before === '[' ? '[]' : ']';
+}
+
+function isLong(value: unknown): boolean {
+  return value instanceof Uint8Array && value.length > SLICE_BYTES;
+}
+
+function namesOfBytesIn({ fields }: Pick<MessageSchema, 'fields'>): readonly string[] {
+  return fields.filter(({ type }) => type === 'bytes').map(({ name }) => name);
 }
 
 function writerOf(schema: MessageSchema): Write {
@@ -71,7 +95,7 @@ function writerOf(schema: MessageSchema): Write {
 
 function objectWriter(schema: MessageSchema): Write {
   const members = new Map(schema.fields.map((field) => [field.name, memberOf(field)]));
-  const namesOfBytes = schema.fields.flatMap(({ name, type }) => (type === 'bytes' ? name : []));
+  const namesOfBytes = namesOfBytesIn(schema);
   return (value) => {
     const message = value as Fields;
     const encoding = encodingOfAll(namesOfBytes, message);

@@ -85,6 +85,21 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#cancelled;
   }
 
+  /** Whether the caller is far behind with reading the responses on this connection. */
+  get isBackedUp(): boolean {
+    return this.#stream.isBackedUp;
+  }
+
+  /** Bytes of the response that wait for a window or the socket. */
+  get unsentBytes(): number {
+    return this.#stream.queuedBytes;
+  }
+
+  /** Calls back when the `unsentBytes` are sent or dropped. There must be some. */
+  onSent(callback: () => void): void {
+    this.#stream.onQueueEnd = callback;
+  }
+
   /** `message` belongs to the call afterwards. */
   respond(message: Uint8Array): void {
     const { responseBytesMax } = this.#limits;

@@ -39,6 +39,9 @@ export interface SenderHost {
 }
 
 const COPY_BY_LOOP_MAX = 48;
+const BACKLOG_BYTES = 256 * 1024;
+/** Behind a backlog, longer responses wait in their queues, where their owners can count them. */
+const UNQUEUED_BYTES_MAX = 2 * 1024;
 
 export class Sender implements StreamSender {
   readonly #output: Output;
@@ -65,6 +68,10 @@ export class Sender implements StreamSender {
     return this.#queuedBytes > this.#queuedBytesMax;
   }
 
+  get isBackedUp(): boolean {
+    return this.#queuedBytes + this.#output.waitingBytes > BACKLOG_BYTES;
+  }
+
   answer(
     stream: Http2Stream,
     headers: Buffer,
@@ -75,7 +82,7 @@ export class Sender implements StreamSender {
     if (!this.#maySend(stream)) return;
     const length = prefix.length + message.length;
     const fits = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
-    if (length > fits) {
+    if (length > fits || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
       this.sendHeaders(stream, headers, false);
       this.#enqueue(stream, prefix, message);
       this.sendTrailers(stream, trailers);
@@ -159,6 +166,8 @@ export class Sender implements StreamSender {
     stream.queue = undefined;
     stream.trailers = undefined;
     this.#waiting.delete(stream);
+    stream.onQueueEnd?.();
+    stream.onQueueEnd = undefined;
   }
 
   /** Streams whose queue has made no progress since `beforeMs`. */

@@ -44,6 +44,8 @@ export interface StreamSender {
   abort(stream: Http2Stream, code: ErrorCode): void;
   /** Whether more bytes wait on the connection than it should hold. */
   readonly overfull: boolean;
+  /** Whether the peer is far behind with reading. */
+  readonly isBackedUp: boolean;
   readonly socket: Duplex;
 }
 
@@ -66,6 +68,8 @@ export class Http2Stream {
   sendWindow: number;
   /** Data that waits for a window or the socket. Undefined if there is none. */
   queue: SendQueue | undefined;
+  /** Called once when the queue is sent or dropped. */
+  onQueueEnd: (() => void) | undefined;
   /** When no more than this waits, the receiver is notified once. */
   roomBelow = -1;
   /** Sent when the queue is empty. */
@@ -122,6 +126,10 @@ export class Http2Stream {
   /** Of its connection. */
   get socket(): Duplex {
     return this.#sender.socket;
+  }
+
+  get isBackedUp(): boolean {
+    return this.#sender.isBackedUp;
   }
 
   get queuedBytes(): number {

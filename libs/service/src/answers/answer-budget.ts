@@ -87,6 +87,11 @@ export class AnswerBudget {
     return this.#waiters.size;
   }
 
+  /** How many reads of this size one answer may have in progress, from 1 to `max`. */
+  readsAtOnce(readBytes: number, max: number): number {
+    return Math.max(1, Math.min(max, Math.floor(this.answerBytesMax / 4 / readBytes)));
+  }
+
   tryGrant(account: Account, bytes: number): boolean {
     const total = account.bytes + bytes;
     if (account.isClosed || total > this.answerBytesMax) return false;

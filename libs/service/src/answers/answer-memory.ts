@@ -2,8 +2,11 @@
  * The part of the `AnswerBudget` that one answer holds. Its owner reserves memory as the answer grows, calls
  * `settle` before it waits for the client, and `close` when the socket has taken the answer.
  */
-import type { Failure } from '@kvstore/contract';
+import { type Failure, isFailure } from '@kvstore/contract';
 import type { Account, AnswerBudget, Recipient } from './answer-budget.ts';
+
+/** A read without effects. `isRepeat`: an earlier attempt has passed the rate limits. */
+type Read<Result> = (timeoutMs: number, isRepeat: boolean) => Promise<Result | Failure>;
 
 export class AnswerMemory {
   readonly budget: AnswerBudget;
@@ -34,9 +37,51 @@ export class AnswerMemory {
     return this.budget.grant(this.#account, bytes, timeoutMs);
   }
 
+  /**
+   * Runs a read and reserves its result, whose size is not known before. A result that does not fit is
+   * dropped, and read again when there is memory for it.
+   */
+  async read<Result extends object>(
+    read: Read<Result>,
+    bytesOf: (result: Result) => number,
+    timeoutMs: number,
+  ): Promise<Result | Failure> {
+    const endMs = performance.now() + timeoutMs;
+    const result = await read(timeoutMs, false);
+    if (isFailure(result)) return result;
+    const bytes = bytesOf(result);
+    // Why no `await`: this function would keep the result alive while it waits.
+    return this.tryReserve(bytes)
+      ? result
+      : this.readAgain(bytes, read, bytesOf, endMs - performance.now());
+  }
+
+  /** Continues `read` after a result of `bytes` was dropped. */
+  async readAgain<Result extends object>(
+    bytes: number,
+    read: Read<Result>,
+    bytesOf: (result: Result) => number,
+    timeoutMs: number,
+  ): Promise<Result | Failure> {
+    const endMs = performance.now() + timeoutMs;
+    const refusal = await this.reserve(bytes, timeoutMs);
+    if (refusal !== undefined) return refusal;
+    const result = await read(Math.max(1, Math.floor(endMs - performance.now())), true);
+    const grownBytes = (isFailure(result) ? 0 : bytesOf(result)) - bytes;
+    if (grownBytes <= 0) this.release(-grownBytes);
+    if (grownBytes <= 0 || this.tryReserve(grownBytes)) return result;
+    this.release(bytes);
+    return this.readAgain(bytes + grownBytes, read, bytesOf, endMs - performance.now());
+  }
+
   /** Counts memory that exists already and cannot be refused, even beyond the budget. */
   add(bytes: number): void {
     this.budget.resize(this.#account, this.bytes + bytes);
+  }
+
+  /** Counts at least `bytes` in total: the size of the encoded answer, which replaces what was read. */
+  cover(bytes: number): void {
+    if (bytes > this.bytes) this.add(bytes - this.bytes);
   }
 
   release(bytes: number): void {

@@ -36,12 +36,7 @@ import type {
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import type { PutAttributes, Steps } from '../values/upload.ts';
-import {
-  type IncomingValue,
-  inOnePart,
-  type OutgoingValue,
-  type WholeResult,
-} from '../values/value-parts.ts';
+import { type IncomingValue, inOnePart } from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
 import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
@@ -194,16 +189,6 @@ export class KvApi {
     if (refusal !== undefined) return refusal;
     const result = await this.#client.get(request, timeoutMs);
     return result.kind === 'not-found' ? keyNotFound(result.revision) : result;
-  }
-
-  /** The value of a found entry, in parts. The time limit is for each of them. */
-  valueOf({ entry }: Found, timeoutMs: number): Promise<OutgoingValue | Failure> {
-    return this.values.read(entry, timeoutMs);
-  }
-
-  /** The value of a found entry in one piece. Call `release` once it is sent. */
-  wholeValueOf({ entry }: Found, timeoutMs: number): Promise<WholeResult> {
-    return this.values.whole(entry, timeoutMs);
   }
 
   /** Whether the key was written after revision `after`. Waits for that up to `waitMs`. */

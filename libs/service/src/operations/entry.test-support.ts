@@ -33,7 +33,7 @@ export function randomText(random: Random, piecesMax: number): string {
 }
 
 function randomValue(random: Random): Uint8Array {
-  const text = randomText(random, 60).repeat(random.below(40) === 0 ? 400 : 1);
+  const text = randomText(random, 60).repeat(random.below(40) === 0 ? 600 : 1);
   const bytes = encodeUtf8(text);
   if (random.below(4) === 0) bytes[random.below(bytes.length + 1)] = 0x80 + random.below(0x80);
   return bytes;
@@ -64,4 +64,11 @@ export function randomRecord(random: Random): ValueRecord {
     ...(sometimes() && { checksum: random.below(2 ** 16) * 65_537 }),
     ...(chunks && { chunks }),
   };
+}
+
+/** Encodes two documents in alternating pieces, as concurrent answers do. */
+export function interleaved(pieces: () => Generator<Buffer>): readonly string[] {
+  const other = pieces();
+  const pairs = Array.from(pieces(), (piece) => [piece, other.next().value as Buffer] as const);
+  return ([0, 1] as const).map((side) => String(Buffer.concat(pairs.map((pair) => pair[side]))));
 }

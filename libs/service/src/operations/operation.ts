@@ -18,7 +18,8 @@ import type { Instances, Revision } from '@kvstore/std';
 import type { Logins } from '../access/logins.ts';
 import type { RestoreAccess } from '../access/restore-access.ts';
 import type { Store, Stores } from '../access/stores.ts';
-import type { AnswerBudget } from '../answers/answer-budget.ts';
+import type { AnswerBudget, Recipient } from '../answers/answer-budget.ts';
+import type { AnswerMemory } from '../answers/answer-memory.ts';
 import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
@@ -29,7 +30,7 @@ import type { IncomingValue } from '../values/value-parts.ts';
 import type { ListPage } from './listings/list-page.ts';
 import type { TransactionAnswer } from './transactions/transaction-answer.ts';
 
-export interface Call extends RequestFacts {
+export interface Call extends RequestFacts, Recipient {
   readonly credentials: Credentials;
   /** The time of arrival, from `performance.now()`. */
   readonly arrivedMs: number;
@@ -37,8 +38,10 @@ export interface Call extends RequestFacts {
   readonly timeoutMs: number;
   /** `KV-Retry-Age`: milliseconds since the first try of a write that may have been applied. */
   readonly retryAge?: string | undefined;
-  /** Whether the client has gone and cannot receive the answer. */
-  hasLeft(): boolean;
+  /** Set if the call is part of a larger answer, whose owner closes this memory. */
+  readonly memory?: AnswerMemory;
+  /** Closes the memory when the socket has taken the answer. Without this method, `Codec.encode` waits for that. */
+  holdUntilSent?(memory: AnswerMemory): void;
   /** Adds a header field to the answer, if the protocol has a place for it. The value is a number, so it needs no escaping. */
   setHeader?(name: `kv-${string}`, value: number): void;
 }
@@ -76,6 +79,8 @@ export interface GatewayContext {
 /** `kv` has the operations on one key, with all checks of the contract. */
 export interface OperationContext extends Store {
   readonly call: Call;
+  /** Holds what the handler has read, until the answer is sent. */
+  readonly memory: AnswerMemory;
   readonly identity: GatewayIdentity;
   /** The requests of this gateway within the last minute. */
   readonly recent: RequestMonitor['recent'];

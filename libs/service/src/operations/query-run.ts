@@ -7,6 +7,7 @@ import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-cli
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import type { AnswerMemory } from '../answers/answer-memory.ts';
 
 /** An answer should end after this fraction of the timeout. The rest is for sending it. */
 const LATE_AFTER = 0.75;
@@ -48,6 +49,17 @@ export class QueryRun {
     this.revision = answer.revision;
     this.#options = followUp(answer.revision);
     return answer.result;
+  }
+
+  /** As `ask`, for a result that stays in memory. The caller releases it, or leaves it to the answer. */
+  async keep<Asked extends Query>(
+    query: Asked,
+    memory: AnswerMemory,
+    bytesOf: (result: ResultOf<Asked>) => number,
+  ): Promise<ResultOf<Asked>> {
+    return orThrow(
+      await memory.read(() => this.ask(query), bytesOf, this.#endMs - performance.now()),
+    );
   }
 }
 

@@ -8,6 +8,8 @@ export interface OperationTraits {
   hasTicket?(input: object): boolean;
   /** It waits for other clients, or scans any number of keys. So it is not logged as slow, nor counted in the overall latency. */
   readonly isLongRunning?: boolean;
+  /** The handler reserves its reply in `OperationContext.memory` while it reads. For other reads, the pipeline reserves the finished reply. */
+  readonly reservesMemory?: boolean;
   readonly audit?: AuditTraits;
 }
 
@@ -27,6 +29,10 @@ export interface AuditTraits {
 export type TraitsByOperation = { readonly [Name in HandlerName]?: OperationTraits };
 
 export const coreTraits: TraitsByOperation = {
+  Get: { reservesMemory: true },
+  History: { reservesMemory: true },
+  LeaseGet: { reservesMemory: true },
+  List: { reservesMemory: true },
   ListAll: { audit: { name: 'List' } },
   LockAcquire: { isLongRunning: true },
   WhoAmI: { audit: { isAdministrative: true } },

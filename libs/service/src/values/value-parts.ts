@@ -1,6 +1,5 @@
 /** Values that are not in memory as a whole. */
 import type { KvEntry } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
 
 /** A value on its way from a client to the store. */
 export interface IncomingValue {
@@ -25,16 +24,7 @@ export interface OutgoingValue {
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
-/** A whole value. It counts for the memory of the gateway until `release` is called. */
-export interface WholeValue {
-  readonly kind: 'whole';
-  readonly value: Uint8Array;
-  readonly release: () => void;
-}
-
-export type WholeResult = WholeValue | Failure;
-
-/** Whether the value is stored in chunks outside the entry. `KvApi.valueOf` reads those. */
+/** Whether the value is stored in chunks outside the entry. `Values` reads those. */
 export function isChunked({ chunks }: KvEntry): boolean {
   return chunks !== undefined;
 }

@@ -3,8 +3,8 @@
  * and read in chunks, so a gateway never needs the whole of it.
  *
  * Bounds: four chunks in flight to the store (fewer beside small writes) and four from it, 128
- * uploads, 256 reads of large values, and 64 MiB of whole values in memory. Further chunks wait,
- * and further requests are refused.
+ * uploads, and 256 reads of large values. Further chunks wait, and further requests are refused.
+ * A reader reserves its memory in the `AnswerBudget`.
  */
 import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
 import {
@@ -23,19 +23,12 @@ import { shareBeside } from './chunk-share.ts';
 import { putsToUpload, transactWith } from './large-transaction.ts';
 import { Slots } from './slots.ts';
 import { type PutAttributes, type Steps, upload, type Uploading } from './upload.ts';
-import {
-  type IncomingValue,
-  isChunked,
-  type OutgoingValue,
-  sizeOf,
-  type WholeResult,
-} from './value-parts.ts';
+import { type IncomingValue, isChunked, type OutgoingValue, sizeOf } from './value-parts.ts';
 
 /** More chunks in flight would delay other writes. */
 const CHUNKS_AT_ONCE = 4;
 const UPLOADS_MAX = 128;
 const READS_MAX = 256;
-const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
 const RETRY_AFTER_MS = 1_000;
 /** The first feature level at which values may consist of chunks. */
 const CHUNKS_LEVEL = 5;
@@ -46,7 +39,6 @@ export class Values {
   readonly #readSlots = new Slots(CHUNKS_AT_ONCE);
   #uploads = 0;
   #reads = 0;
-  #wholeBytes = 0;
 
   constructor(client: KvClient) {
     this.#client = client;
@@ -193,27 +185,18 @@ export class Values {
     }
   }
 
-  /** The value in one piece, for protocols that need it. */
-  async whole(entry: KvEntry, timeoutMs: number): Promise<WholeResult> {
-    if (!isChunked(entry)) return { kind: 'whole', value: entry.value, release: () => undefined };
-    const bytes = sizeOf(entry);
-    if (this.#wholeBytes + bytes > WHOLE_BYTES_MAX) return tooMany('large values are in memory');
-    this.#wholeBytes += bytes;
-    let isHeld = true;
-    const release = (): void => {
-      if (isHeld) this.#wholeBytes -= bytes;
-      isHeld = false;
-    };
-    const value = new Uint8Array(bytes);
+  /** The value in one piece. The caller has reserved its memory. */
+  async whole(entry: KvEntry, timeoutMs: number): Promise<Uint8Array | Failure> {
+    if (!isChunked(entry)) return entry.value;
+    const value = new Uint8Array(sizeOf(entry));
     let at = 0;
     try {
       for await (const part of this.#parts(entry, timeoutMs)) {
         value.set(part, at);
         at += part.length;
       }
-      return { kind: 'whole', value, release };
+      return value;
     } catch (error) {
-      release();
       if (error instanceof FailureException) return error.failure;
       throw error;
     }

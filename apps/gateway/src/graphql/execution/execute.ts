@@ -3,8 +3,9 @@
  *
  * Invariants
  *   1. Data and errors are those of graphql-js. A seeded test compares them.
- *   2. No promise is made unless a resolver returns one or a list pauses.
+ *   2. No promise is made unless a resolver returns one or the execution pauses.
  *   3. Lists pause after `FIELDS_PER_TURN` fields, so that other requests are served.
+ *   4. No field or item begins while the `TextMeter` is full.
  */
 import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
 import { assertNever } from '@kvstore/std';
@@ -29,7 +30,26 @@ export interface Executed {
   readonly errors: readonly GraphQLError[];
 }
 
+/** Limits the memory of the text that an execution writes. */
+export interface TextMeter {
+  readonly isFull: boolean;
+  count(characters: number): void;
+  /** Its rejection becomes the error of each field that has waited. */
+  waitForRoom(): Promise<void>;
+}
+
+/** The value of a scalar field that is written to the answer as it is. */
+export class RawJson {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
 export const FIELDS_PER_TURN = 2_000;
+/** An error with its stack takes as much memory as this much text. */
+const ERROR_CHARACTERS = 1_000;
 
 type Json = string | Promise<string>;
 
@@ -48,8 +68,9 @@ export function execute(
   { plan, variables }: Prepared,
   context: unknown,
   root?: unknown,
+  meter?: TextMeter,
 ): Executed | Promise<Executed> {
-  return new Execution(variables, context).run(plan, root);
+  return new Execution(variables, context, meter).run(plan, root);
 }
 
 /** Throws `GraphQLError`. */
@@ -61,11 +82,13 @@ export function argumentsOf({ definition, info }: PlannedField, variables: Varia
 class Execution {
   readonly #variables: Variables;
   readonly #context: unknown;
+  readonly #meter: TextMeter | undefined;
   readonly #errors: GraphQLError[] = [];
   #fieldsLeft = FIELDS_PER_TURN;
   #pause: Promise<void> | undefined;
 
-  constructor(variables: Variables, context: unknown) {
+  constructor(variables: Variables, context: unknown, meter: TextMeter | undefined) {
+    this.#meter = meter;
     this.#variables = variables;
     this.#context = context;
   }
@@ -109,6 +132,13 @@ class Execution {
 
   #field(field: PlannedField, source: unknown, parent: Position | undefined): Json {
     const position = { parent, key: field.name, isNulled: false };
+    if (this.#meter?.isFull) {
+      return this.#meter.waitForRoom().then(
+        () => this.#field(field, source, parent),
+        (error: unknown) => this.#nullFor(error, field, field.shape, position),
+      );
+    }
+    this.#meter?.count(field.label.length);
     let value: unknown;
     try {
       value = field.resolve(source, argumentsOf(field, this.#variables), this.#context, field.info);
@@ -139,8 +169,11 @@ class Execution {
     }
     if (value instanceof Error) throw value;
     switch (shape.kind) {
-      case 'leaf':
-        return leafJson(shape.type.serialize(value));
+      case 'leaf': {
+        const json = value instanceof RawJson ? value.text : leafJson(shape.type.serialize(value));
+        this.#meter?.count(json.length);
+        return json;
+      }
       case 'object':
         return this.#object(shape.fields, value, position);
       case 'list': {
@@ -165,14 +198,15 @@ class Execution {
     const parts: Json[] = [];
     let key = first;
     try {
-      for (; key < items.length && this.#fieldsLeft > 0; key++) {
+      for (; key < items.length && this.#fieldsLeft > 0 && !this.#meter?.isFull; key++) {
         parts.push(this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false }));
       }
     } catch (error) {
       return failAfter(withCommas(parts), error);
     }
     if (key < items.length) {
-      parts.push(this.#nextTurn().then(() => this.#items(items, key, field, shape, parent)));
+      const pause = this.#meter?.isFull ? this.#meter.waitForRoom() : this.#nextTurn();
+      parts.push(pause.then(() => this.#items(items, key, field, shape, parent)));
     }
     return withCommas(parts);
   }
@@ -191,6 +225,7 @@ class Execution {
     const error = locatedError(cause, field.info.fieldNodes, keys);
     if (!shape.isNullable) throw error;
     if (!path.some(({ isNulled }) => isNulled)) this.#errors.push(error);
+    this.#meter?.count(ERROR_CHARACTERS);
     position.isNulled = true;
     return 'null';
   }

@@ -1,5 +1,6 @@
 /** Resolvers of fields that the messages do not have. */
 import { isUtf8 } from 'node:buffer';
+import { Limits } from '@kvstore/contract';
 import { checksumOf, readStoredJson, pointerOf, valueAt } from '@kvstore/service';
 import { parseExactJson } from '@kvstore/std';
 import type { GraphQLFieldResolver } from 'graphql';
@@ -9,7 +10,13 @@ import type { ValueRoom } from '../value-room.ts';
 import { asPast, entryId, type KeyPlace, writtenEntry } from './entry-identity.ts';
 
 /** Part of the context of an answer or an event. */
-type Counting = Pick<ValueRoom, 'countValue'>;
+type Counting = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
+
+/** Longer values are parsed in a turn of their own. */
+const QUICK_JSON_BYTES_MAX = 32 * 1024;
+/** The memory of one parsed array, object or member. */
+const JSON_NODE_BYTES = 64;
+const [COMMA, BRACKET, BRACE] = Buffer.from(',[{');
 
 interface StoredValue {
   readonly value?: Uint8Array;
@@ -46,12 +53,15 @@ const errorOfItem = ({ status, code, detail, index }: ItemResult): object | null
 const valueFields = {
   value: ({ value }: StoredValue, _args: unknown, context: Counting) => {
     context.countValue(value?.length ?? 0);
-    return value;
+    return value && (context.text?.defer(value, 'base64') ?? value);
   },
   text: ({ value }: StoredValue, _args: unknown, context: Counting) => {
     if (value === undefined || !isUtf8(value)) return null;
     context.countValue(value.length);
-    return Buffer.from(value.buffer, value.byteOffset, value.length).toString('utf8');
+    return (
+      context.text?.defer(value, 'utf8') ??
+      Buffer.from(value.buffer, value.byteOffset, value.length).toString('utf8')
+    );
   },
   json: (
     { value, content_encoding: coding }: StoredValue,
@@ -63,10 +73,26 @@ const valueFields = {
     // Why the whole value: all of it is parsed for each pointer.
     context.countValue(value.length);
     const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
-    const read = readStoredJson(stored, parseExactJson);
-    return typeof read === 'string' ? null : valueAt(read.json, names);
+    const select = (): unknown => {
+      const read = readStoredJson(stored, parseExactJson);
+      return typeof read === 'string' ? null : valueAt(read.json, names);
+    };
+    if (value.length <= QUICK_JSON_BYTES_MAX || context.text === undefined) return select();
+    return context.text.longStep(parsedBytesOf(value), select);
   },
 };
+
+/** An estimate of the memory that parsing takes: the text, its strings, and its nodes. */
+function parsedBytesOf(json: Uint8Array): number {
+  // The nodes of a value without chunks fit the garbage that the memory budget allows for.
+  if (json.length <= Limits.inlineBytesMax) return 2 * json.length;
+  let nodes = 0;
+  for (let at = 0; at < json.length; at++) {
+    const byte = json[at];
+    if (byte === COMMA || byte === BRACKET || byte === BRACE) nodes += 1;
+  }
+  return 2 * json.length + nodes * JSON_NODE_BYTES;
+}
 
 export const fieldResolvers = {
   Removal: { DELETE: 'delete', EXPIRE: 'expire' },

@@ -1,29 +1,22 @@
 /** Serves a route as it is declared: request, operation, then a JSON document or a problem. */
-import { jsonParts, type MessageSchema, operationOf, type Route } from '@kvstore/api';
+import { operationOf, type Route } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import { writeProblem } from '@kvstore/nest-kit';
-import {
-  type Calls,
-  type DeclaredName,
-  type Endpoint,
-  type InputOf,
-  TransactionAnswer,
-} from '@kvstore/service';
+import type { Calls, DeclaredName, Endpoint, InputOf } from '@kvstore/service';
 import { requireJson } from '../accept.ts';
 import { explainCondition, presentTag } from '../conditions.ts';
 import type { HttpCall } from '../http-call.ts';
-import { answerJson } from '../json-answer.ts';
-import { joinInTurns } from './join-in-turns.ts';
+import { NodeExchange } from '../keys/key-exchange.ts';
 import { requestDecoder } from './request.ts';
+import { OF_ONE_KEY, replySender } from './send-reply.ts';
 
-const OF_ONE_KEY = '/api/v1/keys/{key=**}';
-
-export function declaredRoute<Name extends DeclaredName | 'Transaction'>(
+export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'>(
   calls: Calls,
   name: Name,
   route: Route,
 ): Endpoint<HttpCall> {
-  const { request: schema, reply: replySchema } = operationOf(name);
+  const { request: schema } = operationOf(name);
+  const send = replySender(name, route);
   const decode = requestDecoder<InputOf<Name>>(schema, route);
   const fail = (call: HttpCall, why: Failure): void => answerProblem(call, why, route);
   return calls.endpoint('rest', name, {
@@ -31,10 +24,8 @@ export function declaredRoute<Name extends DeclaredName | 'Transaction'>(
       requireJson(call.field('accept'));
       return decode(call);
     },
-    async encode({ request, reply }, output) {
-      const document = await documentOf(replySchema, output, route);
-      answerJson(request, reply, document, fieldsOf(output, route));
-    },
+    encode: ({ request, reply }, output, _input, context) =>
+      send(new NodeExchange(request, reply), output, context),
     fail,
   });
 }
@@ -52,25 +43,4 @@ export function answerProblem(call: HttpCall, why: Failure, { path }: Route): vo
     call.requestId,
     etag ? { etag } : {},
   );
-}
-
-export function documentOf(
-  schema: MessageSchema,
-  reply: object,
-  { answer }: Route,
-): Promise<Uint8Array> {
-  if (reply instanceof TransactionAnswer) return reply.json();
-  if (answer === '') return joinInTurns(jsonParts(schema, reply));
-  const inner = schema.byName.get(answer)?.type as MessageSchema;
-  return joinInTurns(jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {}));
-}
-
-function fieldsOf(reply: object, { path }: Route): Readonly<Record<string, string | number>> {
-  const { revision, mod_revision: modRevision = revision } = reply as {
-    readonly revision?: unknown;
-    readonly mod_revision?: unknown;
-  };
-  if (typeof revision !== 'number') return {};
-  const isOfOneKey = path === OF_ONE_KEY && typeof modRevision === 'number';
-  return { ...(isOfOneKey && { etag: `"${modRevision}"` }), 'kv-revision': revision };
 }

@@ -8,7 +8,8 @@ import { setImmediate } from 'node:timers/promises';
 import { failure, FailureException } from '@kvstore/contract';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { WholeListing } from '@kvstore/service';
-import { type HttpCall, isDrained } from '../http-call.ts';
+import type { HttpCall } from '../http-call.ts';
+import { isDrained } from '../node-response.ts';
 
 export const STREAM_TYPE = 'application/x-ndjson';
 

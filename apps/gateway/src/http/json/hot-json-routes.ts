@@ -3,39 +3,30 @@
  * decoded, run and encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
  */
 import { operationOf, type Route } from '@kvstore/api';
-import { type HotRoutes, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
-import type { Calls, Endpoint, InputOf, OutputOf } from '@kvstore/service';
+import type { HotRoutes } from '@kvstore/nest-kit';
+import type { Calls, Endpoint, InputOf } from '@kvstore/service';
 import { crash } from '@kvstore/std';
 import { requireJson } from '../accept.ts';
 import { HotExchange } from '../keys/key-exchange.ts';
 import { answerProblem } from '../keys/key-replies.ts';
-import { documentOf } from './declared-route.ts';
 import { wantsStream } from './list-route.ts';
 import { hotRequestDecoder } from './request.ts';
+import { replySender } from './send-reply.ts';
 
 const OPERATIONS = ['Transaction', 'BatchPut', 'BatchGet', 'BatchDelete'] as const;
 const LIST = operationOf('List').routes[0] as Route;
-const INDEX = operationOf('IndexQuery');
 /** A name that needs decoding is left to the router. */
 const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
-const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
 
 /** `others` have no POST, and their prefix is longer than the path of listings. */
 export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
   const posted = new Map(
-    OPERATIONS.map((name) => {
-      const { reply, routes } = operationOf(name);
-      const route = routes[0] as Route;
-      return [route.path, hotRoute(calls, name, (output) => documentOf(reply, output, route))];
-    }),
+    OPERATIONS.map((name) => [(operationOf(name).routes[0] as Route).path, hotRoute(calls, name)]),
   );
-  const list = hotRoute(calls, 'List', (page) => page.json());
-  const index = hotRoute(
-    calls,
-    'IndexQuery',
-    (page) => documentOf(INDEX.reply, page, INDEX.routes[0] as Route),
-    (target) => ({ name: INDEX_TARGET.exec(target)?.[1] }),
-  );
+  const list = hotRoute(calls, 'List');
+  const index = hotRoute(calls, 'IndexQuery', (target) => ({
+    name: INDEX_TARGET.exec(target)?.[1],
+  }));
   return {
     ...others,
     methods: {
@@ -61,20 +52,17 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
 function hotRoute<Name extends (typeof OPERATIONS)[number] | 'List' | 'IndexQuery'>(
   calls: Calls,
   name: Name,
-  write: (output: OutputOf<Name>) => Promise<Uint8Array>,
   pathValues?: (target: string) => object,
 ): Endpoint<HotExchange> {
   const { request, routes } = operationOf(name);
   const decode = hotRequestDecoder<InputOf<Name>>(request, routes[0] as Route);
+  const send = replySender(name, routes[0] as Route);
   return calls.endpoint('rest', name, {
     decode(exchange: HotExchange) {
       requireJson(exchange.field('accept'));
       return Object.assign(decode(exchange), pathValues?.(exchange.target));
     },
-    async encode(exchange, output) {
-      const lines = `kv-revision: ${output.revision}\r\n${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
-      exchange.respond(200, JSON_LINES + lines, await write(output));
-    },
+    encode: (exchange, output, _input, context) => send(exchange, output, context),
     fail: answerProblem,
   });
 }

@@ -2,26 +2,16 @@
 import { operationOf, type Route } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import type { Calls, Endpoint, InputOf } from '@kvstore/service';
-import { namedType, requireJson } from '../accept.ts';
+import { namedType } from '../accept.ts';
 import type { HttpCall } from '../http-call.ts';
-import { answerJson } from '../json-answer.ts';
-import { answerProblem } from './declared-route.ts';
+import { answerProblem, declaredRoute } from './declared-route.ts';
 import { STREAM_TYPE, streamEntries } from './entry-stream.ts';
 import { requestDecoder } from './request.ts';
 
 export function listRoute(calls: Calls, route: Route): Endpoint<HttpCall> {
   const decode = requestDecoder<InputOf<'List'>>(operationOf('List').request, route);
   const fail = (call: HttpCall, why: Failure): void => answerProblem(call, why, route);
-  const pages = calls.endpoint('rest', 'List', {
-    decode(call: HttpCall) {
-      requireJson(call.field('accept'));
-      return decode(call);
-    },
-    async encode({ request, reply }, page) {
-      answerJson(request, reply, await page.json(), { 'kv-revision': page.revision });
-    },
-    fail,
-  });
+  const pages = declaredRoute(calls, 'List', route);
   const stream = calls.endpoint('rest', 'ListAll', { decode, encode: streamEntries, fail }, 'list');
   return (call) => (wantsStream(call.field('accept')) ? stream(call) : pages(call));
 }

@@ -22,7 +22,8 @@ import {
 import { credentialsOn } from '../../tls/client-certificate.ts';
 import { readValue, type ReadValue } from '../body.ts';
 import { DIGEST_FIELDS } from '../digests.ts';
-import { HttpCall, isDrained } from '../http-call.ts';
+import { HttpCall } from '../http-call.ts';
+import { writeParts } from '../node-response.ts';
 
 /** The header fields that handlers use. A name that is missing here does not compile there. */
 export const KEY_FIELDS = [
@@ -53,6 +54,7 @@ export interface KeyFields {
 
 export interface KeyExchange extends TraceableCall {
   field(name: KeyField): string | undefined;
+  readonly socket: Socket;
   readonly method: string;
   /** Path and query, exactly as sent. */
   readonly target: string;
@@ -98,18 +100,8 @@ export class NodeExchange extends HttpCall implements KeyExchange {
     else response.end(body);
   }
 
-  async respondParts(status: number, fields: string, value: OutgoingValue): Promise<void> {
-    const response = this.#begin(status, fields, value.bytes);
-    try {
-      for await (const part of value.parts) {
-        if (response.destroyed) break;
-        if (!response.write(part) && !(await isDrained(response, STALLED_MS))) break;
-      }
-    } catch (error) {
-      response.destroy();
-      throw error;
-    }
-    response.end();
+  respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
+    return writeParts(this.#begin(status, fields, bytes), parts, STALLED_MS);
   }
 
   #begin(status: number, fields: string, bytes: number | undefined): ServerResponse {
@@ -172,6 +164,10 @@ export class HotExchange implements KeyExchange {
   /** Unlike node:http, the hot edge keeps a socket that its client has closed until it has answered. */
   hasLeft(): boolean {
     return this.socket.destroyed || this.socket.readableEnded;
+  }
+
+  isBackedUp(): boolean {
+    return this.#request.isBackedUp;
   }
 
   get retryAge(): string | undefined {

@@ -5,14 +5,16 @@
  * Invariant: no content of a header line can end that line. Numbers, times and encoded text cannot
  * contain line breaks, the request id was checked before, and stored text is checked here.
  */
-import { encodeJson, type Entry, type MessageSchema, operationOf } from '@kvstore/api';
+import { type Entry, jsonParts, type MessageSchema, operationOf, piecesOf } from '@kvstore/api';
 import { checkTags, type Failure } from '@kvstore/contract';
 import { problemAnswer, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import {
+  type AnswerMemory,
   checkContentType,
   checksumOf,
   entryOf,
   type Found,
+  type OperationContext,
   type OutgoingValue,
   storedChecksumOf,
   decodeKey,
@@ -22,6 +24,7 @@ import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { ENTRY_TYPE } from '../accept.ts';
 import { entityTag, explainCondition, presentTag } from '../conditions.ts';
+import { sendBytes, sendJson } from '../send-answer.ts';
 import type { KeyExchange } from './key-exchange.ts';
 import { shownType } from './shown-type.ts';
 import { httpDate, isoTime } from './times.ts';
@@ -61,10 +64,15 @@ export function answerDeleted(exchange: KeyExchange, done: DeletedOutcome): void
   exchange.respond(204, `kv-revision: ${done.revision}\r\n${requestIdLine(exchange)}`, undefined);
 }
 
-export function answerValue(exchange: KeyExchange, found: Found): void {
+export function answerValue(
+  exchange: KeyExchange,
+  found: Found,
+  memory: AnswerMemory,
+): Promise<void> | void {
   const { entry } = found;
   const contentType = shownType(exchange.field('accept'), entry);
-  exchange.respond(200, entryLines(exchange, found, contentType), entry.value);
+  const fields = entryLines(exchange, found, contentType);
+  return sendBytes(exchange, { status: 200, fields }, entry.value, memory);
 }
 
 /** Sends a large value as it is stored. Throws what its parts throw. */
@@ -87,16 +95,27 @@ function codingLines(coding: string | undefined): string {
 }
 
 /** For a value that is stored compressed. `found` has it in the form that the client accepts. */
-export function answerCodedValue(exchange: KeyExchange, found: Found): void {
+export function answerCodedValue(
+  exchange: KeyExchange,
+  found: Found,
+  memory: AnswerMemory,
+): Promise<void> | void {
   const { contentType, contentEncoding, value } = found.entry;
   const lines = entryLines(exchange, found, contentType, checksumOf(value));
-  exchange.respond(200, `${lines}${codingLines(contentEncoding)}`, value);
+  const fields = `${lines}${codingLines(contentEncoding)}`;
+  return sendBytes(exchange, { status: 200, fields }, value, memory);
 }
 
-export function answerEntry(exchange: KeyExchange, name: KeyName, found: Found): void {
+export function answerEntry(
+  exchange: KeyExchange,
+  name: KeyName,
+  found: Found,
+  context: OperationContext,
+): Promise<void> | void {
   const entry = entryOf(name.namespace, decodeKey(name.key), found.entry);
-  const body = Buffer.from(encodeJson(ENTRY, entry));
-  exchange.respond(200, entryLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined), body);
+  const fields = entryLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined);
+  const pieces = () => piecesOf(jsonParts(ENTRY, entry));
+  return sendJson(exchange, { status: 200, fields, pieces, isWrite: false }, context);
 }
 
 export function answerNotModified(exchange: KeyExchange, found: Found): void {
@@ -108,7 +127,6 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 
 /** A failed condition names the present tag, so that the client can try again with it. */
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
-  if (exchange.hasBegun) return;
   const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
   const tag = presentTag(failure);
   answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
@@ -116,6 +134,7 @@ export function answerFailure(exchange: KeyExchange, found: Failure): void {
 
 /** `more`: whole header lines. */
 export function answerProblem(exchange: KeyExchange, failure: Failure, more = ''): void {
+  if (exchange.hasBegun) return;
   const { status, headers, body } = problemAnswer(failure, exchange.requestId);
   let fields = '';
   for (const name in headers) fields += `${name}: ${headers[name]}\r\n`;

@@ -2,7 +2,7 @@
  * The codecs of `/api/v1/keys/{key}`, for both HTTP edges. They use no framework.
  * `KeysController` passes the exchanges that came through Nest, `Gateway` those of the hot routes.
  */
-import type { GetRequest, KvEntry, PutRequest } from '@kvstore/cluster-client';
+import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
   type Calls,
@@ -15,8 +15,12 @@ import {
   lengthOf,
   type OperationContext,
   type PutInput,
+  TimeLeft,
+  valueInOnePiece,
+  valueInParts,
   WAIT,
 } from '@kvstore/service';
+import { Semaphore } from '@kvstore/std';
 import { wantsEntry } from '../accept.ts';
 import type { ReadValue } from '../body.ts';
 import { evaluateRead, readConditions, writeConditions } from '../conditions.ts';
@@ -68,6 +72,14 @@ export const DELETE_PARAMETERS: ParameterTable = {
   if_version: 'single',
   timeout: 'single',
 };
+
+/** A decoder's window and output cannot be counted in advance, so a process runs only two at a time. */
+const decompressions = new Semaphore(2);
+const DECODERS_BUSY = failure(
+  'OVERLOADED',
+  'Too many values are being decompressed. Try again, or send Accept-Encoding.',
+  { retryAfterMs: 1_000 },
+);
 
 const HAS_WAIT = /^[^?]*\?(.*&)?wait=/;
 
@@ -196,28 +208,45 @@ function encodeGet(
     throw new FailureException(failure('CONDITION_FAILED', 'If-Match does not hold.', { extra }));
   }
   if (verdict === 'not-modified') return answerNotModified(exchange, found);
-  if (isEntryView) return answerEntry(exchange, read, found);
+  if (isEntryView) return answerEntry(exchange, read, found, context);
+  const isCoded = entry.contentEncoding !== undefined;
+  if (isCoded && needsDecompression(exchange.field('accept-encoding'), entry))
+    return answerDecompressed(exchange, found, context);
   if (isChunked(entry)) return answerLarge(exchange, found, context);
-  if (entry.contentEncoding === undefined) return answerValue(exchange, found);
-  return answerCoded(exchange, found, entry);
+  return (isCoded ? answerCodedValue : answerValue)(exchange, found, context.memory);
 }
 
-async function answerCoded(exchange: KeyExchange, found: Found, stored: KvEntry): Promise<void> {
-  const entry = await decompressedFor(exchange.field('accept-encoding'), stored);
-  answerCodedValue(exchange, { ...found, entry });
+async function answerDecompressed(
+  exchange: KeyExchange,
+  found: Found,
+  context: OperationContext,
+): Promise<void> {
+  const { memory, timeoutMs } = context;
+  const value = isChunked(found.entry)
+    ? orThrow(await valueInOnePiece(found, context))
+    : found.entry.value;
+  const time = new TimeLeft(timeoutMs);
+  const decompress = async () =>
+    time.ms < 1
+      ? DECODERS_BUSY
+      : decompressedFor(exchange.field('accept-encoding'), { ...found.entry, value });
+  const entry = orThrow(
+    await memory.read<Found['entry']>(
+      () => decompressions.run(decompress),
+      (plain) => plain.value.length,
+      timeoutMs,
+    ),
+  );
+  return answerCodedValue(exchange, { ...found, entry }, memory);
 }
 
 async function answerLarge(
   exchange: KeyExchange,
   found: Found,
-  { kv, timeoutMs }: OperationContext,
+  context: OperationContext,
 ): Promise<void> {
-  if (needsDecompression(exchange.field('accept-encoding'), found.entry)) {
-    const { value, release } = orThrow(await kv.wholeValueOf(found, timeoutMs));
-    return answerCoded(exchange, found, { ...found.entry, value }).finally(release);
-  }
   const isHead = exchange.method === 'HEAD';
-  const value = isHead ? lengthOf(found.entry) : orThrow(await kv.valueOf(found, timeoutMs));
+  const value = isHead ? lengthOf(found.entry) : orThrow(await valueInParts(found, context));
   return answerParts(exchange, found, value);
 }
 

@@ -14,7 +14,7 @@ export const indexesApi = {
     pathParameters: { 'indexes/name': 'The name of an index.' },
   },
   traits: {
-    IndexQuery: { audit: { subjectOf: subjectOfLookup } },
+    IndexQuery: { reservesMemory: true, audit: { subjectOf: subjectOfLookup } },
     Traverse: { audit: { subjectOf: subjectOfTraversal } },
   },
 } satisfies ApiFeature;

@@ -7,10 +7,12 @@
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import {
+  type AnswerMemory,
   boundOf,
   checkNamespace,
   decodeCursor,
   encodeCursor,
+  ENTRY_BYTES,
   type Handler,
   keysWithPrefix,
   knownNamespace,
@@ -78,7 +80,7 @@ async function pageOf(
   let needsMore: boolean;
   do {
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
-    last = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax });
+    last = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax }, context.memory);
     parts.push(last.page);
     ({ at, resumeAt } = last.page);
     for (const { key, record } of last.page.entries) room.take(key, record);
@@ -95,9 +97,20 @@ async function pageOf(
   return new ListPage(namespace, parts, { next_cursor, revision: at.revision }).message();
 }
 
-/** Sends one query to a storage. Throws `FailureException`, also if the index was not ready at the revision. */
-export async function askIndex(run: QueryRun, query: IndexQuery): Promise<FoundResult> {
-  const result = await run.ask(query);
+export function pageFootprint({ page }: IndexResult): number {
+  return page === undefined ? 0 : page.items.length + page.count * ENTRY_BYTES;
+}
+
+/**
+ * Sends one query to a storage, and reserves its page in `memory`. Throws `FailureException`, also if the
+ * index was not ready at the revision.
+ */
+export async function askIndex(
+  run: QueryRun,
+  query: IndexQuery,
+  memory?: AnswerMemory,
+): Promise<FoundResult> {
+  const result = await (memory ? run.keep(query, memory, pageFootprint) : run.ask(query));
   if (result.status === 'found') return result as FoundResult;
   throw new FailureException(failureOf(query, result));
 }

@@ -10,7 +10,7 @@ import {
 import { assert, DecodeError } from '@kvstore/std';
 import { blockKey, HOUR_MS, keyRanges, periodStart, TIME_END_MS } from './block-key.ts';
 import { BlockReader } from './block.ts';
-import { type Block, foreignKey } from './merge.ts';
+import { type Block, BLOCK_BYTES, foreignKey } from './merge.ts';
 import type { TimeRange } from './time-range.ts';
 
 export interface StoredBlock extends Block {
@@ -46,6 +46,11 @@ export class BlockScan {
     return this.#scan.isLate;
   }
 
+  /** See `Scan.retain`. Call it after each slice. */
+  retain(bytes: number): void {
+    this.#scan.retain(bytes);
+  }
+
   /** The blocks that may have samples in the range, by the start of their period. */
   async *slices({ from, to }: TimeRange): AsyncGenerator<BlockSlice, void> {
     for (const [start, end] of keyRanges(this.#prefix, from, to)) {
@@ -68,13 +73,8 @@ export class BlockScan {
     const [from, to] = [bytesOf(start), end === '' ? undefined : bytesOf(end)];
     let resumeAt: Uint8Array | undefined;
     do {
-      const slice: RangeResult = await this.#scan.ask({
-        ...query,
-        from,
-        to,
-        at: this.#at,
-        resumeAt,
-      });
+      const next = { ...query, from, to, at: this.#at, resumeAt };
+      const slice: RangeResult = await this.#scan.ask(next, footprintOf);
       this.#at = slice.at;
       ({ resumeAt } = slice);
       try {
@@ -90,6 +90,11 @@ export class BlockScan {
       yield blockOf(this.#prefix, items);
     }
   }
+}
+
+/** A slice, and the copies of its blocks. */
+function footprintOf({ items, count }: RangeResult): number {
+  return 2 * items.length + count * BLOCK_BYTES;
 }
 
 /** Throws `FailureException` unless key and value belong together. */

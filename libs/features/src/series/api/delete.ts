@@ -7,7 +7,7 @@
  *      transaction that deletes the block, with its stamp and what is left of its retention.
  *   2. A block is changed only if it is as it was read, so concurrent deletions bring no sample back.
  *   3. The blocks of an hour go in the order of their stamps, so a replaced sample does not reappear
- *      between two transactions. This holds as far as they fit `HELD_BYTES_MAX`.
+ *      between two transactions. This holds as far as they fit `HELD_BYTES_MAX` and the node's memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';
@@ -127,6 +127,7 @@ class Deletion {
   }
 
   async #pass(scan: BlockScan): Promise<void> {
+    const heldBytesMax = Math.min(HELD_BYTES_MAX, this.#context.memory.budget.answerBytesMax / 2);
     const held: Change[] = [];
     let [heldBytes, turnBytes, lastHour] = [0, 0, 0];
     for await (const { blocks } of scan.slices(this.#range)) {
@@ -140,7 +141,7 @@ class Deletion {
         if (change === undefined) continue;
         const hour = Math.floor(block.samples.first / HOUR_MS);
         const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;
-        if (isStepComplete || heldBytes > HELD_BYTES_MAX) {
+        if (isStepComplete || heldBytes > heldBytesMax) {
           await this.#commit(held.splice(0));
           heldBytes = 0;
         }
@@ -148,8 +149,10 @@ class Deletion {
         heldBytes += change.bytes;
         lastHour = hour;
       }
+      scan.retain(heldBytes);
     }
     await this.#commit(held);
+    scan.retain(0);
   }
 
   /** Undefined: the block has no sample in the range. */

@@ -32,6 +32,10 @@ export class Merge {
   readonly #ties: number[] = [];
   #heldBytes = 0;
 
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   /** Takes the samples of the block from `from` on. Throws `FailureException`. */
   add(block: Block, from: number): void {
     do if (!this.#advance(block)) return;

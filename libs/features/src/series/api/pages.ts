@@ -15,6 +15,8 @@ import type { TimeRange } from './time-range.ts';
 
 /** Samples that are decoded before other requests run. */
 const WORK_PER_TURN = 20_000;
+/** The memory of a decoded sample. */
+const SAMPLE_BYTES = 64;
 const WINDOW_BLOCKS_MIN = 2;
 const WINDOW_BLOCKS_MAX = 1_000;
 
@@ -84,6 +86,7 @@ async function fill(
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);
     }
+    scan.retain(merge.heldBytes + buckets.closed.length * SAMPLE_BYTES);
     if (isLate && mayEnd()) return false;
   }
   while (!drain(merge, buckets, to)) await nextTurn();

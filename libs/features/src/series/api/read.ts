@@ -55,6 +55,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const blocks = new BlockScan(scan, prefix, { ...query, at });
   const readPage = reverse ? descendingPage : ascendingPage;
   const { samples, next } = await readPage(blocks, rest, bucketing, skip + limit);
+  scan.retain(0);
   const { point } = blocks;
   return {
     samples: samples.slice(skip),

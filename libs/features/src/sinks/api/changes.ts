@@ -11,10 +11,12 @@ import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   clusterOf,
   eventOf,
+  footprint,
   type Handler,
   type OperationContext,
   refuseField,
   TimeLeft,
+  valueInOnePiece,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
@@ -57,9 +59,15 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     timers: systemTimers,
     expiryLimit: sink && expiryLimitOfSinks(region),
   };
-  const feed = new Feed(parts, range, refusal, start.run);
   const limit = request.limit || LIMIT_MAX;
-  const page = await readPage(feed, { from: start.from, present, limit, wait }, steps, context);
+  const read = () => {
+    const feed = new Feed(parts, range, refusal, start.run);
+    return readPage(feed, { from: start.from, present, limit, wait }, steps, context);
+  };
+  const timeoutMs = steps.leftMs + Math.max(wait.ms, 0);
+  const page = orThrow(
+    await context.memory.read(read, ({ events }) => footprint(events), timeoutMs),
+  );
 
   const more = hasMore(page, present);
   const [first] = page.events;
@@ -127,10 +135,8 @@ function hasMore({ next, isLast = false }: Page, present: Revision): boolean {
  * Adds the value that the feed has omitted. This also works for keys that are not UTF-8, which no other
  * request can name. The feed has checked the permissions.
  */
-async function withValue(
-  event: FeedEvent,
-  { gateway, kv, timeoutMs }: OperationContext,
-): Promise<FeedEvent> {
+async function withValue(event: FeedEvent, context: OperationContext): Promise<FeedEvent> {
+  const { gateway, timeoutMs } = context;
   const { omitted_bytes: omitted, ...others } = event;
   if (!omitted) return event;
   const { id, namespace, key_base64: exact } = event;
@@ -141,9 +147,7 @@ async function withValue(
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
   );
   if (found.kind !== 'found') return event;
-  const { value, release } = orThrow(await kv.wholeValueOf(found, timeoutMs));
-  release();
-  return { ...others, value };
+  return { ...others, value: orThrow(await valueInOnePiece(found, context)) };
 }
 
 async function pullSink(

@@ -23,5 +23,5 @@ export const sinksApi = {
     },
     pathParameters: { 'sinks/name': 'The name of a sink.' },
   },
-  traits: { Changes: { isLongRunning: true } },
+  traits: { Changes: { isLongRunning: true, reservesMemory: true } },
 } satisfies ApiFeature;

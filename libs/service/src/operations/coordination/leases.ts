@@ -2,6 +2,7 @@
 import { followUp, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
+import { footprint } from '../../answers/footprint.ts';
 import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
 import { leaseNotFound } from '../../kv/rejection.ts';
 import { decodeKeys } from '../entry.ts';
@@ -33,19 +34,15 @@ export const leaseHandlers = {
     const done = await kv.write(keepAlive, timeoutMs);
     return isFailure(done) ? done : leasedReply(done);
   },
-  LeaseGet: async (request, { client, timeoutMs }) => {
+  LeaseGet: async (request, { client, memory, timeoutMs }) => {
     const namespace = knownNamespace(request);
     const lease = leaseIdOf(request);
     const options = { consistency: { kind: 'linearizable' as const }, minRevision: undefined };
     const run = new QueryRun(client, options, timeoutMs);
     const keys: string[] = [];
     for (let from: Uint8Array = new Uint8Array(0); ;) {
-      const { lease: found }: LeaseResult = await run.ask({
-        kind: 'lease',
-        namespace,
-        lease,
-        from,
-      });
+      const query = { kind: 'lease', namespace, lease, from } as const;
+      const { lease: found }: LeaseResult = await run.keep(query, memory, footprint);
       if (found === undefined) return leaseNotFound(run.revision ?? 0);
       keys.push(...decodeKeys(found.keys));
       if (found.next === undefined) {

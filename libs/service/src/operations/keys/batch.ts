@@ -4,8 +4,18 @@
  */
 import type { BatchPutEntry } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
-import { errorRow, type Failure, isFailure, Limits, orThrow, refuse } from '@kvstore/contract';
+import {
+  errorRow,
+  type Failure,
+  failure,
+  FailureException,
+  isFailure,
+  Limits,
+  orThrow,
+  refuse,
+} from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
+import { EntryReads } from '../../answers/counted-reads.ts';
 import { checkIdempotencyKey } from '../../kv/kv-input.ts';
 import { entryOf } from '../entry.ts';
 import { bytesOf, conditionsOf, contentOf, knownNamespace, readOptionsOf } from '../fields.ts';
@@ -15,6 +25,10 @@ import { TimeLeft } from '../time-left.ts';
 
 /** Number of keys that are read at a time, because their values are in memory. */
 const READS_AT_ONCE = 64;
+const TOO_LARGE = failure(
+  'INVALID_ARGUMENT',
+  'The values of these keys pass 3.5 MiB: ask for fewer.',
+);
 
 export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, timeoutMs }) => {
   const { entries, idempotency_key: idempotencyKey } = request;
@@ -103,28 +117,25 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   return summary.reply(results);
 };
 
-export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) => {
+export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
   checkBatch(keys, '');
   const namespace = knownNamespace(request);
-  const time = new TimeLeft(timeoutMs);
+  const reads = new EntryReads(context, new TimeLeft(context.timeoutMs), TOO_LARGE);
   const summary = new BatchSummary();
   let options = readOptionsOf(request);
-  let bytes = 0;
   const read = async (key: string) => {
     const { consistency, minRevision } = options;
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
-    const found = await kv.get(get, Math.max(time.ms, 1));
+    const found = await reads.get(get);
+    if (found === TOO_LARGE) throw new FailureException(TOO_LARGE);
     if (isFailure(found)) return summary.refused(key, found);
     summary.done(found.revision);
-    bytes += found.entry.value.length;
     return { ...entryOf(namespace, key, found.entry), status: 'ok' };
   };
   const results: Awaited<ReturnType<typeof read>>[] = [];
   for (let at = 0; at < keys.length; at += READS_AT_ONCE) {
     results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(read))));
-    if (bytes > Limits.answerBytesMax)
-      refuse('The values of these keys pass 3.5 MiB: ask for fewer.');
     const { revision: minRevision } = summary;
     // Later reads need no ReadIndex round: this revision includes every write that completed before
     // the request arrived.

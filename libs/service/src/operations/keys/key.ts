@@ -2,9 +2,14 @@
  * Put, Get and Delete, for all protocols. They take and return the types of the cluster, not the
  * declared messages, so that the fast codecs of REST and gRPC convert nothing twice.
  */
-import type { PutRequest } from '@kvstore/cluster-client';
-import { isFailure } from '@kvstore/contract';
-import type { Handler, PutInput } from '../operation.ts';
+import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
+import { type Failure, isFailure } from '@kvstore/contract';
+import { keepFound } from '../../answers/counted-reads.ts';
+import type { Found } from '../../kv/kv-api.ts';
+import type { Handler, OperationContext, PutInput } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+const NO_VALUE = new Uint8Array(0);
 
 export const put: Handler<'Put'> = (input, { kv, timeoutMs }) => {
   if (isWhole(input)) return kv.put(input, timeoutMs);
@@ -12,15 +17,29 @@ export const put: Handler<'Put'> = (input, { kv, timeoutMs }) => {
   return kv.putParts(attributes, value, timeoutMs);
 };
 
-export const get: Handler<'Get'> = async ({ read, wait }, { kv, timeoutMs }) => {
-  const found = await kv.get(read, timeoutMs);
+export const get: Handler<'Get'> = async ({ read, wait }, context) => {
+  const found = await context.kv.get(read, context.timeoutMs);
   if (isFailure(found)) return found;
   const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
-  if (!shouldWait) return found;
-  const changed = await kv.hasChanged(read, found.revision, wait.ms);
-  if (typeof changed === 'object') return changed;
-  return changed ? kv.get({ ...read, isFollowUp: true }, timeoutMs) : found;
+  if (!shouldWait) return keepFound(found, read, context);
+  // The client has this value, so the wait need not keep it in memory.
+  const known = { ...found, entry: { ...found.entry, value: NO_VALUE } };
+  return getIfChanged(known, read, wait.ms, context);
 };
+
+async function getIfChanged(
+  known: Found,
+  read: GetRequest,
+  waitMs: number,
+  context: OperationContext,
+): Promise<Found | Failure> {
+  const { kv, timeoutMs } = context;
+  const changed = await kv.hasChanged(read, known.revision, waitMs);
+  if (changed !== true) return changed || known;
+  const time = new TimeLeft(timeoutMs);
+  const found = await kv.get({ ...read, isFollowUp: true }, timeoutMs);
+  return isFailure(found) ? found : keepFound(found, read, context, time);
+}
 
 export const deleteKey: Handler<'Delete'> = (input, { kv, timeoutMs }) =>
   kv.delete(input.command, timeoutMs, input);

@@ -2,6 +2,7 @@
 import type { Draft, Entry, HistoryRequest } from '@kvstore/api';
 import type { HistoryResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, type Revision } from '@kvstore/std';
+import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
 import { entryOf } from '../entry.ts';
@@ -10,7 +11,7 @@ import type { Handler } from '../operation.ts';
 import { PageRoom } from './page-room.ts';
 import { QueryRun } from '../query-run.ts';
 
-export const history: Handler<'History'> = async (request, { client, timeoutMs }) => {
+export const history: Handler<'History'> = async (request, { client, memory, timeoutMs }) => {
   const namespace = knownNamespace(request);
   const key = bytesOf(request.key);
   const refusal = checkKey(key);
@@ -24,14 +25,8 @@ export const history: Handler<'History'> = async (request, { client, timeoutMs }
   let oldest: Revision;
   do {
     const { limit, bytesMax } = room;
-    const page: HistoryResult = await run.ask({
-      kind: 'history',
-      namespace,
-      key,
-      below,
-      limit,
-      bytesMax,
-    });
+    const query = { kind: 'history', namespace, key, below, limit, bytesMax } as const;
+    const page: HistoryResult = await run.keep(query, memory, footprint);
     for (const version of page.versions) {
       const isValue = version.kind === 'value';
       room.take(key, isValue ? version : undefined);

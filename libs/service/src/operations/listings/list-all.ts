@@ -2,18 +2,23 @@
  * A whole listing of one revision, in parts. A part is read only when the one before was taken.
  * Each part has the time limit of a request.
  */
-import type { ListRequest } from '@kvstore/api';
+import { type ListRequest, PIECE_BYTES_MAX } from '@kvstore/api';
+import { Limits, orThrow } from '@kvstore/contract';
 import type { RangeQuery, RangeResult } from '@kvstore/state-machine';
+import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { readOptionsOf, refuseField } from '../fields.ts';
 import { linesOf } from './list-page.ts';
 import { rangeOf } from './list.ts';
 import type { OperationContext, WholeListing } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
+/** JSON needs up to this many bytes for one. */
+const ESCAPED_BYTES_MAX = 6;
+
 /** `limit` applies to the whole listing. 0: no limit. Throws `FailureException`. */
 export async function listAll(
   request: ListRequest,
-  { client, timeoutMs }: Pick<OperationContext, 'client' | 'timeoutMs'>,
+  { client, memory, timeoutMs }: OperationContext,
 ): Promise<WholeListing> {
   for (const name of ['cursor', 'count_only', 'delimiter', 'every'] as const) {
     if (request[name])
@@ -21,12 +26,13 @@ export async function listAll(
   }
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  const first = await run.ask(query);
-  return { revision: first.at.revision, parts: partsOf(run, query, first, request.limit) };
+  const first = await run.keep(query, memory, footprintOf);
+  return { revision: first.at.revision, parts: partsOf(run, memory, query, first, request.limit) };
 }
 
 async function* partsOf(
   run: QueryRun,
+  memory: AnswerMemory,
   query: RangeQuery,
   first: RangeResult,
   limit: number,
@@ -35,11 +41,23 @@ async function* partsOf(
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
+    memory.settle();
     // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
     yield* linesOf(query.namespace, part, left);
     left -= part.count;
     if (resumeAt === undefined || left <= 0) return;
-    run.extend();
-    part = await run.ask({ ...query, at, resumeAt });
+    memory.release(footprintOf(part));
+    part.release();
+    const read = () => {
+      run.extend();
+      return run.ask({ ...query, at, resumeAt });
+    };
+    // A refusal would cut the stream, so a later part waits for memory as long as possible.
+    part = orThrow(await memory.read(read, footprintOf, Limits.timeoutMsMax));
   }
+}
+
+/** A part, and one piece of its JSON. */
+function footprintOf({ items }: RangeResult): number {
+  return items.length + Math.min(items.length * ESCAPED_BYTES_MAX, PIECE_BYTES_MAX);
 }

@@ -1,5 +1,11 @@
 /** Random pages, written from the bytes of a storage and by the general codecs from the same records. */
-import { encodeJson, encodeMessage, type MessageSchema, operationOf } from '@kvstore/api';
+import {
+  encodeJson,
+  encodeMessage,
+  type MessageSchema,
+  operationOf,
+  PIECE_BYTES_MAX,
+} from '@kvstore/api';
 import {
   decodeResult,
   encodeValueRecord,
@@ -8,7 +14,7 @@ import {
 } from '@kvstore/state-machine';
 import { ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
-import { randomRecord, randomText } from '../entry.test-support.ts';
+import { interleaved, randomRecord, randomText } from '../entry.test-support.ts';
 import { entryOf } from '../entry.ts';
 import { linesOf, ListPage } from './list-page.ts';
 
@@ -56,8 +62,7 @@ test('a page encodes to the same bytes as its message, even concurrently with ot
 
     const expected = encodeJson(REPLY, message);
     expect(encodeJson(REPLY, page().message())).toBe(expected);
-    const documents = await Promise.all([page().json(), page().json()]);
-    expect(documents.map(String)).toEqual([expected, expected]);
+    expect(interleaved(() => page().jsonPieces())).toEqual([expected, expected]);
     expect(page().protobuf().equals(encodeMessage(REPLY, message))).toBe(true);
 
     for (const items of parts) {
@@ -69,25 +74,25 @@ test('a page encodes to the same bytes as its message, even concurrently with ot
   });
 });
 
-test('a page that was written has released its parts, and cannot be written again', async () => {
+test('a page that was released, or written as protobuf, cannot be written again', async () => {
   await forSeeds(1, async (dice) => {
-    for (const format of ['json', 'protobuf'] as const) {
+    for (const step of ['release', 'protobuf'] as const) {
       const part = resultOf([{ key: 'k', record: randomRecord(dice) }], false);
       const page = new ListPage('space', [part], { revision: 7 });
-      await page[format]();
+      page[step]();
       expect(() => part.items).toThrow('released');
-      await expect(page.json()).rejects.toThrow('released');
+      expect(() => [...page.jsonPieces()]).toThrow('released');
     }
   });
 });
 
-test('encoding a long page yields to the event loop', async () => {
+test('a page is written in bounded pieces, however much escaping adds', async () => {
   await forSeeds(1, async (dice) => {
-    const record = { ...randomRecord(dice), chunks: undefined, value: new Uint8Array(50_000) };
+    const record = { ...randomRecord(dice), chunks: undefined, value: new Uint8Array(100_000) };
     const items = Array.from({ length: 4 }, () => ({ key: 'k', record }) as unknown as Item);
-    let hadTurn = false;
-    setImmediate(() => (hadTurn = true));
-    await new ListPage('space', [resultOf(items, false)], { revision: 7 }).json();
-    expect(hadTurn).toBe(true);
+    const page = new ListPage('space', [resultOf(items, false)], { revision: 7 });
+    const pieces = [...page.jsonPieces()];
+    expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(PIECE_BYTES_MAX);
+    expect(String(Buffer.concat(pieces))).toBe(encodeJson(REPLY, page.message()));
   });
 });

@@ -1,10 +1,9 @@
 /**
  * The answer to `List`. Its entries stay in the buffers that the storages sent, and are encoded
- * from there as JSON or protobuf. Encoding releases the buffers, so it can be done only once.
+ * from there as JSON or protobuf.
  *
  * Invariant: both encodings equal those of `message()` by the general codecs.
  */
-import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
   type Draft,
   encodeJson,
@@ -13,23 +12,25 @@ import {
   JsonWriter,
   literal,
   operationOf,
+  PIECE_BYTES_MIN,
   type ProtoWriter,
   type ReplyOf,
+  SLICE_BYTES,
   writeEntryFields,
   writeEntryJson,
   writeKeyFields,
   writeKeyJson,
 } from '@kvstore/api';
 import { RangeItems, type RangeResult } from '@kvstore/state-machine';
-import { entryOf } from '../entry.ts';
+import { assert } from '@kvstore/std';
+import { writeLongEntry } from '../../answers/long-entry.ts';
+import { decodeKey, entryOf } from '../entry.ts';
 
 /** All fields of the reply that follow its entries. */
 type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
 
 const REPLY = operationOf('List').reply;
 const ENTRIES_FIELD = 1;
-/** After this much JSON, encoding pauses so that other requests are served. */
-const PIECE_BYTES = 96 * 1024;
 const BEGIN = literal('{"entries":[');
 const COMMA = literal(',');
 const NEWLINE = literal('\n');
@@ -84,26 +85,29 @@ export class ListPage {
     return entries;
   }
 
-  async json(): Promise<Buffer> {
-    const pieces: Buffer[] = [];
+  *jsonPieces(): Generator<Buffer> {
     let count = 0;
     json.clear().literal(BEGIN);
     for (const part of this.#parts) {
       for (const items = new RangeItems(part.items); items.nextEntry();) {
-        if (json.length >= PIECE_BYTES) {
-          pieces.push(json.finish());
-          await yieldToEventLoop();
+        if (json.length >= PIECE_BYTES_MIN) {
+          yield json.finish();
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);
-        writeJson(this.#namespace, items);
+        if (isShort(items)) writeJson(this.#namespace, items);
+        else yield* writeLongJson(this.#namespace, items);
       }
-      part.release();
     }
-    const last = json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
-    return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
+    yield json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
   }
 
+  /** Drops the buffers after the last encoding. `RangeResult.release` explains why. */
+  release(): void {
+    for (const part of this.#parts) part.release();
+  }
+
+  /** Also releases the buffers. */
   protobuf(): Buffer {
     const writeFields = (to: ProtoWriter, items: RangeItems): void => {
       if (items.record === undefined) writeKeyFields(to, items, items);
@@ -125,11 +129,12 @@ export function* linesOf(namespace: string, part: RangeResult, limit: number): G
   const items = new RangeItems(part.items);
   json.clear();
   for (let count = 0; count < limit && items.nextEntry(); count++) {
-    if (json.length >= PIECE_BYTES) {
+    if (json.length >= PIECE_BYTES_MIN) {
       yield json.finish();
       json.clear();
     }
-    writeJson(namespace, items);
+    if (isShort(items)) writeJson(namespace, items);
+    else yield* writeLongJson(namespace, items);
     json.literal(NEWLINE);
   }
   yield json.finish();
@@ -138,4 +143,13 @@ export function* linesOf(namespace: string, part: RangeResult, limit: number): G
 function writeJson(namespace: string, items: RangeItems): void {
   if (items.record === undefined) writeKeyJson(json, items, items);
   else writeEntryJson(json, namespace, items, items.record);
+}
+
+function isShort({ to, end }: RangeItems): boolean {
+  return end - to <= SLICE_BYTES;
+}
+
+function writeLongJson(namespace: string, { key, record }: RangeItems): Generator<Buffer> {
+  assert(record !== undefined, 'a long item has no record');
+  return writeLongEntry(json, entryOf(namespace, decodeKey(key), record.toRecord()));
 }

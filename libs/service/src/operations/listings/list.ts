@@ -3,6 +3,8 @@ import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { AnswerMemory } from '../../answers/answer-memory.ts';
+import { rangeFootprint } from '../../answers/footprint.ts';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
 import {
@@ -25,18 +27,18 @@ const PART_BYTES_MAX = 1024 * 1024;
 /** Limit for one answer to a count, which needs no room for entries. */
 const COUNTED_MAX = 1_000_000;
 
-export const list: Handler<'List'> = async (request, { client, timeoutMs }) => {
+export const list: Handler<'List'> = async (request, { client, memory, timeoutMs }) => {
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const listing = listingOf(request);
-  if (request.every > 0) return splitPoints(run, query, request, listing);
+  if (request.every > 0) return splitPoints(run, query, request, listing, memory);
   if (request.count_only) return countOf(run, query);
   const { cursor } = request;
   const room = new PageRoom(request.limit);
-  if (cursor === '') return pageOf(run, query, room, listing);
+  if (cursor === '') return pageOf(run, query, room, listing, memory);
   const { at, resumeAt } = decodeCursor(cursor, listing, readPosition);
   try {
-    return await pageOf(run, { ...query, at, resumeAt }, room, listing);
+    return await pageOf(run, { ...query, at, resumeAt }, room, listing, memory);
   } catch (error) {
     throw query.at === undefined ? withResumeCursor(error, listing, resumeAt) : error;
   }
@@ -72,12 +74,17 @@ async function pageOf(
   query: RangeQuery,
   room: PageRoom,
   listing: Listing,
+  memory: AnswerMemory,
 ): Promise<ListPage> {
   const parts: RangeResult[] = [];
   let { at, resumeAt } = query;
   do {
     const { limit, bytesMax } = room;
-    const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit, bytesMax });
+    const part: RangeResult = await run.keep(
+      { ...query, at, resumeAt, limit, bytesMax },
+      memory,
+      rangeFootprint,
+    );
     parts.push(part);
     ({ at, resumeAt } = part);
     if (resumeAt === undefined || part.count >= limit) break;

@@ -16,6 +16,7 @@ export class Scan {
   readonly #context: OperationContext;
   readonly #remedy: string;
   #hasBegun = false;
+  #heldBytes = 0;
 
   /** `remedy`: what to do if the time is too short. */
   constructor(request: ReadFields, context: OperationContext, remedy: string) {
@@ -29,13 +30,25 @@ export class Scan {
     return this.#run.isLate;
   }
 
-  /** Throws `FailureException`. */
-  async ask<Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
+  /** Releases the slices that `ask` has reserved, and counts the `bytes` that the caller still holds instead. */
+  retain(bytes: number): void {
+    this.#context.memory.add(bytes - this.#heldBytes);
+    this.#heldBytes = bytes;
+  }
+
+  /** A caller that keeps a slice beyond the present turn passes `bytesOf`. Throws `FailureException`. */
+  async ask<Asked extends Query>(
+    query: Asked,
+    bytesOf?: (slice: ResultOf<Asked>) => number,
+  ): Promise<ResultOf<Asked>> {
     try {
       if (this.#hasBegun && this.#context.call.hasLeft()) {
         throw new FailureException(failure('UNAVAILABLE', 'The client has gone.'));
       }
-      const result = await this.#run.ask(query);
+      const result = await (bytesOf
+        ? this.#run.keep(query, this.#context.memory, bytesOf)
+        : this.#run.ask(query));
+      this.#heldBytes += bytesOf?.(result) ?? 0;
       this.#hasBegun = true;
       return result;
     } catch (error) {

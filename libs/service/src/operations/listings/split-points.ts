@@ -11,6 +11,8 @@ import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import type { RangeQuery, RangeResult, ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { AnswerMemory } from '../../answers/answer-memory.ts';
+import { rangeFootprint } from '../../answers/footprint.ts';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
 import { refuseField } from '../fields.ts';
 import { ListPage } from './list-page.ts';
@@ -30,6 +32,7 @@ export async function splitPoints(
   query: RangeQuery,
   { every, cursor, limit }: ListRequest,
   range: Listing,
+  memory: AnswerMemory,
 ): Promise<ListPage> {
   if (query.give !== 'keys') refuseField('every needs keys_only');
   if (query.delimiter !== undefined) refuseField('every cannot be given together with delimiter');
@@ -40,7 +43,10 @@ export async function splitPoints(
   let { at, skip, resumeAt } =
     cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
   do {
-    const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit: skip || 1 });
+    const next = { ...query, at, resumeAt, limit: skip || 1 };
+    const part: RangeResult = await (skip === 0
+      ? run.keep(next, memory, rangeFootprint)
+      : run.ask(next));
     ({ at, resumeAt } = part);
     if (skip === 0 && part.count > 0) {
       if (part.entries.every(({ key }) => isUtf8(key))) points.push(part);

@@ -2,7 +2,7 @@
 import { encodeJson, encodeMessage, operationOf } from '@kvstore/api';
 import type { Revision } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
-import { randomRecord, randomText } from '../entry.test-support.ts';
+import { interleaved, randomRecord, randomText } from '../entry.test-support.ts';
 import { type DoneOperation, TransactionAnswer } from './transaction-answer.ts';
 
 const REPLY = operationOf('Transaction').reply;
@@ -26,8 +26,7 @@ test('an answer encodes to the same bytes as its message, even concurrently with
     const answer = new TransactionAnswer('space', outcome, operations);
 
     const expected = encodeJson(REPLY, answer.message());
-    const documents = await Promise.all([answer.json(), answer.json()]);
-    expect(documents.map(String)).toEqual([expected, expected]);
+    expect(interleaved(() => answer.jsonPieces())).toEqual([expected, expected]);
     expect(answer.protobuf().equals(encodeMessage(REPLY, answer.message()))).toBe(true);
   });
 });

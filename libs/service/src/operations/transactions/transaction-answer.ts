@@ -4,19 +4,21 @@
  *
  * Invariant: both encodings equal those of `message()` by the general codecs.
  */
-import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
   type Draft,
   JsonWriter,
   literal,
+  PIECE_BYTES_MIN,
   ProtoWriter,
   type ReplyOf,
+  SLICE_BYTES,
   type TransactionResult,
   writeEntryFields,
   writeEntryJson,
 } from '@kvstore/api';
 import type { KvEntry } from '@kvstore/cluster-client';
 import type { OperationResult, TransactionOutcome } from '@kvstore/state-machine';
+import { writeLongEntry } from '../../answers/long-entry.ts';
 import { entryOf } from '../entry.ts';
 
 /** An operation that was carried out. */
@@ -28,8 +30,6 @@ export interface DoneOperation {
 }
 
 const TYPES = { put: 'put', added: 'add', deleted: 'delete', got: 'get' } as const;
-/** After this much JSON, encoding pauses so that other requests are served. */
-const PIECE_BYTES = 96 * 1024;
 const SUCCEEDED = literal('{"succeeded":true,"revision":');
 const FAILED = literal('{"succeeded":false,"revision":');
 const RESULTS = literal(',"results":[');
@@ -77,8 +77,7 @@ export class TransactionAnswer {
     return { succeeded: this.#succeeded, revision: this.revision, results };
   }
 
-  async json(): Promise<Buffer> {
-    const pieces: Buffer[] = [];
+  *jsonPieces(): Generator<Buffer> {
     json
       .clear()
       .literal(this.#succeeded ? SUCCEEDED : FAILED)
@@ -86,21 +85,23 @@ export class TransactionAnswer {
       .literal(RESULTS);
     let begin = TYPE;
     for (const { key, result, entry } of this.#operations) {
-      if (json.length >= PIECE_BYTES) {
-        pieces.push(json.finish());
-        await yieldToEventLoop();
+      if (json.length >= PIECE_BYTES_MIN) {
+        yield json.finish();
         json.clear();
       }
       json.literal(begin).text(TYPES[result.kind]).literal(KEY).text(key);
       if (result.kind === 'deleted') json.literal(result.existed ? EXISTED : DID_NOT_EXIST);
       else if (result.kind !== 'got') json.literal(VERSION).int(result.version);
       if (result.kind === 'added') json.literal(NUMBER).int(result.value);
-      if (entry !== undefined) writeEntryJson(json.literal(ENTRY), this.#namespace, key, entry);
+      if (entry !== undefined) {
+        json.literal(ENTRY);
+        if (entry.value.length <= SLICE_BYTES) writeEntryJson(json, this.#namespace, key, entry);
+        else yield* writeLongEntry(json, entryOf(this.#namespace, key, entry));
+      }
       json.literal(RESULT_END);
       begin = NEXT_TYPE;
     }
-    const last = json.literal(END).finish();
-    return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
+    yield json.literal(END).finish();
   }
 
   /** Field numbers are those of `TransactionResponse` and `TransactionResult`. */

@@ -4,16 +4,21 @@
  */
 import type { TransactionOperation } from '@kvstore/api';
 import { followUp } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure } from '@kvstore/contract';
 import { decodeRecord, type TransactionOutcome } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { KvApi } from '../../kv/kv-api.ts';
+import { EntryReads } from '../../answers/counted-reads.ts';
 import { bytesOf } from '../fields.ts';
+import type { OperationContext } from '../operation.ts';
 import type { TimeLeft } from '../time-left.ts';
 import type { DoneOperation } from './transaction-answer.ts';
 
 /** Number of values that are read at a time. */
 const READS_AT_ONCE = 64;
+const TOO_LARGE = failure(
+  'INVALID_ARGUMENT',
+  'The values that the transaction reads pass 3.5 MiB: ask for fewer.',
+);
 
 /** Pairs each operation with its result, including the small values that the outcome contains. */
 export function doneOperations(
@@ -42,28 +47,24 @@ export async function readLargeValues(
   done: readonly DoneOperation[],
   revision: Revision,
   namespace: string,
-  kv: KvApi,
+  context: OperationContext,
   time: TimeLeft,
 ): Promise<void> {
   const onlyReads = done.every(({ result }) => result.kind === 'got');
   const unread = (found: Failure): FailureException =>
     new FailureException(onlyReads ? found : appliedUnread(revision, found));
+  const smallBytes = done.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
+  const reads = new EntryReads(context, time, TOO_LARGE, smallBytes);
   const read = async (operation: DoneOperation): Promise<void> => {
     const [key, atRevision] = [bytesOf(operation.key), unreadAt(operation)];
     const get = { namespace, key, atRevision, ...followUp(revision) };
-    const found = await kv.get(get, Math.max(time.ms, 1));
+    const found = await reads.get(get);
     if (isFailure(found)) throw unread(found);
     operation.entry = found.entry;
   };
-  let bytes = 0;
   for (let at = 0; at < done.length; at += READS_AT_ONCE) {
     const part = done.slice(at, at + READS_AT_ONCE);
     await Promise.all(part.filter(unreadAt).map(read));
-    for (const { entry } of part) bytes += entry?.value.length ?? 0;
-    if (bytes > Limits.answerBytesMax) {
-      const detail = 'The values that the transaction reads pass 3.5 MiB: ask for fewer.';
-      throw unread(failure('INVALID_ARGUMENT', detail));
-    }
   }
 }
 

@@ -42,7 +42,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflict(outcome, conditions);
   const done = doneOperations(succeeded ? onSuccess : request.failure, outcome);
-  if (done.some(unreadAt)) await readLargeValues(done, revision, command.namespace, kv, time);
+  if (done.some(unreadAt)) await readLargeValues(done, revision, command.namespace, context, time);
   return new TransactionAnswer(command.namespace, outcome, done);
 };
 

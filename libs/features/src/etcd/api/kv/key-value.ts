@@ -25,7 +25,5 @@ export async function wholeValue(
   entry: KvEntry,
   { kv, timeoutMs }: OperationContext,
 ): Promise<Uint8Array> {
-  const { value, release } = orThrow(await kv.values.whole(entry, timeoutMs));
-  release();
-  return value;
+  return orThrow(await kv.values.whole(entry, timeoutMs));
 }

@@ -5,7 +5,7 @@
  *   1. Each node is listed once, with a shortest path. The order is by depth, then by parent, then by edge, however the
  *      edges are paged.
  *   2. The result is the beginning of the complete one. `truncatedBy` is unset only if it is the complete one.
- *   3. Memory holds the result and one page for each of `WINDOW` nodes. Each edge is read at most once.
+ *   3. Memory holds the result and one page for each of `window` nodes. Each edge is read at most once.
  */
 
 export interface NodeName {
@@ -25,6 +25,8 @@ export interface SearchLimits {
   readonly nodes: number;
   /** The total size of the nodes in the answer. */
   readonly bytes: number;
+  /** The number of nodes whose first pages are read concurrently. */
+  readonly window: number;
 }
 
 export interface FoundNode {
@@ -40,16 +42,15 @@ export interface SearchResult {
   readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
 }
 
-/** The number of nodes whose first pages are read concurrently. */
-const WINDOW = 32;
 /** The size of a node in the answer, without its strings. */
 const NODE_BYTES = 48;
 
-/** `start` must fit the limits. `edgesOf` returns 'timed-out' when the time is up. */
+/** `start` must fit the limits. `edgesOf` returns 'timed-out' when the time is up. `onNode` gets the size of each node found. */
 export async function search(
   start: readonly NodeName[],
   edgesOf: (id: string) => Promise<EdgePage | 'timed-out'>,
   limits: SearchLimits,
+  onNode?: (bytes: number) => void,
 ): Promise<SearchResult> {
   const nodes: FoundNode[] = [];
   const seen = new Set<string>();
@@ -61,7 +62,7 @@ export async function search(
   // The nodes at the last depth are expanded too, until one shows that there are more.
   let expanded = 0;
   while (expanded < nodes.length) {
-    const parents = nodes.slice(expanded, expanded + WINDOW);
+    const parents = nodes.slice(expanded, expanded + limits.window);
     const firstPages = await Promise.all(parents.map(({ id }) => edgesOf(id)));
     expanded += parents.length;
     for (const [at, parent] of parents.entries()) {
@@ -76,6 +77,7 @@ export async function search(
           if (bytes > limits.bytes) return { nodes, truncatedBy: 'size' };
           seen.add(identity);
           nodes.push(node);
+          onNode?.(sizeOf(node));
         }
       }
     }

@@ -13,14 +13,15 @@ import {
   revisionOf,
   decodeKey,
 } from '@kvstore/service';
-import type { IndexField, IndexQuery, RangeResult, ValueRecord } from '@kvstore/state-machine';
+import type { IndexField, IndexQuery, ValueRecord } from '@kvstore/state-machine';
 import { fieldText, invalidIndexSpec, parseField } from '../../apply/index-definition.ts';
-import { askIndex, type FoundResult, indexName, prefixOf } from '../index-lookup.ts';
+import { askIndex, type FoundResult, indexName, pageFootprint, prefixOf } from '../index-lookup.ts';
 import { EdgeReader } from './edge-reader.ts';
 import { type EdgePage, type NodeName, search } from './search.ts';
 
 const DEPTH_MAX = 5;
 const NODES_MAX = 10_000;
+const WINDOW_MAX = 32;
 const STARTS_MAX = 1_000;
 /** The first field of the index is the node. `eq` can filter by the others. */
 const FILTERS_MAX = 2;
@@ -28,7 +29,8 @@ const FILTERS_MAX = 2;
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
 const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
-export const traverse: Handler<'Traverse'> = async (request, { client, call, timeoutMs }) => {
+export const traverse: Handler<'Traverse'> = async (request, context) => {
+  const { client, call, memory, timeoutMs } = context;
   const { depth, nodes: nodesMax } = limitsOf(request);
   const follow = followedField(request.follow);
   // Invalid starts are refused before a storage is asked.
@@ -36,18 +38,16 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   // The first query fixes the revision, and fails if the index cannot be used.
-  const index = await askIndex(run, {
-    ...query,
-    equal: [request.start[0] as string, ...request.eq],
-  });
+  const equal = [request.start[0] as string, ...request.eq];
+  const index = await askIndex(run, { ...query, equal }, memory);
   const { at } = index.page;
   const reader = new EdgeReader(withCaseOf(index, follow));
   let edges = 0;
   let skipped = 0;
   let warning: string | undefined;
 
-  function* edgesIn({ entries }: RangeResult): EdgePage['edges'] {
-    for (const { key, record } of entries) {
+  function* edgesIn(found: FoundResult): EdgePage['edges'] {
+    for (const { key, record } of found.page.entries) {
       const targets = reader.targetsOf(record as ValueRecord);
       edges += 1;
       if (typeof targets !== 'string') {
@@ -57,20 +57,28 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
       skipped += 1;
       warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
     }
+    memory.release(pageFootprint(found));
+    found.page.release();
   }
 
   const read = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
     if (run.isLate || call.hasLeft()) return 'timed-out';
-    const { page: result } = await askIndex(run, page);
-    const { resumeAt } = result;
+    const found = await askIndex(run, page, memory);
+    const { resumeAt } = found.page;
     const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
-    return { edges: edgesIn(result), next };
+    return { edges: edgesIn(found), next };
   };
 
   const { nodes, truncatedBy } = await search(
     startNodes(request, reader),
     (id) => read({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
-    { depth, nodes: nodesMax, bytes: Limits.answerBytesMax },
+    {
+      depth,
+      nodes: nodesMax,
+      bytes: Limits.answerBytesMax,
+      window: memory.budget.readsAtOnce(Limits.entryBytesMax, WINDOW_MAX),
+    },
+    (bytes) => memory.add(bytes),
   );
   const warnings = [warning, leftOutWarning(index, request)].filter((each) => each !== undefined);
   return {

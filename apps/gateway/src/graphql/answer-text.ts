@@ -1,0 +1,127 @@
+/**
+ * The JSON text of one HTTP answer, within the memory of that answer.
+ *
+ * Aliases and escaping multiply what was read, so the text is counted while it is written. Most values are
+ * not copied into it: a placeholder stands for each, and is expanded piece by piece while the answer is sent.
+ */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { SLICE_BYTES, stringParts } from '@kvstore/api';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import type { AnswerMemory } from '@kvstore/service';
+import { Semaphore } from '@kvstore/std';
+import { RawJson, type TextMeter } from './execution/execute.ts';
+
+interface DeferredValue {
+  readonly bytes: Uint8Array;
+  readonly encoding: 'utf8' | 'base64';
+}
+
+/** Encloses the number of a deferred value. JSON text never has this character unescaped. */
+const MARK = '\0';
+/** Values are copied into the text up to this total, and short ones always. */
+const COPIED_BYTES_MAX = 16 * 1024;
+const SHORT_BYTES_MAX = 256;
+/** A character takes up to two bytes, and joining copies it. */
+const CHARACTER_BYTES = 3;
+/** Text is reserved in steps of this size. */
+const STEP_BYTES = 96 * 1024;
+
+/** All answers together do one long step in each turn of the event loop. */
+const turns = new Semaphore(1);
+
+export class AnswerText implements TextMeter {
+  isFull = false;
+  /** Set once a mutation has begun. A refusal must then not claim that nothing was written. */
+  isWrite = false;
+  readonly #memory: AnswerMemory;
+  readonly #deadlineMs: number;
+  readonly #deferred: DeferredValue[] = [];
+  #copiedBytes = 0;
+  #unreservedBytes = 0;
+  #longSteps: Semaphore | undefined;
+  #waiting: Promise<void> | undefined;
+
+  constructor(memory: AnswerMemory, deadlineMs: number) {
+    this.#memory = memory;
+    this.#deadlineMs = deadlineMs;
+  }
+
+  count(characters: number): void {
+    this.#unreservedBytes += characters * CHARACTER_BYTES;
+    if (this.#unreservedBytes < STEP_BYTES || this.isFull) return;
+    if (this.#memory.tryReserve(this.#unreservedBytes)) this.#unreservedBytes = 0;
+    else this.isFull = true;
+  }
+
+  /** After a refusal, every later call rejects with it. */
+  waitForRoom(): Promise<void> {
+    const bytes = this.#unreservedBytes;
+    return (this.#waiting ??= this.#reserve(bytes).then(() => {
+      this.#unreservedBytes -= bytes;
+      this.#waiting = undefined;
+      this.isFull = false;
+    }));
+  }
+
+  /** Returns a placeholder, or undefined if the value should be copied into the text. */
+  defer(bytes: Uint8Array, encoding: DeferredValue['encoding']): RawJson | undefined {
+    if (bytes.length <= SHORT_BYTES_MAX) return undefined;
+    this.#copiedBytes += bytes.length;
+    if (this.#copiedBytes <= COPIED_BYTES_MAX) return undefined;
+    return new RawJson(`${MARK}${this.#deferred.push({ bytes, encoding }) - 1}${MARK}`);
+  }
+
+  /** Runs `work` in a turn of its own, with `bytes` of temporary memory. Rejects with `FailureException`. */
+  longStep<Result>(bytes: number, work: () => Result): Promise<Result> {
+    return (this.#longSteps ??= new Semaphore(1)).run(async () => {
+      if (this.isFull) await this.waitForRoom();
+      await this.#reserve(bytes);
+      try {
+        return await turns.run(() => yieldToEventLoop().then(work));
+      } finally {
+        this.#memory.release(bytes);
+      }
+    });
+  }
+
+  /** `json` with its placeholders expanded, in short parts. */
+  parts(json: string): Iterable<string> {
+    return this.#deferred.length === 0 && json.length <= SLICE_BYTES ? [json] : this.#expand(json);
+  }
+
+  *#expand(json: string): Generator<string> {
+    let at = 0;
+    for (let start = json.indexOf(MARK); start !== -1; start = json.indexOf(MARK, at)) {
+      yield* slicesOf(json.slice(at, start));
+      at = json.indexOf(MARK, start + 1) + 1;
+      const { bytes, encoding } = this.#deferred[
+        Number(json.slice(start + 1, at - 1))
+      ] as DeferredValue;
+      yield* stringParts(bytes, encoding);
+    }
+    yield* slicesOf(json.slice(at));
+  }
+
+  async #reserve(bytes: number): Promise<void> {
+    const refusal = await this.#memory.reserve(bytes, this.#deadlineMs - performance.now());
+    if (refusal !== undefined)
+      throw new FailureException(this.isWrite ? afterWrite(refusal) : refusal);
+  }
+}
+
+/** No slice ends within a surrogate pair. */
+function* slicesOf(text: string): Generator<string> {
+  for (let start = 0; start < text.length;) {
+    let end = start + SLICE_BYTES;
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
+    yield text.slice(start, end);
+    start = end;
+  }
+}
+
+function afterWrite({ detail }: Failure): Failure {
+  return failure(
+    'COMMIT_UNKNOWN',
+    `The mutation may be applied, but its result cannot be returned. ${detail}`,
+  );
+}

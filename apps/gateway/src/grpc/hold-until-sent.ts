@@ -1,0 +1,10 @@
+/** Keeps the memory of a gRPC response reserved while it waits for the client's window or the socket. */
+import type { UnaryCall } from '@kvstore/grpc';
+import type { AnswerMemory } from '@kvstore/service';
+
+export function holdUntilSent(call: UnaryCall, memory: AnswerMemory): void {
+  const { unsentBytes } = call;
+  if (unsentBytes === 0) return memory.close();
+  memory.cover(unsentBytes);
+  call.onSent(() => memory.close());
+}

@@ -1,0 +1,51 @@
+/** Sends the reply of a declared operation as a JSON document, on either HTTP edge. */
+import {
+  jsonParts,
+  type MessageSchema,
+  type OperationName,
+  operationOf,
+  piecesOf,
+  type Route,
+} from '@kvstore/api';
+import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { ListPage, type OperationContext, TransactionAnswer } from '@kvstore/service';
+import type { KeyExchange } from '../keys/key-exchange.ts';
+import { sendJson } from '../send-answer.ts';
+
+export const OF_ONE_KEY = '/api/v1/keys/{key=**}';
+const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
+
+type SendReply = (
+  exchange: KeyExchange,
+  reply: object,
+  context: OperationContext,
+) => Promise<void> | void;
+
+export function replySender(name: OperationName, route: Route): SendReply {
+  const schema: MessageSchema = operationOf(name).reply;
+  const isWrite = route.method !== 'GET' && name !== 'BatchGet' && name !== 'Traverse';
+  return (exchange, reply, context) => {
+    const fields = `${JSON_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
+    const pieces = () => piecesOfReply(schema, reply, route);
+    const sending = sendJson(exchange, { status: 200, fields, pieces, isWrite }, context);
+    if (!(reply instanceof ListPage)) return sending;
+    return sending instanceof Promise ? sending.then(() => reply.release()) : reply.release();
+  };
+}
+
+function piecesOfReply(schema: MessageSchema, reply: object, { answer }: Route): Generator<Buffer> {
+  if (reply instanceof TransactionAnswer || reply instanceof ListPage) return reply.jsonPieces();
+  if (answer === '') return piecesOf(jsonParts(schema, reply));
+  const inner = schema.byName.get(answer)?.type as MessageSchema;
+  return piecesOf(jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {}));
+}
+
+function revisionLines(reply: object, { path }: Route): string {
+  const { revision, mod_revision: modRevision = revision } = reply as {
+    readonly revision?: unknown;
+    readonly mod_revision?: unknown;
+  };
+  if (typeof revision !== 'number') return '';
+  const isOfOneKey = path === OF_ONE_KEY && typeof modRevision === 'number';
+  return `${isOfOneKey ? `etag: "${modRevision}"\r\n` : ''}kv-revision: ${revision}\r\n`;
+}

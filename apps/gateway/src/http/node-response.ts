@@ -1,0 +1,63 @@
+/** Flow control for responses of node:http. */
+import type { ServerResponse } from 'node:http';
+
+/** A pipelined response has no socket until those before it are sent. */
+export function isBackedUp({ socket }: ServerResponse): boolean {
+  return socket === null || socket.writableLength > 0;
+}
+
+/** Waits until the client has read what was written. False: it has gone, or stalled and was cut off. */
+export function isDrained(response: ServerResponse, stallMsMax: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const settle = (result: boolean): void => {
+      clearTimeout(stalled);
+      response.off('drain', drained);
+      stopListening();
+      if (!result) response.destroy();
+      resolve(result);
+    };
+    const drained = (): void => settle(true);
+    const closed = (): void => settle(false);
+    const stalled = setTimeout(closed, stallMsMax);
+    const stopListening = onClosed(response, closed);
+    response.on('drain', drained);
+  });
+}
+
+/** Calls back once when the response is sent or its connection is lost. Returns a function that cancels this. */
+export function onClosed(response: ServerResponse, callback: () => void): () => void {
+  // Why the socket too: a pipelined response gets no event when its connection closes.
+  const { socket } = response.req;
+  const cancel = (): void => {
+    response.off('close', closed);
+    socket.off('close', closed);
+  };
+  const closed = (): void => {
+    cancel();
+    callback();
+  };
+  if (response.destroyed || socket.destroyed) queueMicrotask(callback);
+  else {
+    response.on('close', closed);
+    if (response.socket === null) socket.setMaxListeners(0).on('close', closed);
+  }
+  return cancel;
+}
+
+/** Writes the parts as fast as the client reads, and ends the response. If `parts` throws, cuts the connection and throws the same. */
+export async function writeParts(
+  response: ServerResponse,
+  parts: AsyncIterable<Uint8Array>,
+  stallMsMax: number,
+): Promise<void> {
+  try {
+    for await (const part of parts) {
+      if (response.destroyed) return;
+      if (!response.write(part) && !(await isDrained(response, stallMsMax))) return;
+    }
+  } catch (error) {
+    response.destroy();
+    throw error;
+  }
+  response.end();
+}

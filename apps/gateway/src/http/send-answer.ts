@@ -1,0 +1,144 @@
+/**
+ * Sends answers within their memory, on either HTTP edge. These functions resolve when the socket has taken
+ * the answer, so its memory stays reserved until then.
+ *
+ * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by piece, as
+ * fast as the client reads.
+ */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';
+import { orThrow } from '@kvstore/contract';
+import type { AnswerMemory } from '@kvstore/service';
+import type { KeyExchange } from './keys/key-exchange.ts';
+
+interface Head {
+  readonly status: number;
+  /** Whole header lines. */
+  readonly fields: string;
+}
+
+interface JsonAnswer extends Head {
+  /** Yields the same pieces at each call. */
+  readonly pieces: () => Generator<Buffer>;
+  /** The answer to a write is never refused for lack of memory. */
+  readonly isWrite: boolean;
+}
+
+interface Resources {
+  readonly memory: AnswerMemory;
+  readonly timeoutMs: number;
+}
+
+/** The hot edge joins pipelined answers up to this size into one write. */
+const JOINED_BYTES_MAX = 8 * 1024;
+/** A document is encoded only once if it fits this share of the limit for one answer. */
+const KEPT_SHARE = 1 / 32;
+
+/** `memory` covers the body. */
+export function sendBytes(
+  exchange: KeyExchange,
+  { status, fields }: Head,
+  body: Uint8Array,
+  memory: AnswerMemory,
+): Promise<void> | void {
+  if (!memory.isCounted || isTakenAtOnce(exchange, body))
+    return exchange.respond(status, fields, body);
+  memory.settle();
+  return exchange.respondParts(status, fields, {
+    kind: 'value',
+    bytes: body.length,
+    parts: slicesOf([body]),
+  });
+}
+
+/** `memory` covers the data that the document is made from. Throws `FailureException` before anything is sent. */
+export function sendJson(
+  exchange: KeyExchange,
+  answer: JsonAnswer,
+  resources: Resources,
+): Promise<void> | void {
+  const { memory } = resources;
+  const pieces = answer.pieces();
+  const first = pieces.next().value as Buffer;
+  if (first.length < PIECE_BYTES_MIN) {
+    memory.cover(first.length);
+    return sendBytes(exchange, answer, first, memory);
+  }
+  if (answer.isWrite) memory.add(PIECE_BYTES_MAX);
+  else if (!memory.tryReserve(PIECE_BYTES_MAX))
+    return sendWhenReserved(exchange, answer, resources);
+  return sendInPieces(exchange, answer, memory, measure(pieces, memory, [first]));
+}
+
+async function sendWhenReserved(
+  exchange: KeyExchange,
+  answer: JsonAnswer,
+  { memory, timeoutMs }: Resources,
+): Promise<void> {
+  const leftMs = exchange.arrivedMs + timeoutMs - performance.now();
+  orThrow(await memory.reserve(PIECE_BYTES_MAX, leftMs));
+  await sendInPieces(exchange, answer, memory, measure(answer.pieces(), memory, []));
+}
+
+interface Measured {
+  readonly bytes: number;
+  /** Undefined: the pieces were dropped. */
+  readonly kept: readonly Buffer[] | undefined;
+}
+
+/** `kept` has the pieces before `rest`. */
+async function measure(
+  rest: Iterable<Buffer>,
+  memory: AnswerMemory,
+  kept: Buffer[],
+): Promise<Measured> {
+  const keptBytesMax = memory.budget.answerBytesMax * KEPT_SHARE;
+  const bytesBefore = memory.bytes;
+  let bytes = kept.reduce((sum, piece) => sum + piece.length, 0);
+  let isKeeping = true;
+  for (const piece of rest) {
+    bytes += piece.length;
+    if (isKeeping && bytes <= keptBytesMax && memory.tryReserve(piece.length)) {
+      kept.push(piece);
+    } else if (isKeeping) {
+      isKeeping = false;
+      kept.length = 0;
+      memory.release(memory.bytes - bytesBefore);
+      memory.settle();
+    }
+    if (piece.length >= PIECE_BYTES_MIN) await yieldToEventLoop();
+  }
+  return { bytes, kept: isKeeping ? kept : undefined };
+}
+
+async function sendInPieces(
+  exchange: KeyExchange,
+  { status, fields, pieces }: JsonAnswer,
+  memory: AnswerMemory,
+  measuring: Promise<Measured>,
+): Promise<void> {
+  const { bytes, kept } = await measuring;
+  memory.settle();
+  const parts = kept === undefined ? inTurns(pieces()) : slicesOf(kept);
+  await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });
+}
+
+function isTakenAtOnce({ socket }: KeyExchange, body: Uint8Array): boolean {
+  return body.length <= JOINED_BYTES_MAX && socket.writableLength === 0;
+}
+
+/** A connection is cut if one part stalls, so a slow client needs small ones. */
+async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  for (const buffer of buffers) {
+    for (let at = 0; at < buffer.length; at += PIECE_BYTES_MAX)
+      yield buffer.subarray(at, at + PIECE_BYTES_MAX);
+  }
+}
+
+/** Lets other requests run after each piece, even if the client never makes the writer wait. */
+async function* inTurns(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
+  for (const piece of pieces) {
+    yield piece;
+    await yieldToEventLoop();
+  }
+}

@@ -1,0 +1,39 @@
+/** JSON text in pieces of bounded size. Escaping can make a value six times as long, so a long one is never converted at once. */
+import { type Encoding, textOfBytes } from './encoding.ts';
+
+/** Only the last piece of a document is shorter. */
+export const PIECE_BYTES_MIN = 96 * 1024;
+/** The minimum, and one more escaped entry. */
+export const PIECE_BYTES_MAX = 320 * 1024;
+/** Longer values are converted in slices of this size. A multiple of 3, so that base64 needs no padding. */
+export const SLICE_BYTES = 30 * 1024;
+
+/** A JSON string with its quotes. With `utf8`, the bytes must be valid UTF-8. */
+export function* stringParts(bytes: Uint8Array, encoding: Encoding): Generator<string> {
+  yield '"';
+  for (let start = 0; start < bytes.length;) {
+    let end = start + SLICE_BYTES;
+    while (encoding === 'utf8' && isContinuation(bytes[end])) end -= 1;
+    const text = textOfBytes(bytes.subarray(start, end), encoding);
+    yield encoding === 'utf8' ? JSON.stringify(text).slice(1, -1) : text;
+    start = end;
+  }
+  yield '"';
+}
+
+/** Joins short texts, and encodes them as UTF-8. The last piece may be empty. */
+export function* piecesOf(parts: Iterable<string>): Generator<Buffer> {
+  let text = '';
+  for (const part of parts) {
+    text += part;
+    if (text.length < PIECE_BYTES_MIN) continue;
+    const piece = Buffer.from(text);
+    text = '';
+    yield piece;
+  }
+  yield Buffer.from(text);
+}
+
+function isContinuation(byte = 0): boolean {
+  return (byte & 0xc0) === 0x80;
+}

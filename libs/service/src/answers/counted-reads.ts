@@ -1,0 +1,88 @@
+/** Reads whose results stay in the memory of their answer. */
+import type { GetRequest } from '@kvstore/cluster-client';
+import { type Failure, isFailure, Limits } from '@kvstore/contract';
+import type { Found } from '../kv/kv-api.ts';
+import type { Handler, HandlerName, OperationContext } from '../operations/operation.ts';
+import type { TimeLeft } from '../operations/time-left.ts';
+import { type OutgoingValue, sizeOf } from '../values/value-parts.ts';
+import { entryFootprint, footprint } from './footprint.ts';
+
+/** Reserves the reply of a handler that only reads. The handler runs again if its reply had to wait for memory. */
+export function withCountedReply<Name extends HandlerName>(handler: Handler<Name>): Handler<Name> {
+  return (request, context) =>
+    context.memory.read(
+      (timeoutMs) => handler(request, { ...context, timeoutMs }),
+      footprint,
+      context.timeoutMs,
+    );
+}
+
+/**
+ * Reserves an entry that was just read, or waits for memory and reads it again. Return the result without
+ * `await`: a suspended function would keep `found` alive.
+ */
+export function keepFound(
+  found: Found,
+  request: GetRequest,
+  context: OperationContext,
+  time?: TimeLeft,
+): Found | Promise<Found | Failure> {
+  const { memory, call, timeoutMs } = context;
+  const bytes = entryFootprint(found.entry);
+  if (memory.tryReserve(bytes)) return found;
+  const leftMs = time?.ms ?? call.arrivedMs + timeoutMs - performance.now();
+  return getAgain(bytes, request, context, leftMs);
+}
+
+function getAgain(
+  bytes: number,
+  request: GetRequest,
+  { kv, memory }: OperationContext,
+  timeoutMs: number,
+): Promise<Found | Failure> {
+  const get = (leftMs: number) => kv.get({ ...request, isFollowUp: true }, leftMs);
+  return memory.readAgain<Found>(bytes, get, ({ entry }) => entryFootprint(entry), timeoutMs);
+}
+
+/** The reads of a batch or a transaction, whose values have at most `Limits.answerBytesMax` together. */
+export class EntryReads {
+  readonly #context: OperationContext;
+  readonly #time: TimeLeft;
+  readonly #tooLarge: Failure;
+  #valueBytes: number;
+
+  /** `valueBytes`: the size of the values that the answer has already. */
+  constructor(context: OperationContext, time: TimeLeft, tooLarge: Failure, valueBytes = 0) {
+    this.#context = context;
+    this.#time = time;
+    this.#tooLarge = tooLarge;
+    this.#valueBytes = valueBytes;
+  }
+
+  /** Returns `tooLarge` for each value beyond the limit. */
+  async get(request: GetRequest): Promise<Found | Failure> {
+    const found = await this.#context.kv.get(request, Math.max(this.#time.ms, 1));
+    if (isFailure(found)) return found;
+    this.#valueBytes += found.entry.value.length;
+    if (this.#valueBytes > Limits.answerBytesMax) return this.#tooLarge;
+    return keepFound(found, request, this.#context, this.#time);
+  }
+}
+
+/** A chunked value that is sent as it is read. The answer holds one chunk at a time. */
+export async function valueInParts(
+  { entry }: Found,
+  { kv, memory, timeoutMs }: OperationContext,
+): Promise<OutgoingValue | Failure> {
+  const refusal = await memory.reserve(Limits.inlineBytesMax, timeoutMs);
+  memory.settle();
+  return refusal ?? kv.values.read(entry, timeoutMs);
+}
+
+/** A chunked value in one piece. */
+export async function valueInOnePiece(
+  { entry }: Found,
+  { kv, memory, timeoutMs }: OperationContext,
+): Promise<Uint8Array | Failure> {
+  return (await memory.reserve(sizeOf(entry), timeoutMs)) ?? kv.values.whole(entry, timeoutMs);
+}

@@ -1,0 +1,21 @@
+/** Writes an entry with a long value as JSON, for the answers that are encoded with a shared `JsonWriter`. */
+import {
+  type Draft,
+  type Entry,
+  jsonParts,
+  type JsonWriter,
+  type MessageSchema,
+  operationOf,
+  PIECE_BYTES_MIN,
+} from '@kvstore/api';
+
+const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
+
+/** Yields the writer's content whenever that fills a piece, and leaves the rest in the writer. */
+export function* writeLongEntry(json: JsonWriter, entry: Draft<Entry>): Generator<Buffer> {
+  for (const part of jsonParts(ENTRY, entry)) {
+    if (json.raw(part).length < PIECE_BYTES_MIN) continue;
+    yield json.finish();
+    json.clear();
+  }
+}
