@@ -122,13 +122,6 @@ test.each<[string, object[], RegExp]>([
   expect(await present()).toBe(before);
 });
 
-test('a request that reads more than the limit is refused, and its memory is free again', async () => {
-  await etcd.call('Put', kv('wide', 'v'.repeat(300_000)));
-  const success = Array.from({ length: 1_000 }, () => ({ request_range: kv('wide') }));
-  expect((await etcd.call('Txn', { success }))['error']).toMatch(/too large: .* 256 MiB/);
-  expect(await etcd.call('Range', kv('wide'))).toMatchObject({ count: '1' });
-});
-
 test('a write whose previous key cannot be read is not reported as refused', async () => {
   jest.spyOn(port.harness.client, 'get').mockResolvedValue(failure('OVERLOADED', 'Busy.'));
   expect(await etcd.call('Put', { ...kv('unread'), prev_kv: true })).toEqual({

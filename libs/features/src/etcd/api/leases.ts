@@ -1,7 +1,7 @@
 /** etcd's service Lease, on the wide leases of the state machine. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';
-import { type OperationContext, QueryRun } from '@kvstore/service';
+import { footprint, type OperationContext, QueryRun } from '@kvstore/service';
 import type { LeaseResult, LeasesResult } from '@kvstore/state-machine';
 import { EtcdErrors } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
@@ -20,6 +20,10 @@ const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
 /** The limit for one stream. A client renews all its leases on one stream, and each renewal is a write. */
 const KEEP_ALIVES_AT_ONCE = 256;
+/** The memory of a listed lease, with its encoding. */
+const LEASE_BYTES = 128;
+/** The keys of a lease are encoded at once, as JSON in several steps. */
+const KEY_COPIES = 4;
 
 export function serveLeases(registry: EtcdRegistry): void {
   const { keyspace } = registry;
@@ -43,16 +47,16 @@ export function serveLeases(registry: EtcdRegistry): void {
   serveKeepAlive(registry);
 }
 
-async function listLeases(keyspace: EtcdKeyspace, { client, timeoutMs }: OperationContext) {
+async function listLeases(keyspace: EtcdKeyspace, { client, memory, timeoutMs }: OperationContext) {
   const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
   const leases: LeaseId[] = [];
   let from: number | undefined = 0;
   while (from !== undefined) {
-    const page: LeasesResult = await run.ask({
-      kind: 'leases',
-      namespace: keyspace.namespace,
-      from,
-    });
+    const page: LeasesResult = await run.keep(
+      { kind: 'leases', namespace: keyspace.namespace, from },
+      memory,
+      ({ ids }) => ids.length * LEASE_BYTES,
+    );
     for (const ID of page.ids) leases.push({ ID });
     from = page.next;
   }
@@ -62,7 +66,7 @@ async function listLeases(keyspace: EtcdKeyspace, { client, timeoutMs }: Operati
 async function timeToLive(
   keyspace: EtcdKeyspace,
   { ID, keys: withKeys }: LeaseTimeToLiveRequest,
-  { client, timeoutMs }: OperationContext,
+  { client, memory, timeoutMs }: OperationContext,
 ): Promise<LeaseTimeToLiveResponse> {
   const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
   const query = {
@@ -74,7 +78,11 @@ async function timeToLive(
   const keys: Uint8Array[] = [];
   let from = NO_BYTES;
   for (;;) {
-    const { lease }: LeaseResult = await run.ask({ ...query, from });
+    const { lease }: LeaseResult = await run.keep(
+      { ...query, from },
+      memory,
+      (page) => KEY_COPIES * footprint(page),
+    );
     const header = keyspace.header(run.revision ?? 0);
     if (lease === undefined) return { header, ID, TTL: -1 };
     keys.push(...lease.keys);

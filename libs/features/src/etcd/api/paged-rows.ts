@@ -5,11 +5,18 @@ export interface PagedRows {
   /** Their size as a repeated field of protobuf. gRPC sends the size of a message first. */
   readonly protobufBytes: number;
   /** Yields all rows, or throws `FailureException`. No page is empty. */
-  pages(): AsyncIterable<readonly KeyValue[]>;
+  pages(): AsyncIterable<readonly KeyValue[] | LargeRow>;
+}
+
+/** A key whose value is sent as its chunks are read. `row` has an empty value. */
+export interface LargeRow {
+  readonly row: KeyValue;
+  readonly valueBytes: number;
+  readonly parts: AsyncIterable<Uint8Array>;
 }
 
 export interface MaybePaged {
-  /** Replaces the message's only list of `KeyValue`. */
+  /** Replaces the message's only field of `KeyValue`. */
   readonly paged?: PagedRows | undefined;
 }
 
@@ -17,7 +24,11 @@ export interface MaybePaged {
 export function isPaged(message: MaybePaged & TxnResponse & ResponseOp): boolean {
   if (message.paged !== undefined) return true;
   if (message.responses !== undefined) return message.responses.some(isPaged);
-  const nested = message.response_range ?? message.response_delete_range ?? message.response_txn;
+  const nested =
+    message.response_range ??
+    message.response_delete_range ??
+    message.response_put ??
+    message.response_txn;
   return nested !== undefined && isPaged(nested);
 }
 

@@ -11,9 +11,8 @@ import type { EtcdRegistry } from './registry.ts';
 import { serveWatch } from './watch/watch-service.ts';
 
 export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
-  const held = { bytes: 0 };
-  const kv = new KvService(registry.keyspace, held, 'paged');
-  const queues = new KvService(registry.keyspace, held, 'whole');
+  const kv = new KvService(registry.keyspace, 'paged');
+  const queues = new KvService(registry.keyspace, 'whole');
   registry.unary('Range', kv.range.bind(kv), releaseRows);
   registry.unary('Put', kv.put.bind(kv));
   registry.unary('DeleteRange', kv.deleteRange.bind(kv));

@@ -2,8 +2,9 @@
  * etcd's messages as its JSON gateway has them: bytes in base64, 64-bit numbers as strings, enums by
  * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
  */
+import { StringDecoder } from 'node:string_decoder';
 import { refuse } from '@kvstore/contract';
-import { isPaged } from '../paged-rows.ts';
+import { isPaged, type LargeRow } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
@@ -46,12 +47,26 @@ function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   if (rows !== undefined) {
     const encode = (page: readonly object[], isFirst: boolean) =>
       Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(of, row)).join());
-    return enclosed('[', [[{ rows, encode }]], ']');
+    const encodeLarge = (large: LargeRow, isFirst: boolean) => largeRowParts(of, large, isFirst);
+    const pieces = [{ rows, encode, encodeLarge }];
+    return isList ? enclosed('[', [pieces], ']') : pieces;
   }
   if (value === undefined) return undefined;
   if (!isList) return jsonPieces(of, value as Message);
   const items = (value as Message[]).map((item) => jsonPieces(of, item));
   return enclosed('[', items, ']');
+}
+
+async function* largeRowParts(
+  layout: Layout,
+  { row, parts }: LargeRow,
+  isFirst: boolean,
+): AsyncGenerator<Buffer> {
+  const others = encodeJson(layout, row).slice(0, -'}'.length);
+  yield Buffer.from(`${isFirst ? '' : ','}${others},"value":"`);
+  const base64 = new StringDecoder('base64');
+  for await (const part of parts) yield Buffer.from(base64.write(part));
+  yield Buffer.from(`${base64.end()}"}`);
 }
 
 function enclosed(open: string, items: readonly Piece[][], close: string): Piece[] {

@@ -1,6 +1,6 @@
 /** A response with `PagedRows`, as the codecs send it: bytes that are encoded, and rows that are read in their turn. */
 import { KeyValue } from '../messages.ts';
-import type { MaybePaged, PagedRows } from '../paged-rows.ts';
+import type { LargeRow, MaybePaged, PagedRows } from '../paged-rows.ts';
 import type { Slot } from './layout.ts';
 
 export type Piece = Buffer | RowsPiece;
@@ -8,6 +8,7 @@ export type Piece = Buffer | RowsPiece;
 interface RowsPiece {
   readonly rows: PagedRows;
   encode(page: readonly KeyValue[], isFirst: boolean): Buffer;
+  encodeLarge(large: LargeRow, isFirst: boolean): AsyncIterable<Uint8Array>;
 }
 
 /** The rows that replace this field, if there are any. */
@@ -16,7 +17,7 @@ export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | unde
 }
 
 /** Throws `FailureException`. */
-export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Buffer> {
+export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Uint8Array> {
   for (const piece of pieces) {
     if (Buffer.isBuffer(piece)) {
       if (piece.length > 0) yield piece;
@@ -24,7 +25,8 @@ export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Buffer>
     }
     let isFirst = true;
     for await (const page of piece.rows.pages()) {
-      yield piece.encode(page, isFirst);
+      if ('parts' in page) yield* piece.encodeLarge(page, isFirst);
+      else yield piece.encode(page, isFirst);
       isFirst = false;
     }
   }

@@ -1,7 +1,7 @@
 /** etcd's messages as protobuf. Decoded byte fields are views of the input. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { KeyValue, ResponseHeader } from '../messages.ts';
-import { isPaged } from '../paged-rows.ts';
+import { isPaged, type LargeRow } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
@@ -24,13 +24,34 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
     const { name, number, of } = slot;
     const encode = (value: unknown) => encodeProtobuf(layout, { [name]: value });
     const rows = pagedRowsOf(message, slot);
-    if (rows !== undefined) return [{ rows, encode }];
+    if (rows !== undefined) {
+      return [
+        {
+          rows,
+          encode: (page) => encode(slot.isList ? page : page[0]),
+          encodeLarge: (large) => largeRowParts(number, large),
+        },
+      ];
+    }
     if (of === undefined) return [encode(message[name])];
     return [message[name] ?? []].flat().flatMap((item) => {
       const pieces = protobufPieces(of, item as Message);
       return [fieldHead(number, protobufLength(pieces)), ...pieces];
     });
   });
+}
+
+/** The same bytes as `writeKeyValue` gives, as the field `number`. */
+async function* largeRowParts(
+  number: number,
+  { row, valueBytes, parts }: LargeRow,
+): AsyncGenerator<Uint8Array> {
+  writeKeyValue(shared.clear(), { ...row, lease: 0n });
+  const before = shared.bytesToFollow(5, valueBytes).finish();
+  const after = shared.clear().bigInt(6, row.lease).finish();
+  yield Buffer.concat([fieldHead(number, before.length + valueBytes + after.length), before]);
+  yield* parts;
+  if (after.length > 0) yield after;
 }
 
 export function protobufLength(pieces: readonly Piece[]): number {

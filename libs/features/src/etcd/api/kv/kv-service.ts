@@ -26,12 +26,9 @@ const NONE = [] as const;
 
 export class KvService {
   readonly #keyspace: EtcdKeyspace;
-  readonly #held: { bytes: number };
   readonly #delivery: Delivery;
 
-  /** `held` counts the memory of all reads of the port. */
-  constructor(keyspace: EtcdKeyspace, held: { bytes: number }, delivery: Delivery) {
-    this.#held = held;
+  constructor(keyspace: EtcdKeyspace, delivery: Delivery) {
     this.#delivery = delivery;
     this.#keyspace = keyspace;
   }
@@ -134,7 +131,7 @@ export class KvService {
   }
 
   #reads(context: OperationContext, options: QueryOptions): Reads {
-    return new Reads(this.#keyspace.namespace, context, options, this.#held, this.#delivery);
+    return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
   }
 }
 

@@ -13,11 +13,9 @@ import {
 import type { MaybePaged } from '../paged-rows.ts';
 import type { Reads, Row, Scan, Scanned } from './reads.ts';
 import { byKey, NO_BYTES, spanOf } from './span.ts';
+import { RANK_BYTES, sortedByValue } from './value-order.ts';
 
 type Order = (a: Row, b: Row) => number;
-
-/** How many values a large, sorted range reads concurrently. */
-const GETS_AT_ONCE = 32;
 
 const ORDERS: Readonly<Record<number, Order>> = {
   [SortTarget.KEY]: byKey,
@@ -56,10 +54,11 @@ export async function readRange(
   const found = await reads.scanIfSmall(span, at, scan);
   const header = headerOf();
   if ('rows' in found) return rangeResponse(request, found, header, reads);
-  if (request.sort_target === SortTarget.KEY) return pagedByKey(request, found, header, reads);
-  if (request.sort_target !== SortTarget.VALUE)
-    return pagedByAttribute(request, found, header, reads);
-  return rangeResponse(request, await reads.scan(span, found, scan), header, reads);
+  const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
+  const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
+  return reads.inTurn(() =>
+    (isInKeyOrder ? pagedByKey : pagedInOrder)(request, found, header, reads),
+  );
 }
 
 async function pagedByKey(
@@ -80,6 +79,8 @@ async function pagedByKey(
       count += page.count;
       passed += passing.length;
       yield request.keys_only ? rows.map(withoutValue) : rows;
+      // The next page may have to wait for memory.
+      passing.length = rows.length = 0;
     }
   });
   return { header, paged, more: (hasFilter(request) ? passed : count) > limit, count };
@@ -94,17 +95,35 @@ async function pagedByAttribute(
 ): Promise<RangeResponse & MaybePaged> {
   const keys = await reads.scan(spanOf(request), at, { ...scanOf(request), give: 'attributes' });
   const { kvs = [], more, count } = selection(request, keys, header);
-  const paged = await reads.paged(async function* () {
-    for (let start = 0; start < kvs.length; start += GETS_AT_ONCE) {
-      const batch = kvs.slice(start, start + GETS_AT_ONCE);
-      if (request.keys_only) yield batch;
-      else {
-        const found = await Promise.all(batch.map(({ key }) => reads.get(key, at)));
-        yield found.flatMap(({ rows }) => rows);
-      }
-    }
-  });
+  const paged = await reads.paged(() => (request.keys_only ? [kvs] : reads.batches(kvs, at)));
   return { header, paged, more, count };
+}
+
+/** Sorts the values in memory if they fit. Otherwise it holds only their keys. */
+async function pagedByValue(
+  request: RangeRequest,
+  at: ReadPoint,
+  header: ResponseHeader,
+  reads: Reads,
+): Promise<RangeResponse & MaybePaged> {
+  const [span, scan] = [spanOf(request), scanOf(request)];
+  const found = await reads.scanIfSmall(span, at, scan, reads.sortedBytesMax);
+  if ('rows' in found) return rangeResponse(request, found, header, reads);
+  const { rows, count } = await reads.scan(span, at, { ...scan, give: 'attributes' });
+  const passing = rows.filter((row) => passes(request, row));
+  await reads.reserve(passing.length * RANK_BYTES);
+  async function* valuesOf(keys: readonly Row[]): AsyncGenerator<Uint8Array> {
+    for await (const batch of reads.batches(keys, at)) {
+      for await (const { value } of reads.eachWhole(batch)) yield value;
+    }
+  }
+  const direction = request.sort_order === SortOrder.DESCEND ? -1 : 1;
+  const limit = limitOf(request);
+  const kvs = (await sortedByValue(passing, valuesOf, direction)).slice(0, limit);
+  const paged = await reads.paged(() =>
+    request.keys_only ? [kvs.map(withoutValue)] : reads.batches(kvs, at),
+  );
+  return { header, paged, more: (hasFilter(request) ? passing.length : count) > limit, count };
 }
 
 /** `scanned` was read by `scanOf(request)`. Chunked values are read only if the response needs them. */
@@ -113,13 +132,17 @@ export async function rangeResponse(
   scanned: Scanned,
   header: ResponseHeader,
   reads: Reads,
-): Promise<RangeResponse> {
+): Promise<RangeResponse & MaybePaged> {
   const { rows, count } = scanned;
-  if (!rows.some((row) => row.chunked)) return selection(request, scanned, header);
-  if (request.sort_target === SortTarget.VALUE)
-    return selection(request, { rows: await reads.whole(rows), count }, header);
-  const response = selection(request, scanned, header);
-  return request.keys_only ? response : { ...response, kvs: await reads.whole(response.kvs ?? []) };
+  const hasChunks = rows.some((row) => row.chunked);
+  const sortsChunks = hasChunks && request.sort_target === SortTarget.VALUE;
+  const sortable = sortsChunks ? { rows: await reads.whole(rows), count } : scanned;
+  const response = selection(request, sortable, header);
+  const { kvs } = response;
+  if (kvs === undefined || kvs.length === 0) return response;
+  if (!reads.fitsOnePiece(kvs))
+    return { ...response, kvs: undefined, paged: await reads.paged(() => [kvs]) };
+  return hasChunks ? { ...response, kvs: await reads.whole(kvs) } : response;
 }
 
 /** Applies the filters, the order and the limit. Keys that sort as equal stay in ascending order. */

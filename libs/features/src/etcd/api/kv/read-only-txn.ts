@@ -3,7 +3,7 @@ import { type Branch, type SpanCompare, spanCompareHolds } from '@kvstore/state-
 import type { TxnRequest } from '../messages.ts';
 import type { History } from '../watch/watch-source.ts';
 import { checkReadable } from './history.ts';
-import type { Reads } from './reads.ts';
+import type { Reads, Row } from './reads.ts';
 import { NO_BYTES } from './span.ts';
 import type { Decision } from './txn-answer.ts';
 
@@ -32,11 +32,22 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
 
 async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads): Promise<boolean> {
   const give = compare.target === 'value' ? 'entries' : 'attributes';
-  const { rows } = await reads.scan(compare, at, { give, reverse: false, limit: Infinity });
-  if (rows.length === 0) return spanCompareHolds(compare, undefined, () => NO_BYTES);
-  return (give === 'entries' ? await reads.whole(rows) : rows).every((row) => {
-    const { mod_revision: modRevision, create_revision: createRevision, version, lease } = row;
-    const subject = { modRevision, createRevision, version, leaseAlias: lease };
-    return spanCompareHolds(compare, subject, () => row.value);
-  });
+  let isEmpty = true;
+  for await (const { rows } of reads.pages(compare, at, {
+    give,
+    reverse: false,
+    limit: Infinity,
+  })) {
+    isEmpty &&= rows.length === 0;
+    for await (const row of give === 'entries' ? reads.eachWhole(rows) : rows) {
+      if (!holdsFor(compare, row)) return false;
+    }
+  }
+  return !isEmpty || spanCompareHolds(compare, undefined, () => NO_BYTES);
+}
+
+function holdsFor(compare: SpanCompare, row: Row): boolean {
+  const { mod_revision: modRevision, create_revision: createRevision, version, lease } = row;
+  const subject = { modRevision, createRevision, version, leaseAlias: lease };
+  return spanCompareHolds(compare, subject, () => row.value);
 }

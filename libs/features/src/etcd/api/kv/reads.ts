@@ -2,12 +2,12 @@
  * The reads of one request, with the permissions of its caller and within its time limit. Failures are
  * thrown as `FailureException`.
  *
- * Invariant: a request is refused when all together hold more than `ANSWERS_BYTES_MAX` of what they have
- * read. A large range holds one page at a time.
+ * Invariant: whatever a request holds is reserved in the memory of its answer. A large range holds one page
+ * at a time, and a large value one chunk.
  */
-import { followUp, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
-import { type OperationContext, sizeOf, TimeLeft } from '@kvstore/service';
+import { followUp, type GetResult, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
+import { AnswerMemory, type OperationContext, sizeOf, TimeLeft } from '@kvstore/service';
 import {
   RangeItems,
   type RangeQuery,
@@ -15,26 +15,25 @@ import {
   type ReadPoint,
   type Span,
 } from '@kvstore/state-machine';
-import { assert, type Revision } from '@kvstore/std';
-import { EtcdErrors } from '../errors.ts';
+import { assert, type Revision, Semaphore } from '@kvstore/std';
 import type { KeyValue } from '../messages.ts';
-import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';
+import { type LargeRow, type PagedRows, protobufBytesOf } from '../paged-rows.ts';
 import { keyValueOf, wholeValue } from './key-value.ts';
 import { NO_BYTES } from './span.ts';
 
-const ANSWERS_BYTES_MAX = 256 * 1024 * 1024;
-/** Ranges above this size are sent in pages. The lower limit applies while half of the memory is in use. */
+/** A response above this size, or above this share of the limit for one answer, is sent in pages. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
-const SMALL_BYTES_MAX_WHEN_BUSY = 256 * 1024;
+const SMALL_SHARE = 1 / 16;
+/** The rows that are encoded at a time. */
+const BATCH_BYTES = 256 * 1024;
+const READS_AT_ONCE_MAX = 32;
+/** The memory of a page of very small keys. */
+const PAGE_BYTES_MAX = 2 * 1024 * 1024;
 /** The largest message that etcd's clients take, less some room for headers. */
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
 /** What a key takes in memory besides its bytes. */
 const ROW_BYTES = 256;
 const U32_MAX = 2 ** 32 - 1;
-const TOO_LARGE = failure(
-  'VALUE_TOO_LARGE',
-  'The request reads more than 256 MiB, which is the limit. Read the range in pages, in the order of its keys.',
-);
 const RESPONSE_TOO_LARGE = failure(
   'VALUE_TOO_LARGE',
   'The response would exceed 2 GiB, which is the limit. Read the range in pages, with a limit.',
@@ -67,6 +66,8 @@ interface Page extends Scanned {
   readonly bytes: number;
 }
 
+type RowSource = () => AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
+
 /** `paged`: the caller can take a response with `PagedRows`. */
 export type Delivery = 'whole' | 'paged';
 
@@ -78,23 +79,21 @@ export class Reads {
   readonly #namespace: string;
   readonly #context: OperationContext;
   readonly #time: TimeLeft;
-  readonly #shared: { bytes: number };
+  readonly #memory: AnswerMemory;
+  #largeRanges: Semaphore | undefined;
   readonly #delivery: Delivery;
   #options: QueryOptions;
-  #bytes = 0;
-  /** The size of the ranges read so far, including chunked values. */
-  #rangeBytes = 0;
   #pagedBytes = 0;
   /** In a large request the timeout applies to each read, and only the client limits the total time. */
   #isLarge = false;
   #isClosed = false;
+  #isSending = false;
 
-  /** `options` are those of the first read. `shared` counts what all requests hold. */
+  /** `options` are those of the first read. */
   constructor(
     namespace: string,
     context: OperationContext,
     options: QueryOptions,
-    shared: { bytes: number },
     delivery: Delivery,
   ) {
     this.#delivery = delivery;
@@ -102,7 +101,19 @@ export class Reads {
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
     this.#options = options;
-    this.#shared = shared;
+    // Locks and elections read many times, and wait in between, so each of their reads has its own memory.
+    const { memory, call } = context;
+    this.#memory = delivery === 'paged' ? memory : new AnswerMemory(memory.budget, call);
+  }
+
+  /** How many ranges of a Txn may be read concurrently. */
+  get rangesAtOnce(): number {
+    return this.#memory.budget.readsAtOnce(PAGE_BYTES_MAX, READS_AT_ONCE_MAX);
+  }
+
+  /** The most that a request may hold to sort values in memory. */
+  get sortedBytesMax(): number {
+    return this.#memory.budget.answerBytesMax / 2;
   }
 
   /** Further reads need only a storage that has reached this revision. */
@@ -112,52 +123,59 @@ export class Reads {
   }
 
   /** Without `at` it reads the present, and must be the only scan. A single key is returned even if only a count was asked for. */
-  async scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
-    if (span.end === undefined) {
-      const found = await this.get(span.key, at);
-      this.#hold(ROW_BYTES + (found.rows[0]?.value.length ?? 0));
-      return found;
-    }
-    const pages: Page[] = [];
-    for await (const page of this.pages(span, at, scan)) {
-      this.#hold(page.bytes);
-      pages.push(page);
-    }
-    return joined(pages);
+  scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
+    return this.scanIfSmall(span, at, scan, Infinity) as Promise<Scanned>;
   }
 
-  /** As `scan`. For a large range it keeps nothing, and returns the point at which to read it in pages. */
+  /** As `scan`. If the request would hold more than `bytesMax`, it keeps nothing, and returns the point at which to read in pages. */
   async scanIfSmall(
     span: Span,
     at: ReadPoint | undefined,
     scan: Scan,
+    bytesMax = this.#smallBytesMax,
   ): Promise<Scanned | ReadPoint> {
-    if (span.end === undefined || this.#delivery === 'whole') return this.scan(span, at, scan);
+    if (span.end === undefined) {
+      const page = await this.#get(span.key, at);
+      return this.#memory.bytes > bytesMax && page.count > 0 && scan.give !== 'count'
+        ? this.#drop([page])
+        : page;
+    }
     const pages: Page[] = [];
-    for await (const page of this.pages(span, at, scan)) {
-      this.#hold(page.bytes);
+    let chunkedBytes = 0;
+    for await (const page of this.#rangePages(span, at, scan)) {
       pages.push(page);
-      this.#rangeBytes += page.bytes + (scan.give === 'entries' ? chunkedBytesOf(page.rows) : 0);
-      const isBusy = this.#shared.bytes > ANSWERS_BYTES_MAX / 2;
-      const bytesMax = isBusy ? SMALL_BYTES_MAX_WHEN_BUSY : SMALL_BYTES_MAX;
-      if (page.rows.length > 0 && this.#rangeBytes > bytesMax) {
-        for (const { bytes } of pages) this.#hold(-bytes);
-        this.#isLarge = true;
-        return page.at;
-      }
+      if (scan.give === 'entries') chunkedBytes += chunkedBytesOf(page.rows);
+      if (page.rows.length > 0 && this.#memory.bytes + chunkedBytes > bytesMax)
+        return this.#drop(pages);
     }
     return joined(pages);
   }
 
+  /** Whether a response with these rows can be encoded at once. */
+  fitsOnePiece(rows: readonly Row[]): boolean {
+    return this.#memory.bytes + chunkedBytesOf(rows) <= this.#smallBytesMax;
+  }
+
+  /** Runs the work for the large ranges of a request one at a time. */
+  inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    return (this.#largeRanges ??= new Semaphore(1)).run(work);
+  }
+
+  /** Reserves memory until the response is sent. */
+  async reserve(bytes: number): Promise<void> {
+    orThrow(await this.#memory.reserve(bytes, this.#leftMs));
+  }
+
   /** Runs `read` now to measure its rows, and again while they are sent. It must yield the same rows. */
-  async paged(read: () => AsyncIterable<readonly Row[]>): Promise<PagedRows> {
+  async paged(read: RowSource): Promise<PagedRows> {
+    this.#isLarge = true;
     let protobufBytes = 0;
     for await (const rows of read()) {
       if (this.#isClosed) throw new FailureException(TOO_LATE);
       const bytes = sentBytesOf(rows);
       protobufBytes += bytes;
       this.#pagedBytes += bytes;
-      if (this.#pagedBytes + this.#bytes > RESPONSE_BYTES_MAX)
+      if (this.#pagedBytes + SMALL_BYTES_MAX > RESPONSE_BYTES_MAX)
         throw new FailureException(RESPONSE_TOO_LARGE);
     }
     return { protobufBytes, pages: () => this.#readAgain(read, protobufBytes) };
@@ -165,45 +183,137 @@ export class Reads {
 
   /** Reads the values that are in chunks. */
   async whole(rows: readonly Row[]): Promise<readonly Row[]> {
+    await this.reserve(chunkedBytesOf(rows));
     const all: Row[] = [];
     for (const row of rows) {
       if (row.chunked === undefined) all.push(row);
-      else {
-        this.#hold(sizeOf(row.chunked));
-        all.push(await this.#withValue(row, row.chunked));
-      }
+      else all.push({ ...row, value: await this.#valueOf(row.chunked), chunked: undefined });
     }
     return all;
   }
 
+  /** Yields each row with its value. A chunked value is released when the next row is asked for. */
+  async *eachWhole(rows: readonly Row[]): AsyncGenerator<Row> {
+    for (const row of rows) {
+      const whole = row.chunked === undefined ? [row] : await this.whole([row]);
+      try {
+        yield* whole;
+      } finally {
+        this.#memory.release(chunkedBytesOf([row]));
+      }
+    }
+  }
+
+  /** Ends the reads before the response. `PagedRows` may still be read. */
   close(): void {
     this.#isClosed = true;
-    this.#shared.bytes -= this.#bytes;
+    if (this.#delivery === 'whole') this.#memory.close();
   }
 
-  /** Reads one key, without counting its memory. */
-  async get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
-    const { consistency, minRevision, isFollowUp } = this.#options;
-    const get = {
-      namespace: this.#namespace,
-      key,
-      consistency,
-      minRevision,
-      atRevision: at?.revision,
-      isFollowUp,
+  /** Reads a span at one point. A page is released when the next one is asked for. */
+  async *pages(span: Span, at: ReadPoint, scan: Scan): AsyncGenerator<Scanned> {
+    const pages =
+      span.end === undefined ? [await this.#get(span.key, at)] : this.#rangePages(span, at, scan);
+    for await (const page of pages) {
+      try {
+        yield page;
+      } finally {
+        this.#release(page);
+      }
+    }
+  }
+
+  /** Reads these keys in batches. A batch is released when the next one is asked for. */
+  async *batches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
+    const width = this.#memory.budget.readsAtOnce(Limits.inlineBytesMax, READS_AT_ONCE_MAX);
+    for (let start = 0; start < keys.length; start += width) {
+      const pages = await Promise.all(
+        keys.slice(start, start + width).map(({ key }) => this.#get(key, at)),
+      );
+      const rows = pages.flatMap((page) => page.rows);
+      try {
+        yield rows;
+      } finally {
+        rows.length = 0;
+        for (const page of pages) this.#release(page);
+      }
+    }
+  }
+
+  get #smallBytesMax(): number {
+    if (this.#delivery === 'whole') return Infinity;
+    return Math.min(SMALL_BYTES_MAX, this.#memory.budget.answerBytesMax * SMALL_SHARE);
+  }
+
+  #drop(pages: readonly Page[]): ReadPoint {
+    for (const page of pages) this.#release(page);
+    this.#isLarge = true;
+    const { at } = pages[0] as Page;
+    this.follow(this.revision);
+    return at;
+  }
+
+  /** Why emptied: the generators that have passed the page on still refer to it while they wait. */
+  #release({ rows, bytes }: Page): void {
+    (rows as Row[]).length = 0;
+    this.#memory.release(bytes);
+  }
+
+  #optionsOf(isRepeat: boolean): QueryOptions {
+    return isRepeat ? { ...this.#options, isFollowUp: true } : this.#options;
+  }
+
+  /** Reads and reserves one key. */
+  async #get(key: Uint8Array, point: ReadPoint | undefined): Promise<Page> {
+    const get = (timeoutMs: number, isRepeat: boolean) => {
+      const { consistency, minRevision, isFollowUp } = this.#optionsOf(isRepeat);
+      const request = {
+        namespace: this.#namespace,
+        key,
+        consistency,
+        minRevision,
+        atRevision: point?.revision,
+        isFollowUp,
+      };
+      return this.#context.client.get(request, timeoutMs);
     };
-    const found = orThrow(await this.#context.client.get(get, this.#leftMs));
-    if (at === undefined) this.revision = found.revision;
-    if (found.kind === 'not-found') return { rows: [], count: 0 };
+    const found = orThrow(await this.#memory.read(get, foundBytesOf, this.#leftMs));
+    if (point === undefined) this.revision = found.revision;
+    const at = point ?? { revision: found.revision, logTime: undefined };
+    const bytes = foundBytesOf(found);
+    if (found.kind === 'not-found') return { rows: [], count: 0, at, bytes };
     const { entry } = found;
-    const hasExpired = (entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0);
-    if (hasExpired) return { rows: [], count: 0 };
+    const hasExpired = (entry.expiresAt ?? Infinity) <= (at.logTime ?? 0);
+    if (hasExpired) return { rows: [], count: 0, at, bytes };
     const row = keyValueOf(key, entry);
-    return { rows: [entry.chunks === undefined ? row : { ...row, chunked: entry }], count: 1 };
+    return {
+      rows: [entry.chunks === undefined ? row : { ...row, chunked: entry }],
+      count: 1,
+      at,
+      bytes,
+    };
   }
 
-  /** Reads a range at one point. It does not count the memory of the pages. */
-  async *pages({ key, end }: Span, point: ReadPoint | undefined, scan: Scan): AsyncGenerator<Page> {
+  /** Reads and reserves one page. */
+  async #page(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
+    const read = async (timeoutMs: number, isRepeat: boolean) => {
+      const { result } = orThrow(
+        await this.#context.client.query(query, this.#optionsOf(isRepeat), timeoutMs),
+      );
+      const { at, count, resumeAt } = result;
+      const rows = rowsOf(result);
+      const bytes = result.items.length + rows.length * ROW_BYTES;
+      result.release();
+      return { rows, count, at, bytes, resumeAt };
+    };
+    return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#leftMs));
+  }
+
+  async *#rangePages(
+    { key, end }: Span,
+    point: ReadPoint | undefined,
+    scan: Scan,
+  ): AsyncGenerator<Page> {
     let taken = 0;
     let at = point;
     let count = 0;
@@ -226,17 +336,12 @@ export class Reads {
         resumeAt: undefined,
         countsRest: true,
       };
-      const { result: page } = orThrow(
-        await this.#context.client.query(query, this.#options, this.#leftMs),
-      );
+      const page = await this.#page(query);
       if (at === undefined) this.follow(page.at.revision);
       ({ at } = page);
       count += page.count;
-      const rows = rowsOf(page);
-      const bytes = page.items.length + rows.length * ROW_BYTES;
-      page.release();
-      taken += rows.length;
-      yield { rows, count: page.count, at, bytes };
+      taken += page.rows.length;
+      yield page;
       const hasCountedRest = give !== 'count' && count > taken;
       if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
@@ -248,34 +353,38 @@ export class Reads {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
       if (call.hasLeft()) throw new FailureException(TOO_LATE);
-      return timeoutMs;
+      // A refusal would cut a response that has begun.
+      return this.#isSending ? Limits.timeoutMsMax : timeoutMs;
     }
     const { ms } = this.#time;
     if (ms < 1) throw new FailureException(TOO_LATE);
     return ms;
   }
 
-  /** Counts memory until `close`. */
-  #hold(bytes: number): void {
-    // A read may still be under way when another one has failed the request.
-    if (this.#isClosed) throw new FailureException(TOO_LATE);
-    this.#bytes += bytes;
-    this.#shared.bytes += bytes;
-    if (this.#bytes > ANSWERS_BYTES_MAX) throw new FailureException(TOO_LARGE);
-    if (this.#shared.bytes > ANSWERS_BYTES_MAX)
-      throw new FailureException(EtcdErrors.tooManyRequests);
+  #valueOf(entry: KvEntry): Promise<Uint8Array> {
+    return wholeValue(entry, { ...this.#context, timeoutMs: this.#leftMs });
   }
 
-  async #withValue(row: Row, entry: KvEntry): Promise<Row> {
-    const value = await wholeValue(entry, { ...this.#context, timeoutMs: this.#leftMs });
-    return { ...row, value, chunked: undefined };
+  async *#chunksOf(entry: KvEntry): AsyncGenerator<Uint8Array> {
+    const { kv, timeoutMs } = this.#context;
+    try {
+      yield* orThrow(await kv.values.read(entry, timeoutMs)).parts;
+    } catch (error) {
+      throw this.#lateErrorOf(error);
+    }
   }
 
-  /** It runs after `close`. Its memory is counted but never refused, since the response has begun. */
+  #lateErrorOf(error: unknown): unknown {
+    if (!(error instanceof FailureException)) return error;
+    return new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
+  }
+
+  /** Runs after `close`. */
   async *#readAgain(
-    read: () => AsyncIterable<readonly Row[]>,
+    read: RowSource,
     protobufBytes: number,
-  ): AsyncGenerator<readonly Row[]> {
+  ): AsyncGenerator<readonly Row[] | LargeRow> {
+    this.#isSending = true;
     let leftBytes = protobufBytes;
     try {
       for await (const page of read()) {
@@ -283,22 +392,30 @@ export class Reads {
           const bytes = sentBytesOf(rows);
           leftBytes -= bytes;
           assert(leftBytes >= 0, 'a range has grown within one revision');
-          this.#shared.bytes += this.#bytes + bytes;
-          try {
-            const [first] = rows;
-            yield first?.chunked ? [await this.#withValue(first, first.chunked)] : rows;
-          } finally {
-            this.#shared.bytes -= this.#bytes + bytes;
-          }
+          const row = rows[0] as Row;
+          const { chunked } = row;
+          // The encoded copy of rows that are in memory is never refused, because sending frees both.
+          const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
+          if (chunked) await this.reserve(heldBytes);
+          else this.#memory.add(heldBytes);
+          this.#memory.settle();
+          yield chunked
+            ? { row, valueBytes: sizeOf(chunked), parts: this.#chunksOf(chunked) }
+            : rows;
+          rows.length = 0;
+          this.#memory.release(heldBytes);
         }
         if (leftBytes === 0) break;
       }
     } catch (error) {
-      if (!(error instanceof FailureException)) throw error;
-      throw new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
+      throw this.#lateErrorOf(error);
     }
     assert(leftBytes === 0, 'a range has shrunk within one revision');
   }
+}
+
+function foundBytesOf(found: Exclude<GetResult, Failure>): number {
+  return found.kind === 'found' ? ROW_BYTES + found.entry.value.length : 0;
 }
 
 function rowsOf(page: RangeResult): Row[] {
@@ -319,12 +436,16 @@ function joined(pages: readonly Page[]): Scanned {
 }
 
 /** A row whose value is in chunks is a batch of its own. */
-function* batchesOf(rows: readonly Row[]): Generator<readonly Row[]> {
+function* batchesOf(rows: readonly Row[]): Generator<Row[]> {
   let start = 0;
+  let bytes = 0;
   for (let end = 1; end <= rows.length; end++) {
-    if (end === rows.length || rows[start]?.chunked || rows[end]?.chunked) {
+    const { key, value, chunked } = rows[end - 1] as Row;
+    bytes += ROW_BYTES + key.length + value.length;
+    if (end === rows.length || bytes >= BATCH_BYTES || chunked || rows[end]?.chunked) {
       yield rows.slice(start, end);
       start = end;
+      bytes = 0;
     }
   }
 }

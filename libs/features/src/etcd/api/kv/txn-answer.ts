@@ -38,7 +38,6 @@ export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 
 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
 
-const READS_AT_ONCE = 32;
 const PLAIN_RANGE = blank(RangeRequest);
 const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
 
@@ -61,7 +60,7 @@ export class TxnAnswer {
   async to(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#txn(request, header);
     while (this.#pending.length > 0)
-      await Promise.all(this.#pending.splice(0, READS_AT_ONCE).map((read) => read()));
+      await Promise.all(this.#pending.splice(0, this.#reads.rangesAtOnce).map((read) => read()));
     return response;
   }
 
@@ -83,11 +82,17 @@ export class TxnAnswer {
   #put({ key, prev_kv: withPrevious }: PutRequest): ResponseOp {
     const span = { key, end: undefined };
     this.#written.push(span);
-    const response: Draft<ResponseOp['response_put']> = { header: this.#header };
+    const response: Draft<ResponseOp['response_put'] & MaybePaged> = { header: this.#header };
     if (withPrevious) {
       this.#pending.push(async () => {
-        const { rows } = await this.#reads.scan(span, this.#decision.before, EVERYTHING);
-        [response.prev_kv] = await this.#reads.whole(rows);
+        const { kvs, paged } = await readRange(
+          { ...PLAIN_RANGE, key },
+          this.#decision.before,
+          () => ({}),
+          this.#reads,
+        );
+        response.prev_kv = kvs?.[0];
+        response.paged = paged;
       });
     }
     return { response_put: response };

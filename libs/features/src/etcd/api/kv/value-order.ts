@@ -1,0 +1,80 @@
+/**
+ * Sorts keys by values that do not fit in memory together. It is a quicksort that reads each value of a group
+ * once, and keeps only where it differs from the pivot, and the next few bytes. Most values are in order
+ * after one pass, however long their common prefix is. Those that still tie form the groups of the next pass.
+ */
+import { compareBytes } from '@kvstore/std';
+
+/** The memory of a `Rank`. */
+export const RANK_BYTES = 160;
+const EXCERPT_BYTES = 64;
+
+/** Yields the value of each item, in order. */
+type ValuesOf<Item> = (items: readonly Item[]) => AsyncIterable<Uint8Array>;
+
+interface Rank<Item> {
+  readonly item: Item;
+  /** The sign of the comparison with the pivot. */
+  readonly side: number;
+  /** The length of the prefix that it shares with the pivot. */
+  readonly shared: number;
+  /** The bytes after that prefix, as Latin-1. */
+  readonly excerpt: string;
+}
+
+/** Items with equal values keep their order. `direction` is 1 for ascending, or -1. */
+export async function sortedByValue<Item>(
+  items: readonly Item[],
+  valuesOf: ValuesOf<Item>,
+  direction: number,
+): Promise<Item[]> {
+  const sorted: Item[] = [];
+  const stack = [{ items, isSorted: false }];
+  for (let group = stack.pop(); group !== undefined; group = stack.pop()) {
+    if (group.isSorted || group.items.length < 2) {
+      for (const item of group.items) sorted.push(item);
+      continue;
+    }
+    const ranks = await ranksOf(group.items, valuesOf);
+    ranks.sort((a, b) => direction * compareRanks(a, b));
+    for (let last = ranks.at(-1); last !== undefined; last = ranks.at(-1)) {
+      const rank = last;
+      const ties = ranks.splice(ranks.findLastIndex((each) => compareRanks(each, rank) !== 0) + 1);
+      // A short excerpt reaches the end of its value, so those ties are equal.
+      stack.push({
+        items: ties.map(({ item }) => item),
+        isSorted: rank.excerpt.length < EXCERPT_BYTES,
+      });
+    }
+  }
+  return sorted;
+}
+
+async function ranksOf<Item>(
+  items: readonly Item[],
+  valuesOf: ValuesOf<Item>,
+): Promise<Rank<Item>[]> {
+  const ranks: Rank<Item>[] = [];
+  const middle = items.length >> 1;
+  // The pivot's memory stays reserved while its loop runs.
+  for await (const pivot of valuesOf(items.slice(middle, middle + 1))) {
+    for await (const value of valuesOf(items))
+      ranks.push(rankOf(items[ranks.length] as Item, value, pivot));
+  }
+  return ranks;
+}
+
+function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<Item> {
+  const length = Math.min(value.length, pivot.length);
+  let shared = 0;
+  while (shared < length && value[shared] === pivot[shared]) shared += 1;
+  const next = value.subarray(shared, shared + EXCERPT_BYTES);
+  const side = Math.sign(compareBytes(next, pivot.subarray(shared)));
+  return { item, side, shared, excerpt: Buffer.from(next).toString('latin1') };
+}
+
+/** On either side, a longer shared prefix is closer to the pivot. */
+function compareRanks<Item>(a: Rank<Item>, b: Rank<Item>): number {
+  const byExcerpt = Number(a.excerpt > b.excerpt) - Number(a.excerpt < b.excerpt);
+  return a.side - b.side || a.side * (b.shared - a.shared) || byExcerpt;
+}
