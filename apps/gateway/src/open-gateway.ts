@@ -4,7 +4,14 @@
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, hasEncryption } from '@kvstore/config';
-import { type Bus, FrameCodec, type FrameSecret, SenderRole, Subjects } from '@kvstore/contract';
+import {
+  Limits,
+  type Bus,
+  FrameCodec,
+  type FrameSecret,
+  SenderRole,
+  Subjects,
+} from '@kvstore/contract';
 import { etcdFault, regionFault } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -79,8 +86,9 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     access,
     onOtherStore: (detail) => OtherStoreAlarm.of(metrics, log).raise(detail),
     tracksWorkLimit: true,
-    heldBytesMax: memory.requestBytes,
-    sentBytesMax: memory.sentBytes,
+    // A body that a port has admitted must not be refused here, nor fill the queue for small writes.
+    heldBytesMax: memory.bodyBytes + memory.requestBytes,
+    sentBytesMax: Math.min(memory.sentBytes, Limits.sentBytesMax),
     batchLimits: {
       writesMax: config.writeBatchSize,
       writeBytesMax: config.writeBatchBytes,

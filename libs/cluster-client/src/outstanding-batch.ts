@@ -39,6 +39,8 @@ export interface OutstandingBatch {
   /** The storage that should send the outcome, as named by the last attempt. */
   home: NodeId | undefined;
   attempts: number;
+  /** How often the leader has had no room for it. */
+  refusals: number;
   queries: number;
   /** Earliest time of the next attempt or the next outcome query. */
   nextActionMs: number;

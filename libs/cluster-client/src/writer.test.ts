@@ -300,8 +300,31 @@ describe('a writer', () => {
   test('passes on a refusal when no other copy exists, with the reason', async () => {
     scripted.script.push(() => ({ kind: 'refused', reason: 2 }));
     expect(await client.write(put('a'), 1_000)).toMatchObject({ code: 'UNAVAILABLE' });
+  });
+
+  test('proposes a batch again when the leader had no room for it', async () => {
     scripted.script.push(() => ({ kind: 'refused', reason: 1 }));
-    expect(await client.write(put('a'), 1_000)).toMatchObject({ code: 'OVERLOADED' });
+    expect(await client.write(put('a'), 30_000)).toMatchObject({ kind: 'decided' });
+  });
+
+  test.each([
+    [1, ['failure', 'decided'], 'ab'],
+    [2, ['decided', 'decided'], 'abab'],
+  ])('keeps the order of two batches of which %i are refused', async (refused, kinds, proposed) => {
+    scripted.proposed.length = 0;
+    for (let i = 0; i < refused; i++) scripted.script.push(() => ({ kind: 'refused', reason: 1 }));
+    const value = new Uint8Array(Limits.inlineBytesMax);
+    const answers = ['a', 'b'].map((key) => client.write({ ...put(key), value }, 30_000));
+    expect((await Promise.all(answers)).map(({ kind }) => kind)).toEqual(kinds);
+    expect(keysProposed().join('')).toBe(proposed);
+  });
+
+  test('answers OVERLOADED when the leader has no room until the deadline', async () => {
+    const pass = await startInVirtualTime();
+    for (let i = 0; i < 10; i++) scripted.script.push(() => ({ kind: 'refused', reason: 1 }));
+    const answer = client.write(put('a'), 100);
+    for (let ms = 0; ms < 120; ms += 5) await pass(5);
+    expect(await answer).toMatchObject({ code: 'OVERLOADED' });
   });
 
   test('does not believe a refusal of a second copy while the first may be in the log', async () => {

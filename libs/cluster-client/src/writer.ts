@@ -10,7 +10,8 @@
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
  *   3. A batch is never sent under another session, and never again once its number is ended.
- *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once.
+ *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch for which the
+ *      leader has no room waits in the window, and is proposed again until its deadline, but never after a later batch.
  */
 import {
   type BatchOutcomeBytes,
@@ -101,6 +102,7 @@ const OUTCOME_PATIENCE_MS = 20;
 const OUTCOME_ANSWER_MS = 1_100;
 const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
+const ROOM_WAIT = { pauseMsMin: 10, pauseMsMax: 250 };
 const RETRY_AFTER_MS = 1_000;
 
 export class Writer {
@@ -113,6 +115,10 @@ export class Writer {
   readonly #gathering: Gathering;
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
+  /** Outstanding batches for which the leader had no room. No new batch is sent until they have ended. */
+  readonly #refusedBatches = new Set<OutstandingBatch>();
+  /** The highest number of an ended batch of this session that may be in the log. */
+  #lastLoggedNo = 0;
   #session: Session | undefined;
   readonly #registration: Registration;
   /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
@@ -207,7 +213,7 @@ export class Writer {
   onNewTerm(): void {
     if (this.#session === undefined) this.#registration.request();
     for (const batch of this.#outstanding.values()) {
-      if (batch.committedAt === undefined) this.#propose(batch);
+      if (batch.committedAt === undefined && !waitsForRoom(batch)) this.#propose(batch);
     }
     this.#owesKeepAlive = true;
     this.#sweeper.wake();
@@ -228,6 +234,7 @@ export class Writer {
       return;
     }
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
+    if (this.#refusedBatches.size > 0) return;
     let taken = 0;
     while (taken < this.#queue.length && !this.#session.full) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
@@ -258,6 +265,7 @@ export class Writer {
       committedAt: undefined,
       home: undefined,
       attempts: 0,
+      refusals: 0,
       queries: 0,
       nextActionMs: 0,
       querying: false,
@@ -356,13 +364,31 @@ export class Writer {
 
   #refused(batch: OutstandingBatch, reason: RefusalReason): void {
     assert(reason !== RefusalReason.malformed, 'the leader refused a batch of ours as malformed');
-    const why =
-      reason === RefusalReason.diskFull
-        ? failure('UNAVAILABLE', 'the disk of the leader is full: nothing was written', {
-            retryAfterMs: RETRY_AFTER_MS,
-          })
-        : overloaded();
+    if (reason === RefusalReason.overloaded) return this.#waitForRoom(batch);
+    const why = failure('UNAVAILABLE', 'the disk of the leader is full: nothing was written', {
+      retryAfterMs: RETRY_AFTER_MS,
+    });
     this.#finish(batch, () => why);
+  }
+
+  /** Why no proposal just before the deadline: its outcome would be unknown, and now it is certain. */
+  #waitForRoom(batch: OutstandingBatch): void {
+    const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
+    const nextMs = this.#options.clock.monotonicMs() + pauseMs;
+    this.#refusedBatches.add(batch);
+    batch.attempts = 0;
+    batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
+  }
+
+  /** Refused batches go one at a time and in order, because a later one may write the same keys. */
+  #retryRefused(batch: OutstandingBatch, now: number): void {
+    const isOvertaken = batch.batchNo < this.#lastLoggedNo;
+    if (isOvertaken || batch.earliestDeadlineMs <= now) return this.#finish(batch, overloaded);
+    if (now < batch.nextActionMs) return;
+    for (const other of this.#outstanding.values()) {
+      if (other.batchNo < batch.batchNo || !waitsForRoom(other)) return;
+    }
+    this.#propose(batch);
   }
 
   // --- outcomes ---------------------------------------------------------------------------------
@@ -417,6 +443,8 @@ export class Writer {
 
   #end(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
+    this.#refusedBatches.delete(batch);
+    if (batch.copies > 0) this.#lastLoggedNo = Math.max(this.#lastLoggedNo, batch.batchNo);
     this.#session?.end(batch.batchNo);
     this.#heldBytes -= batch.bytesMax;
     this.#sentBytes -= batch.bytesMax;
@@ -427,6 +455,8 @@ export class Writer {
     this.#session = undefined;
     const lost = [...this.#outstanding.values()];
     this.#outstanding.clear();
+    this.#refusedBatches.clear();
+    this.#lastLoggedNo = 0;
     this.#sentBytes = 0;
     for (const batch of lost) {
       this.#heldBytes -= batch.bytesMax;
@@ -559,6 +589,7 @@ export class Writer {
   }
 
   #sweepBatch(batch: OutstandingBatch, now: number): void {
+    if (waitsForRoom(batch)) return this.#retryRefused(batch, now);
     if (batch.earliestDeadlineMs <= now) {
       if (batch.copies === 0) {
         this.#takeBack(batch, now);
@@ -602,6 +633,7 @@ export class Writer {
   }
 
   #notSent(): Failure {
+    if (this.#refusedBatches.size > 0) return overloaded();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
     return leader === undefined
       ? failure('NO_LEADER', `${conflict}: nothing was written`, {
@@ -612,6 +644,10 @@ export class Writer {
           'the time ran out before the write was sent: nothing was written',
         );
   }
+}
+
+function waitsForRoom({ refusals, copies }: OutstandingBatch): boolean {
+  return refusals > 0 && copies === 0;
 }
 
 function commitUnknown(): Failure {

@@ -36,6 +36,8 @@ export const Limits = {
   /** A batch is cut when the next command would pass one of these; one command always fits. */
   batchBytesMax: 256 * KiB,
   batchCommandsMax: 512,
+  /** Batches that one gateway has under way. A leader lets that much wait for its next log segment. */
+  sentBytesMax: 3.5 * 1024 * KiB,
   /** An entry holds whole batches up to these; one batch always fits. */
   entryBytesMax: 384 * KiB,
   entryCommandsMax: 1024,
