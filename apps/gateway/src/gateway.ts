@@ -12,6 +12,7 @@ import type { GatewayOptions } from './gateway-options.ts';
 import { GatewayModule } from './gateway.module.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
+import { timeoutIn } from './http/parameters.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
 import { refusalBeforeRoute } from './http/authentication.ts';
 import {
@@ -87,6 +88,7 @@ export class Gateway {
       control,
       corsOrigins,
       rawBodyMethods: ['PUT', 'DELETE'],
+      bodyWaitMsMax: ({ url = '' }) => timeoutIn(url),
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
       refusalOf: (request, route, id) =>
         storeRefusalOf(request, service.storeIdentity) ??

@@ -22,3 +22,4 @@ export { ControlServer } from './control/control-server.ts';
 export type { ControlServerOptions, ControlService } from './control/control-server.ts';
 export { Self } from './control/self.ts';
 export { ServiceApp } from './service-app.ts';
+export { BodyRoom } from './http/body-room.ts';

@@ -72,3 +72,4 @@ export { zstdFrames } from './zstd-frames.ts';
 export { manualPage } from './manual-page.ts';
 export { skipJsonSpace, skipJsonString, skipJsonValue, visitJsonMembers } from './json-text.ts';
 export { isExactNumber, parseExactJson, parseJsonText, WHOLE_TEXT } from './parse-json-text.ts';
+export { ByteSemaphore, type Permit } from './byte-semaphore.ts';

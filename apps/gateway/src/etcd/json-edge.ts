@@ -1,8 +1,9 @@
 /** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { failure, type Failure, FailureException, GrpcStatus } from '@kvstore/contract';
+import { failure, type Failure, FailureException, GrpcStatus, Limits } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import { crash } from '@kvstore/std';
+import { BodyRoom } from '@kvstore/nest-kit';
 import type { Inbox } from './exchange.ts';
 import type { EtcdRoutes, Route } from './routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
@@ -22,13 +23,17 @@ export class JsonEdge {
   readonly #routes = new Map<string, Route>();
   readonly #pages: PageSources;
   /** For bodies that are arriving or not answered yet. */
-  #roomBytes: number;
+  readonly #room: BodyRoom;
 
   constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number) {
     for (const [name, route] of routes.all)
       for (const path of methods[name].routes) this.#routes.set(path, route);
     this.#pages = pages;
-    this.#roomBytes = bodiesBytesMax;
+    this.#room = new BodyRoom({
+      bytesMax: bodiesBytesMax,
+      largest: () => BODY_BYTES_MAX,
+      waitMsMax: () => Limits.timeoutMsDefault,
+    });
   }
 
   serve(request: IncomingMessage, response: ServerResponse): void {
@@ -45,10 +50,13 @@ export class JsonEdge {
     const exchange = new JsonExchange(request, response, callKindOf(method, route));
     if (request.headers.origin !== undefined) return exchange.fail(FROM_A_PAGE);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
-    this.#readBody(request, response, (body) => {
-      if (typeof body !== 'string') return exchange.fail(body);
-      exchange.body = body;
-      route.serve(exchange);
+    this.#room.take(request, response, (hasRoom) => {
+      if (!hasRoom) return exchange.fail(EtcdErrors.tooManyRequests);
+      this.#readBody(request, response, (body) => {
+        if (typeof body !== 'string') return exchange.fail(body);
+        exchange.body = body;
+        route.serve(exchange);
+      });
     });
   }
 
@@ -69,17 +77,14 @@ export class JsonEdge {
     };
     const take = (chunk: Buffer): void => {
       bytes += chunk.length;
-      this.#roomBytes -= chunk.length;
       chunks.push(chunk);
       if (bytes > BODY_BYTES_MAX) finish(EtcdErrors.tooLarge);
-      else if (this.#roomBytes < 0) finish(EtcdErrors.tooManyRequests);
     };
     const timer = setTimeout(finish, BODY_MS_MAX, SLOW_BODY);
     request.on('data', take).on('end', finish);
     response.on('close', () => {
       clearTimeout(timer);
       request.off('data', take).off('end', finish);
-      this.#roomBytes += bytes;
     });
   }
 }

@@ -6,6 +6,7 @@ import { DEFAULT_NAMESPACE, inOrder } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 import type { Query } from './query.ts';
+import { queryOf } from './request-target.ts';
 
 export function namespaceOf(query: Query): string {
   return query.get('namespace') ?? DEFAULT_NAMESPACE;
@@ -13,6 +14,12 @@ export function namespaceOf(query: Query): string {
 
 export function timeoutOf(query: Query): number {
   return durationOf(query, 'timeout') ?? Limits.timeoutMsDefault;
+}
+
+/** The time limit of a request that is not decoded yet. Its route refuses an invalid one later. */
+export function timeoutIn(target: string): number {
+  const given = parseDuration(new URLSearchParams(queryOf(target)).get('timeout') ?? '');
+  return Math.min(given ?? Limits.timeoutMsDefault, Limits.timeoutMsMax);
 }
 
 export function durationOf(query: Query, name: string): number | undefined {

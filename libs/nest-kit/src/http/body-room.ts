@@ -1,32 +1,88 @@
 /**
- * Bounds the bytes of all requests that a server has at a time, from their heads on until they are answered: what does
- * not fit is refused before its body is read. A single request always fits.
+ * Bounds the bytes of all requests that a server has at a time, from their heads on until they are answered. A request
+ * that does not fit waits with its body unread, so TCP holds its client back. A single request always fits.
+ *
+ * Small bodies have a queue of their own, and never wait for the large ones of other connections.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { ByteSemaphore } from '@kvstore/std';
+
+export interface BodyRoomOptions {
+  readonly bytesMax: number;
+  /** The limit of one body, which counts for a body whose length is not announced. */
+  readonly largest: (request: IncomingMessage) => number;
+  readonly waitMsMax: (request: IncomingMessage) => number;
+}
+
+const SMALL_BYTES_MAX = 64 * 1024;
+const SMALL_SHARE = 1 / 4;
+/** Node reads up to this much of a request that waits. */
+const READ_AHEAD_BYTES = 128 * 1024;
+const WAITING_MIN = 64;
 
 export class BodyRoom {
-  readonly #bytesMax: number;
-  readonly #largest: (method: string) => number;
-  #takenBytes = 0;
+  readonly #options: BodyRoomOptions;
+  readonly #small: ByteSemaphore;
+  readonly #large: ByteSemaphore;
+  /** The last waiting request of each connection. Requests that are pipelined behind it join its queue. */
+  readonly #lastWaiting = new WeakMap<
+    Socket,
+    { readonly request: IncomingMessage; readonly queue: ByteSemaphore }
+  >();
 
-  /** `largest`: the limit of one body, which counts for a body whose length is not announced. */
-  constructor(bytesMax: number, largest: (method: string) => number) {
-    this.#bytesMax = bytesMax;
-    this.#largest = largest;
+  constructor(options: BodyRoomOptions) {
+    const { bytesMax } = options;
+    const waitingMax = Math.max(WAITING_MIN, bytesMax / READ_AHEAD_BYTES);
+    this.#options = options;
+    this.#small = new ByteSemaphore(bytesMax * SMALL_SHARE, waitingMax);
+    this.#large = new ByteSemaphore(bytesMax * (1 - SMALL_SHARE), waitingMax);
   }
 
-  /** False: there is no room now. What was taken is free again when `response` is closed. */
-  take({ headers, method = '' }: IncomingMessage, response: ServerResponse): boolean {
-    const announced = headers['content-length'];
-    if (announced === undefined && headers['transfer-encoding'] === undefined) return true;
+  /**
+   * Calls `then` once, unless the client leaves: with false if the queue is full or the time is over. What was taken is
+   * free again when `response` is closed.
+   */
+  take(request: IncomingMessage, response: ServerResponse, then: (hasRoom: boolean) => void): void {
+    const { socket } = request;
+    const bytes = this.#bytesOf(request);
+    const ahead = this.#lastWaiting.get(socket);
+    if (bytes === 0 && ahead === undefined) return then(true);
+    // Its response would never report that it is closed.
+    if (socket.destroyed) return then(false);
+    const queue = ahead?.queue ?? (bytes <= SMALL_BYTES_MAX ? this.#small : this.#large);
+    let timer: NodeJS.Timeout | undefined;
+    const endWait = (hasRoom: boolean): void => {
+      clearTimeout(timer);
+      if (this.#lastWaiting.get(socket)?.request === request) this.#lastWaiting.delete(socket);
+      if (!hasRoom) permit?.release();
+      then(hasRoom);
+    };
+    const permit = queue.acquire(bytes, () => endWait(!socket.destroyed));
+    if (permit === undefined) return then(false);
+    const release = (): void => {
+      clearTimeout(timer);
+      permit.release();
+    };
+    whenClosed(response, socket, release);
+    if (permit.isGranted) return then(true);
+    this.#lastWaiting.set(socket, { request, queue });
+    timer = setTimeout(endWait, this.#options.waitMsMax(request), false);
+  }
+
+  #bytesOf(request: IncomingMessage): number {
+    const announced = request.headers['content-length'];
+    if (announced === undefined && request.headers['transfer-encoding'] === undefined) return 0;
     // Why not more: a longer one is refused after its head.
-    const largest = this.#largest(method);
-    const bytes = Math.min(Number(announced ?? largest), largest);
-    if (this.#takenBytes > 0 && this.#takenBytes + bytes > this.#bytesMax) return false;
-    this.#takenBytes += bytes;
-    response.once('close', () => {
-      this.#takenBytes -= bytes;
-    });
-    return true;
+    const largest = this.#options.largest(request);
+    return Math.min(Number(announced ?? largest), largest);
   }
+}
+
+/** A pipelined response that has not had its turn is not closed with its connection. */
+function whenClosed(response: ServerResponse, socket: Socket, then: () => void): void {
+  response.once('close', then);
+  if (response.socket !== null) return;
+  socket.setMaxListeners(0).once('close', then);
+  response.once('close', () => socket.off('close', then));
 }

@@ -63,9 +63,15 @@ const logged: string[] = [];
 
 async function start(
   limits: Partial<HttpLimits> = {},
+  bodyWaitMsMax = () => 0,
 ): Promise<{ app: HttpApp; port: number; base: string }> {
   const log = new KvLogger('warn', { write: (line) => logged.push(line) });
-  const app = await HttpApp.create(RootModule, { log, limits, rawBodyMethods: ['PUT'] });
+  const app = await HttpApp.create(RootModule, {
+    log,
+    limits,
+    bodyWaitMsMax,
+    rawBodyMethods: ['PUT'],
+  });
   const port = await app.listen('127.0.0.1', 0);
   return { app, port, base: `http://127.0.0.1:${port}` };
 }
@@ -406,4 +412,29 @@ test('a body for which there is no room is refused unread, until another request
   const taken = await fetch(`${small.base}/things/body`, body);
   expect(await taken.json()).toEqual({ bytes: 10 });
   await small.app.close(100);
+});
+
+test('a large body waits for room, and a small one passes it', async () => {
+  const waiting = Promise.withResolvers<void>();
+  const {
+    app: own,
+    port: ownPort,
+    base: ownBase,
+  } = await start({ bodiesBytesMax: 200_000 }, () => {
+    waiting.resolve();
+    return 60_000;
+  });
+  const sockets = [connect(ownPort, '127.0.0.1'), connect(ownPort, '127.0.0.1')];
+  for (const socket of sockets) {
+    socket.write(
+      'POST /things/body HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 100000\r\n\r\n',
+    );
+  }
+  await waiting.promise;
+  const small = await fetch(`${ownBase}/things/body`, { method: 'POST', body: 'x' });
+  expect(await small.json()).toEqual({ bytes: 1 });
+  for (const socket of sockets) socket.write('x'.repeat(100_000));
+  for (const socket of sockets)
+    expect(String(await socket.toArray())).toContain('{"bytes":100000}');
+  await own.close(100);
 });

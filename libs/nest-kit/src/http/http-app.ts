@@ -35,6 +35,8 @@ export interface HttpAppOptions {
   readonly log: KvLogger;
   readonly limits?: Partial<HttpLimits>;
   readonly rawBodyMethods?: readonly string[];
+  /** How long a request may wait for the memory of its body. By default it does not wait. */
+  readonly bodyWaitMsMax?: (request: IncomingMessage) => number;
   /** Origins whose pages may use the routes, or `*`; by default none. */
   readonly corsOrigins?: readonly string[];
   /**
@@ -95,7 +97,7 @@ export class HttpApp {
     const crossOrigin = new CrossOrigin(options.corsOrigins ?? []);
     const sockets = new WebSocketRoutes(crossOrigin);
     const adapter = fastifyAdapter(limits, filter, crossOrigin, sockets);
-    configure(adapter, routes, limits, options.rawBodyMethods ?? []);
+    configure(adapter, routes, limits, options);
     checkOrigins(adapter, crossOrigin, sockets);
     if (options.refusalOf !== undefined) refuseBefore(adapter, options.refusalOf);
     if (options.routeFields !== undefined) addRouteFields(adapter, options.routeFields);
@@ -227,7 +229,7 @@ function configure(
   adapter: FastifyAdapter,
   routes: RouteTable,
   { bodiesBytesMax, bodyBytesMax, rawBodyBytesMax }: HttpLimits,
-  rawBodyMethods: readonly string[],
+  { rawBodyMethods = [], bodyWaitMsMax = () => 0 }: HttpAppOptions,
 ): void {
   const fastify = adapter.getInstance();
   const server: Server = fastify.server;
@@ -249,12 +251,16 @@ function configure(
       done(new FailureException(failure('INVALID_ARGUMENT', 'The Host header is missing.')));
     } else done();
   });
-  const room = new BodyRoom(bodiesBytesMax, (method) =>
-    rawBodyMethods.includes(method) ? rawBodyBytesMax : bodyBytesMax,
-  );
+  const room = new BodyRoom({
+    bytesMax: bodiesBytesMax,
+    largest: ({ method = '' }) =>
+      rawBodyMethods.includes(method) ? rawBodyBytesMax : bodyBytesMax,
+    waitMsMax: bodyWaitMsMax,
+  });
   fastify.addHook('onRequest', (request, reply, done) => {
-    if (room.take(request.raw, reply.raw)) done();
-    else done(new FailureException(noRoom()));
+    room.take(request.raw, reply.raw, (hasRoom) =>
+      done(hasRoom ? undefined : new FailureException(noRoom())),
+    );
   });
   fastify.addHook('onSend', (request, reply, payload, done) => {
     reply.header(REQUEST_ID_HEADER, request.id);
