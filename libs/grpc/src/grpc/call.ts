@@ -1,4 +1,5 @@
 /** What all kinds of calls share. */
+import type { ByteSemaphore } from '@kvstore/std';
 import type { BufferBudget } from './message-reader.ts';
 import type { Metadata } from './metadata.ts';
 import { StatusCode, type Status } from './status.ts';
@@ -15,6 +16,8 @@ export interface CallLimits {
   readonly responseBytesMax: number;
   readonly decompressor: Decompressor;
   readonly budget: BufferBudget;
+  /** Admits the unary calls whose message exceeds the first window of its stream. */
+  readonly largeMessages: ByteSemaphore;
   /** Called when a handler throws. */
   readonly onError: (error: unknown) => void;
 }

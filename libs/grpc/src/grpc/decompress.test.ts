@@ -11,6 +11,7 @@ import {
   REQUEST,
   uint32,
 } from '../http2/raw-client.test-support.ts';
+import { Decompressor } from './decompress.ts';
 import { RpcServer } from './rpc-server.ts';
 
 const MIB = 1024 * 1024;
@@ -169,3 +170,27 @@ test('a call that is cancelled while it waits is not handled, and gives its memo
   await peer.ping();
   expect(calls).toBe(5);
 });
+
+test.each([1_000, 100_000])(
+  'a message of %i bytes stays compressed until there is memory for it',
+  async (bytes) => {
+    const decompressor = new Decompressor(MIB, bytes);
+    const add = () => {
+      const { promise, resolve } = Promise.withResolvers<unknown>();
+      const call = {
+        coding: 'gzip',
+        compressed: gzipSync(Buffer.alloc(bytes)),
+        decompressed: jest.fn(resolve),
+        done: promise,
+      };
+      decompressor.add(call);
+      return call;
+    };
+    const [first, cancelled, last] = [add(), add(), add()];
+    await first.done;
+    decompressor.release(cancelled, 0);
+    decompressor.release(first, bytes);
+    await last.done;
+    expect(cancelled.decompressed).not.toHaveBeenCalled();
+  },
+);

@@ -5,6 +5,9 @@
  * Messages of up to 64 KiB are decompressed at once. Larger ones go to the thread pool, one after
  * another for the whole server. So decompressing never holds more than twice the limit of one message.
  * Callers wait for each other, but the event loop does not wait.
+ *
+ * Invariant: calls hold at most `heldBytesMax` of large decompressed messages and one message more, and as much
+ * of small ones. Further messages wait in their compressed form.
  */
 import { gunzip, gunzipSync, inflate, inflateSync } from 'node:zlib';
 import { assert } from '@kvstore/std';
@@ -16,7 +19,7 @@ export interface CompressedCall {
   readonly coding: string | undefined;
   /** Undefined: the call is over. */
   readonly compressed: Buffer | undefined;
-  /** Called once, perhaps at once, unless the call is over. */
+  /** Called once, perhaps at once, unless the call is over. The call must `release` a buffer. */
   decompressed(result: Buffer | Status): void;
 }
 
@@ -32,11 +35,15 @@ const EMPTY = Buffer.alloc(0);
 
 export class Decompressor {
   readonly #bytesMax: number;
-  readonly #waiting: CompressedCall[] = [];
+  readonly #heldBytesMax: number;
+  /** Counted apart, so that small messages do not wait for large ones. */
+  readonly #heldBytes = { small: 0, large: 0 };
+  readonly #waiting = new Set<CompressedCall>();
   #runs = false;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, heldBytesMax: number) {
     this.#bytesMax = bytesMax;
+    this.#heldBytesMax = heldBytesMax;
   }
 
   add(call: CompressedCall): void {
@@ -44,16 +51,34 @@ export class Decompressor {
     const bytesMax = Math.min(AT_ONCE_BYTES_MAX, this.#bytesMax);
     const result = decompressNow(compressed, coding, bytesMax);
     const isLarger = !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
-    if (!isLarger || bytesMax === this.#bytesMax) return call.decompressed(result);
-    this.#waiting.push(call);
-    if (!this.#runs) this.#next();
+    const mustWait = Buffer.isBuffer(result)
+      ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
+      : isLarger && bytesMax < this.#bytesMax;
+    if (!mustWait) return this.#deliver(call, result);
+    this.#waiting.add(call);
+    this.#next();
+  }
+
+  /** Ends a call, whose decompressed message had `bytes`, or 0 if it got none. */
+  release(call: CompressedCall, bytes: number): void {
+    this.#waiting.delete(call);
+    this.#heldBytes[classOf(bytes)] -= bytes;
+    this.#next();
+  }
+
+  #deliver(call: CompressedCall, result: Buffer | Status): void {
+    if (Buffer.isBuffer(result)) this.#heldBytes[classOf(result.length)] += result.length;
+    call.decompressed(result);
   }
 
   #next(): void {
-    let call = this.#waiting.shift();
-    while (call !== undefined && call.compressed === undefined) call = this.#waiting.shift();
-    this.#runs = call !== undefined;
-    if (call !== undefined) this.#decompress(call);
+    const { small, large } = this.#heldBytes;
+    if (this.#runs || Math.max(small, large) >= this.#heldBytesMax) return;
+    const [call] = this.#waiting;
+    if (call === undefined) return;
+    this.#waiting.delete(call);
+    this.#runs = true;
+    this.#decompress(call);
   }
 
   #decompress(call: CompressedCall): void {
@@ -62,11 +87,17 @@ export class Decompressor {
     assert(way !== undefined, 'a call waits for a coding that is unknown');
     const bounds = { maxOutputLength: this.#bytesMax, chunkSize: CHUNK_BYTES };
     way.later(compressed, bounds, (error, bytes) => {
+      if (call.compressed !== undefined) {
+        this.#deliver(call, error === null ? bytes : refusalOf(error, this.#bytesMax));
+      }
+      this.#runs = false;
       this.#next();
-      if (call.compressed === undefined) return;
-      call.decompressed(error === null ? bytes : refusalOf(error, this.#bytesMax));
     });
   }
+}
+
+function classOf(bytes: number): 'small' | 'large' {
+  return bytes <= AT_ONCE_BYTES_MAX ? 'small' : 'large';
 }
 
 /** Decompresses synchronously. For messages with a small limit. */

@@ -12,6 +12,8 @@ import { StatusCode, type Status } from './status.ts';
 export interface MessageSink {
   /** Whether a message must wait for the end of the request before it is used. */
   readonly holds: boolean;
+  /** A message of this length is about to be collected. */
+  announced?(length: number): void;
   message(bytes: Buffer): void;
   /** Nothing is delivered afterwards. */
   refused(status: Status): void;
@@ -41,7 +43,7 @@ const BAD_FLAG: Status = {
   code: StatusCode.invalidArgument,
   message: 'A message prefix has an unknown flag.',
 };
-const NO_ROOM: Status = {
+export const NO_ROOM: Status = {
   code: StatusCode.resourceExhausted,
   message: 'The server is receiving too many large messages.',
 };
@@ -124,6 +126,7 @@ export class MessageReader {
     }
     this.#have = 0;
     this.#collected = EMPTY;
+    this.#sink.announced?.(this.#length);
     return at;
   }
 
@@ -147,7 +150,11 @@ export class MessageReader {
   #makeRoom(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
-    const size = Math.min(this.#length, Math.max(needed, old.length * 2, BUFFER_BYTES_MIN));
+    // A power of two, so that the first window of a stream never takes more than its own size.
+    const size = Math.min(
+      this.#length,
+      Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),
+    );
     const more = size - old.length;
     if (!this.#budget.take(more)) return false;
     this.#paid += more;

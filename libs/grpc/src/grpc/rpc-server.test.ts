@@ -205,36 +205,41 @@ test('a message above the limit is refused before it is sent', async () => {
   expect((await peer.response(1)).fields['grpc-status']).toBe('8');
 });
 
-test('messages that have begun are paid from one budget, and given back', async () => {
-  const peer = raw();
-  const large = async (id: number, wanted: string): Promise<void> => {
-    peer.send(headers(id), frame(FrameType.data, 0, id, prefix(20_000_000)));
-    for (let i = 0; i < 1_100; i++) peer.send(frame(FrameType.data, 0, id, Buffer.alloc(16_384)));
-    if (wanted !== '') expect((await peer.response(id)).fields['grpc-status']).toBe(wanted);
-  };
-  for (const id of [1, 3, 5]) await large(id, '');
-  await large(7, '8');
-  for (const id of [1, 3, 5]) peer.send(frame(FrameType.rstStream, 0, id, uint32(8)));
-  await peer.ping();
-  const bytes = Buffer.alloc(20_000_000, 7);
-  expect((await unary(ECHO, bytes)).equals(bytes)).toBe(true);
-});
+test.each([
+  ['begun', 100_000],
+  ['whole', 200_000],
+])(
+  'a message that is %s holds its memory until its stream ends, and the queue behind it is bounded',
+  async (_state, sent) => {
+    client.close();
+    await server.close(0);
+    await listen({ bufferedBytesMax: 300_000 });
+    client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
+    const peer = raw();
+    const begin = (id: number) =>
+      peer.send(headers(id), frame(FrameType.data, 0, id, prefix(200_000)));
+    begin(1);
+    for (let at = 0; at < sent; at += 10_000)
+      peer.send(frame(FrameType.data, 0, 1, Buffer.alloc(10_000)));
+    for (const id of [3, 5, 7]) begin(id);
+    expect((await peer.response(7)).fields['grpc-status']).toBe('8');
+    for (const id of [1, 3, 5]) peer.send(frame(FrameType.rstStream, 0, id, uint32(8)));
+    await peer.ping();
+    const bytes = Buffer.alloc(290_000, 7);
+    expect((await unary(ECHO, bytes)).equals(bytes)).toBe(true);
+  },
+);
 
-test('messages that are whole are paid until their stream ends', async () => {
-  const peer = raw();
-  const large = Buffer.concat([prefix(20_000_000), Buffer.alloc(20_000_000)]);
-  const whole = (id: number): void => {
-    peer.send(headers(id));
-    for (let at = 0; at < large.length; at += 16_384) {
-      peer.send(frame(FrameType.data, 0, id, large.subarray(at, at + 16_384)));
-    }
-  };
-  for (const id of [1, 3, 5, 7]) whole(id);
-  expect((await peer.response(7)).fields['grpc-status']).toBe('8');
-  for (const id of [1, 3, 5]) peer.send(frame(FrameType.rstStream, 0, id, uint32(8)));
-  await peer.ping();
-  const bytes = Buffer.alloc(20_000_000, 7);
-  expect((await unary(ECHO, bytes)).equals(bytes)).toBe(true);
+test('large messages that exceed the budget together wait for each other', async () => {
+  client.close();
+  await server.close(0);
+  await listen({ bufferedBytesMax: 2_000_000 });
+  client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
+  const echo = () =>
+    new Promise((resolve) =>
+      client.makeUnaryRequest(ECHO, same, same, Buffer.alloc(900_000), resolve),
+    );
+  expect(new Set(await Promise.all(Array.from({ length: 10 }, echo)))).toEqual(new Set([null]));
 });
 
 test('small messages are paid, too, unless their frame ends the stream', async () => {

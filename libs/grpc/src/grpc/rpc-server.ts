@@ -7,11 +7,11 @@
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { assert } from '@kvstore/std';
+import { assert, ByteSemaphore } from '@kvstore/std';
 import type { HeaderField } from '../hpack/static-table.ts';
 import type { RequestHandler } from '../http2/connection.ts';
 import { Http2Server } from '../http2/http2-server.ts';
-import type { Http2Limits } from '../http2/limits.ts';
+import { FIRST_WINDOW_BYTES, type Http2Limits } from '../http2/limits.ts';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
 import { BidiCall, type BidiHandler } from './bidi-call.ts';
 import { type CallLimits, CLOSING } from './call.ts';
@@ -45,6 +45,9 @@ export interface RpcServerOptions {
   readonly onDrop?: () => void;
 }
 
+const ADMITTED_SHARE = 1 / 2;
+const WAITING_SHARE = 3 / 8;
+
 type Method =
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
   | { readonly kind: 'bidi'; readonly handler: BidiHandler };
@@ -66,8 +69,20 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     } = options;
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
-    const decompressor = new Decompressor(messageBytesMax);
-    this.#limits = { messageBytesMax, responseBytesMax, decompressor, budget, onError };
+    // The rest of the budget is for the first windows of waiting calls, and for small messages.
+    const largeMessages = new ByteSemaphore(
+      bufferedBytesMax * ADMITTED_SHARE,
+      (bufferedBytesMax * WAITING_SHARE) / FIRST_WINDOW_BYTES,
+    );
+    const decompressor = new Decompressor(messageBytesMax, bufferedBytesMax * ADMITTED_SHARE);
+    this.#limits = {
+      messageBytesMax,
+      responseBytesMax,
+      decompressor,
+      budget,
+      largeMessages,
+      onError,
+    };
     this.#http2 = new Http2Server(this, options.limits, options.onTick, options.onDrop);
   }
 

@@ -6,12 +6,14 @@
  * Invariants
  *   1. The handler is called at most once, when the whole request has arrived.
  *   2. The caller gets one answer: from the handler, or a refusal before the handler was called.
+ *   3. A large message waits for memory under flow control, until its caller or the stall limit ends the stream.
  */
 import type { Duplex } from 'node:stream';
-import { assert } from '@kvstore/std';
+import { assert, type Permit } from '@kvstore/std';
+import { FIRST_WINDOW_BYTES } from '../http2/limits.ts';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
 import { type CallDetails, type CallLimits, CARDINALITY, UNEXPECTED } from './call.ts';
-import { MessageReader, tooLarge, type MessageSink } from './message-reader.ts';
+import { MessageReader, NO_ROOM, tooLarge, type MessageSink } from './message-reader.ts';
 import type { Metadata } from './metadata.ts';
 import {
   HEADERS_WITH_CODINGS,
@@ -42,6 +44,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   readonly #limits: CallLimits;
   #reader: MessageReader | undefined;
   #message: Buffer | undefined;
+  #permit: Permit | undefined;
+  #decompressedBytes = 0;
   #called = false;
   #answered = false;
   #cancelled = false;
@@ -147,6 +151,14 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#reader.push(bytes, start, end);
   }
 
+  announced(length: number): void {
+    if (this.#message !== undefined) return this.refused(CARDINALITY);
+    if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
+    this.#permit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
+    if (this.#permit === undefined) this.refused(NO_ROOM);
+    else this.#stream.isPaused = !this.#permit.isGranted;
+  }
+
   requestEnded(): void {
     if (this.#answered) return;
     const message = this.#message;
@@ -164,8 +176,9 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   decompressed(result: Buffer | Status): void {
-    if (Buffer.isBuffer(result)) this.#call(result);
-    else this.refused(result);
+    if (!Buffer.isBuffer(result)) return this.refused(result);
+    this.#decompressedBytes = result.length;
+    this.#call(result);
   }
 
   #call(message: Buffer): void {
@@ -184,7 +197,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#message = undefined;
     const isHandled = this.#called && !this.#answered;
     // Why not while it is handled: the handler still has the message in memory.
-    if (!isHandled) this.#reader?.stop();
+    if (!isHandled) this.#free();
     return isHandled;
   }
 
@@ -202,7 +215,6 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   refused(status: Status): void {
-    this.#reader?.stop();
     if (!this.#answered) this.fail(status);
   }
 
@@ -223,6 +235,14 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   #answer(): void {
     assert(!this.#answered, 'a call was answered twice');
     this.#answered = true;
-    if (this.#called) this.#reader?.release();
+    this.#free();
+  }
+
+  #free(): void {
+    if (this.#reader === undefined) return;
+    this.#reader.stop();
+    this.#permit?.release();
+    if (this.#reader.compressed) this.#limits.decompressor.release(this, this.#decompressedBytes);
+    this.#decompressedBytes = 0;
   }
 }

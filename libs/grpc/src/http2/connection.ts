@@ -14,7 +14,7 @@
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
 import { HeaderBlock } from './header-block.ts';
-import type { Http2Limits } from './limits.ts';
+import { firstWindowOf, type Http2Limits } from './limits.ts';
 import type { Output } from './output.ts';
 import { ConnectionError, ErrorCode, Flag, FrameType, WINDOW_MAX } from './protocol.ts';
 import { type Head, RequestHeads } from './request-heads.ts';
@@ -61,6 +61,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #working = 0;
   /** Streams that were answered since the last reset. */
   #answered = 0;
+  readonly #firstWindow: number;
   #receiveWindow: number;
   #settingsSeen = false;
   /** Streams with higher ids are refused, as GOAWAY has said. */
@@ -87,6 +88,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#block = new HeaderBlock(limits, this.#heads.split);
     this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
     this.#idleFrames = new TokenBucket(limits.idleFrameBurst, limits.idleFramesPerSecond, nowMs);
+    this.#firstWindow = firstWindowOf(limits);
     this.#receiveWindow = limits.connectionWindowBytes;
   }
 
@@ -273,15 +275,16 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#lastId = id;
     if (id > this.#idMax) return this.#refuse(id, last, ErrorCode.refusedStream);
     if (head.kind !== 'request') return this.#refuseFields(id, last, head);
-    const { streamsMax, streamWindowBytes } = this.#limits;
+    const { streamsMax } = this.#limits;
     const full = this.#streams.size >= streamsMax || this.#working >= streamsMax;
     if (full || this.#sender.overfull) return this.#refuse(id, last, ErrorCode.refusedStream);
     const { initialWindow } = this.#peer;
     const { contentLength, request } = head;
     const stream = new Http2Stream(
       { id, arrivedMs: this.nowMs, contentLength },
-      { receive: streamWindowBytes, send: initialWindow },
+      { receive: this.#firstWindow, send: initialWindow },
       this.#sender,
+      this.#widen,
     );
     stream.remoteOpen = !last;
     this.#streams.set(id, stream);
@@ -416,12 +419,16 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#receiveWindow = size;
   }
 
-  #widen(stream: Http2Stream): void {
+  readonly #widen = (stream: Http2Stream): void => {
+    // Most requests fit the first window, and need no further frame.
+    const isSmall =
+      stream.receivedBytes < this.#firstWindow && stream.receiveWindow >= this.#firstWindow >>> 1;
+    if (isSmall || stream.isPaused) return;
     const size = this.#limits.streamWindowBytes;
     if (stream.receiveWindow >= size >>> 1) return;
     this.#writeWindowUpdate(stream.id, size - stream.receiveWindow);
     stream.receiveWindow = size;
-  }
+  };
 
   /** Resets a stream because of an error of the peer. */
   #streamError(stream: Http2Stream, code: ErrorCode): void {

@@ -11,6 +11,7 @@ export interface Http2Limits {
    */
   readonly headerBlockBytesMax: number;
   readonly continuationsMax: number;
+  /** The window of a stream once its receiver wants more than `FIRST_WINDOW_BYTES`. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   /** Reading pauses while more bytes than this wait for the peer. */
@@ -42,6 +43,13 @@ export interface Http2Limits {
   readonly stalledMsMax: number;
   /** Time for the peer of a closed connection to read what was written. */
   readonly lingerMsMax: number;
+}
+
+/** What a peer may send on a new stream. A request that waits for memory holds no more than this. */
+export const FIRST_WINDOW_BYTES = 64 * 1024;
+
+export function firstWindowOf({ streamWindowBytes }: Http2Limits): number {
+  return Math.min(FIRST_WINDOW_BYTES, streamWindowBytes);
 }
 
 export const HTTP2_LIMITS: Http2Limits = {

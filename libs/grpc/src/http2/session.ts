@@ -14,7 +14,7 @@ import type { Duplex } from 'node:stream';
 import { HpackError } from '../hpack/hpack-error.ts';
 import { Http2Connection, type RequestHandler } from './connection.ts';
 import { FrameParser } from './frame-parser.ts';
-import type { Http2Limits } from './limits.ts';
+import { firstWindowOf, type Http2Limits } from './limits.ts';
 import { Output } from './output.ts';
 import {
   ConnectionError,
@@ -131,11 +131,10 @@ export class Http2Session {
   }
 
   #greet(): void {
-    const { streamsMax, streamWindowBytes, headerListBytesMax, connectionWindowBytes } =
-      this.#limits;
+    const { streamsMax, headerListBytesMax, connectionWindowBytes } = this.#limits;
     const settings = encodeSettings([
       [SettingId.maxConcurrentStreams, streamsMax],
-      [SettingId.initialWindowSize, streamWindowBytes],
+      [SettingId.initialWindowSize, firstWindowOf(this.#limits)],
       [SettingId.maxHeaderListSize, headerListBytesMax],
     ]);
     this.#output.frame(FrameType.settings, 0, 0, settings);

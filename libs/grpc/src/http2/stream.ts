@@ -63,6 +63,8 @@ export class Http2Stream {
   working = true;
   /** Whether the connection still has it: it is neither closed nor reset. */
   alive = true;
+  /** While it is set, the receive window is not opened again. `resume` clears it. */
+  isPaused = false;
   receivedBytes = 0;
   receiveWindow: number;
   sendWindow: number;
@@ -77,6 +79,7 @@ export class Http2Stream {
   /** When the queue made progress last. */
   movedMs = 0;
   readonly #sender: StreamSender;
+  readonly #widen: (stream: Http2Stream) => void;
 
   constructor(
     request: {
@@ -86,6 +89,7 @@ export class Http2Stream {
     },
     windows: { readonly receive: number; readonly send: number },
     sender: StreamSender,
+    widen: (stream: Http2Stream) => void,
   ) {
     this.id = request.id;
     this.arrivedMs = request.arrivedMs;
@@ -93,6 +97,13 @@ export class Http2Stream {
     this.receiveWindow = windows.receive;
     this.sendWindow = windows.send;
     this.#sender = sender;
+    this.#widen = widen;
+  }
+
+  /** Lets the peer send the rest of its request. */
+  resume(): void {
+    this.isPaused = false;
+    if (this.alive && this.remoteOpen) this.#widen(this);
   }
 
   /** Sends a whole response. `prefix` is copied. `message` belongs to the stream afterwards. */
