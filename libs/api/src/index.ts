@@ -21,6 +21,8 @@ export {
 export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
+export { JsonSource } from './json/json-source.ts';
+export { itemsIn } from './json/json-syntax.ts';
 export { JsonWriter } from './json/json-writer.ts';
 export { levelsIn, NESTING_MAX, parseJson, repeatedName } from './json/parse-json.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';

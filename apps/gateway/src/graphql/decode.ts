@@ -18,6 +18,7 @@ import { queryOf } from '../http/request-target.ts';
 import { readJson } from '../http/json/read-json.ts';
 import type { GraphqlCall } from './execution/document-cache.ts';
 import type { PersistedQueries } from './persisted-queries.ts';
+import { opened } from './resolvers/json-scalar.ts';
 
 export interface GraphqlRequest {
   /** What `decodeCall` takes, or a list of them. */
@@ -111,13 +112,16 @@ export function decodeCall(members: unknown, persisted: PersistedQueries): Decod
 function callOf(
   members: {
     readonly query?: unknown;
-    readonly variables?: unknown;
+    variables?: unknown;
     readonly operationName?: unknown;
     readonly extensions?: unknown;
   },
   persisted: PersistedQueries,
 ): DecodedCall {
-  const { query, variables = null, operationName = null, extensions } = members;
+  const { query, operationName = null, extensions } = members;
+  const variables = opened(members.variables ?? null);
+  // The body lives until it is answered, and the tree of its variables may have many times its size.
+  members.variables = undefined;
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
   const document = query ?? (persistedQuery && persisted.textOf(hashOf(persistedQuery)));
   if (typeof document !== 'string') {

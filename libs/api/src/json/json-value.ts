@@ -1,6 +1,7 @@
 /** A value that a request gives as JSON, and not as text or bytes. */
 import { isExactNumber } from '@kvstore/std';
 import type { MessageSchema } from '../schema.ts';
+import { JsonSource } from './json-source.ts';
 import { NESTING_MAX } from './parse-json.ts';
 
 export const JSON_CONTENT_TYPE = 'application/json';
@@ -11,6 +12,7 @@ export function takesJsonValue({ byName }: MessageSchema): boolean {
 
 /** The text that is stored, without white space. Undefined: the value has more than `NESTING_MAX` levels. */
 export function storedJson(value: unknown): string | undefined {
+  if (value instanceof JsonSource) return value.compact();
   return isDeeperThan(NESTING_MAX, value) ? undefined : JSON.stringify(value);
 }
 

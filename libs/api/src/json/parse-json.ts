@@ -5,18 +5,24 @@
  */
 import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
+import { JsonSource } from './json-source.ts';
+import { checkJsonSyntax, itemsIn } from './json-syntax.ts';
 
 /** The member that gives a value as JSON, in place of `value`. */
 export const JSON_MEMBER = 'json';
 
-/** Numbers keep their digits inside of members named `exactMember`. */
+/** A text is dense if it has too many items for a tree: in all, or for its length. */
+const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
+
+/** Numbers keep their digits inside of members named `exactMember`. In a dense text, such a member may be a `JsonSource`. */
 export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);
   if (text === '') throw new FieldError('The body is not JSON: it is empty.');
   let value: unknown;
   try {
-    value = parseExactJson(text, exactMember);
+    value = isDense(text) ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
   } catch (error) {
+    if (error instanceof FieldError) throw error;
     const why = FILE_NAME.test(text) ? fileHint(text) : placeIn(String(error));
     throw new FieldError(`The body is not JSON${why}.`);
   }
@@ -25,6 +31,17 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
   throw new FieldError(
     `The body has ${JSON.stringify(repeated.slice(0, 64))} twice in one object.`,
   );
+}
+
+function isDense(text: string): boolean {
+  if (text.length < DENSE.charsMin) return false;
+  const itemsMax = Math.min(DENSE.items, text.length / DENSE.charsPerItem);
+  return itemsIn(text) > itemsMax && levelsIn(text) <= NESTING_MAX;
+}
+
+function parseDense(text: string, exactMember: string): unknown {
+  checkJsonSyntax(text);
+  return JsonSource.parse(text, exactMember);
 }
 
 function decodeBody(bytes: Uint8Array): string {

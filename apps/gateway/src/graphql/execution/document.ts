@@ -14,6 +14,7 @@ import { withPlainNumbers } from '../resolvers/json-scalar.ts';
 import { parseWithinLimits } from './document-limits.ts';
 import type { Prepared } from './execute.ts';
 import { type Fragments, type Plan, planOf, type Variables } from './plan.ts';
+import { repetitionCheck } from './repeated-variables.ts';
 
 /** Upper estimates of the memory. A test compares them with the heap. */
 const DOCUMENT_BYTES = 2_048;
@@ -31,6 +32,7 @@ export class Document {
   readonly #schema: GraphQLSchema;
   readonly #syntax: DocumentNode;
   readonly #checkComplexity: (variables: Variables) => void;
+  readonly #checkRepetitions: (variables: Variables) => void;
   readonly #fragments: Fragments;
   /** The variables of `@skip` and `@include`. */
   readonly #conditions: readonly string[];
@@ -47,6 +49,7 @@ export class Document {
     this.#schema = schema;
     this.#syntax = syntax;
     this.#checkComplexity = checkComplexity;
+    this.#checkRepetitions = repetitionCheck(schema, syntax);
     this.#fragments = fragmentsOf(syntax);
     this.#conditions = conditionsOf(syntax);
     this.bytes = DOCUMENT_BYTES + textBytes(text) + tokensOf(syntax) * TOKEN_BYTES;
@@ -54,16 +57,18 @@ export class Document {
 
   /** Throws as the constructor does. */
   prepare(operationName: string | undefined, given: Variables): Prepared {
-    this.#checkComplexity(given);
     const operation = this.#operation(operationName);
     const definitions = operation.variableDefinitions ?? [];
+    const variables = withPlainNumbers(this.#schema, definitions, given);
+    this.#checkComplexity(variables);
     const { coerced, errors } = getVariableValues(
       this.#schema,
       definitions,
-      withPlainNumbers(this.#schema, definitions, given),
+      variables,
       VARIABLE_ERRORS,
     );
     if (errors !== undefined) throw new AggregateError(errors);
+    this.#checkRepetitions(coerced);
     return { plan: this.#plan(operation, coerced), variables: coerced };
   }
 

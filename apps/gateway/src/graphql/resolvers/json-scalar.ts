@@ -2,15 +2,18 @@
  * The scalar `JSON`. Numbers keep their digits in literals, variables and answers: those that a double
  * would change are `ExactNumber`s, which `JSON.stringify` writes as they came.
  */
-import { NESTING_MAX, storedJson } from '@kvstore/api';
-import { isExactNumber, parseExactJson } from '@kvstore/std';
+import { FieldError, JsonSource, levelsIn, NESTING_MAX, storedJson } from '@kvstore/api';
+import { refuse } from '@kvstore/contract';
+import { isExactNumber } from '@kvstore/std';
 import {
   getNamedType,
+  getNullableType,
   GraphQLError,
   GraphQLScalarType,
   type GraphQLSchema,
   type GraphQLType,
   isInputObjectType,
+  isListType,
   Kind,
   typeFromAST,
   type ValueNode,
@@ -29,35 +32,42 @@ export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   description:
     'Any JSON value. Numbers keep their digits. An input refuses null, unless it has text or value.',
   serialize: (value) => value,
-  parseValue: inputOf,
-  parseLiteral: (node, variables) => inputOf(literalValue(node, variables ?? {})),
+  parseValue: (value) => inputOf(storedJson(value)),
+  parseLiteral(node, variables) {
+    const text = literalText(node, variables ?? {}) ?? 'null';
+    return inputOf(levelsIn(text) > NESTING_MAX ? undefined : text);
+  },
 });
 
-function inputOf(value: unknown): JsonInput {
-  const jsonText = storedJson(value);
+function inputOf(jsonText: string | undefined): JsonInput {
   if (jsonText !== undefined) return { jsonText };
   throw new GraphQLError(`A JSON value has at most ${NESTING_MAX} levels.`);
 }
 
-/** As in other inputs, a variable without a value leaves its member out, and is null in a list. */
-function literalValue(node: ValueNode, variables: Variables): unknown {
+/**
+ * As in other inputs, a variable without a value leaves its member out, and is null in a list.
+ * `repeated-variables.ts` bounds what the variables add.
+ */
+function literalText(node: ValueNode, variables: Variables): string | undefined {
   switch (node.kind) {
     case Kind.NULL:
-      return null;
+      return 'null';
     case Kind.STRING:
     case Kind.BOOLEAN:
-      return node.value;
+      return JSON.stringify(node.value);
     case Kind.INT:
     case Kind.FLOAT:
-      return parseExactJson(node.value);
+      return node.value;
     case Kind.LIST:
-      return node.values.map((item) => literalValue(item, variables));
+      return `[${node.values.map((item) => literalText(item, variables) ?? 'null').join()}]`;
     case Kind.OBJECT:
-      return Object.fromEntries(
-        node.fields.map(({ name, value }) => [name.value, literalValue(value, variables)]),
+      return objectText(
+        node.fields.map(({ name, value }) => [name.value, literalText(value, variables)]),
       );
     case Kind.VARIABLE:
-      return insertVariable(node.name.value, variables);
+      return Object.hasOwn(variables, node.name.value)
+        ? variableText(variables[node.name.value])
+        : undefined;
     case Kind.ENUM:
       throw new GraphQLError(`${node.value} is not JSON: write a string in quotes.`, {
         nodes: node,
@@ -65,40 +75,31 @@ function literalValue(node: ValueNode, variables: Variables): unknown {
   }
 }
 
-/** A document can name one large variable thousands of times. */
-const INSERTED_LENGTH_MAX = 8 * 1024 * 1024;
-/** The characters that literals have taken from the variables of each request. */
-const insertedLengths = new WeakMap<Variables, number>();
-
-function insertVariable(name: string, variables: Variables): unknown {
-  if (!Object.hasOwn(variables, name)) return undefined;
-  const length = insertedLengths.get(variables) ?? 0;
-  if (length > INSERTED_LENGTH_MAX)
-    throw new GraphQLError('The variables in JSON literals are too large.');
-  const value = asJson(variables[name]);
-  insertedLengths.set(variables, length + JSON.stringify(value).length);
-  return value;
+/** The JSON form of a coerced variable. */
+function variableText(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(variableText).join()}]`;
+  if (value instanceof Uint8Array) return `"${Buffer.from(value).toString('base64')}"`;
+  if ('jsonText' in value) return (value as JsonInput).jsonText;
+  return objectText(Object.entries(value).map(([name, each]) => [name, variableText(each)]));
 }
 
-/** The JSON form of a coerced variable. */
-function asJson(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(asJson);
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-  if ('jsonText' in value) return parseExactJson((value as JsonInput).jsonText);
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, asJson(each)]));
+/** The names of GraphQL need no escapes. */
+function objectText(members: readonly (readonly [string, string | undefined])[]): string {
+  const given = members.filter(([, text]) => text !== undefined);
+  return `{${given.map(([name, text]) => `"${name}":${text}`).join()}}`;
 }
 
 /**
  * Variables are parsed before their types are known, so any number in them may be exact. This converts
- * those outside of `JSON` inputs to the plain numbers that the other scalars take.
+ * those outside of `JSON` inputs to the plain numbers that the other scalars take, and opens each `JsonSource` there.
  */
 export function withPlainNumbers(
   schema: GraphQLSchema,
   definitions: readonly VariableDefinitionNode[],
   given: Variables,
 ): Variables {
-  if (!hasExactNumber(given, INPUT_DEPTH_MAX)) return given;
+  if (!needsTypes(given, INPUT_DEPTH_MAX)) return given;
   const types = new Map(
     definitions.map(({ variable, type }) => [variable.name.value, typeFromAST(schema, type)]),
   );
@@ -108,17 +109,29 @@ export function withPlainNumbers(
 /** No input type of the schema has more levels, apart from `JSON`. */
 const INPUT_DEPTH_MAX = 8;
 
-function hasExactNumber(value: unknown, levels: number): boolean {
+function needsTypes(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null || levels === 0) return false;
-  return (
-    isExactNumber(value) || Object.values(value).some((each) => hasExactNumber(each, levels - 1))
-  );
+  if (isExactNumber(value) || value instanceof JsonSource) return true;
+  return Object.values(value).some((each) => needsTypes(each, levels - 1));
+}
+
+/** Parses the outer level of a value that is still text. Throws `FailureException`. */
+export function opened(value: unknown): unknown {
+  try {
+    return value instanceof JsonSource ? value.open() : value;
+  } catch (error) {
+    if (error instanceof FieldError) refuse(error.message);
+    throw error;
+  }
 }
 
 function plain(value: unknown, type: GraphQLType | undefined, levels: number): unknown {
   if (typeof value !== 'object' || value === null || levels === 0) return value;
   const named = getNamedType(type);
-  if (named?.name === JsonScalar.name) return value;
+  const isJson = named?.name === JsonScalar.name;
+  if (named === undefined || (isJson && !isListType(getNullableType(type)))) return value;
+  if (isJson) return opened(value);
+  if (value instanceof JsonSource) return plain(opened(value), type, levels);
   if (isExactNumber(value)) return Number(value.rawJSON);
   if (Array.isArray(value)) return value.map((item) => plain(item, named, levels - 1));
   if (!isInputObjectType(named)) return value;

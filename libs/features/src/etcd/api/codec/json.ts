@@ -3,11 +3,15 @@
  * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
  */
 import { StringDecoder } from 'node:string_decoder';
-import { refuse } from '@kvstore/contract';
+import { itemsIn } from '@kvstore/api';
+import { FailureException, refuse } from '@kvstore/contract';
+import { EtcdErrors } from '../errors.ts';
 import { isPaged, type LargeRow } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
+/** Bounds the tree of a request before it is built. `NestingLimit` then counts its messages. */
+const ITEMS_MAX = 200_000;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const INTEGER = /^-?\d{1,19}$/;
 const LONG_NUMBER = /[:[,]\s*-?\d{16}/;
@@ -75,6 +79,9 @@ function enclosed(open: string, items: readonly Piece[][], close: string): Piece
 }
 
 function parse(text: string): unknown {
+  if (text.length > ITEMS_MAX && itemsIn(text) > ITEMS_MAX) {
+    throw new FailureException(EtcdErrors.tooManyOperations);
+  }
   try {
     return JSON.parse(text, LONG_NUMBER.test(text) ? keepDigits : undefined);
   } catch {

@@ -1,0 +1,98 @@
+/**
+ * An object or array of a request that stays text until its reader opens it. As a tree, JSON of tiny elements takes many
+ * times its size, and a value that is only stored needs no tree.
+ *
+ * Invariant: at most `ITEMS_MAX` values of one request are ever opened.
+ */
+import {
+  parseExactJson,
+  skipJsonSpace,
+  skipJsonString,
+  skipJsonValue,
+  visitJsonMembers,
+  WHOLE_TEXT,
+} from '@kvstore/std';
+import { FieldError } from '../field-error.ts';
+
+/** More than any legal request has outside of its JSON values. */
+const ITEMS_MAX = 100_000;
+const [SPACE, QUOTE] = [0x20, 0x22];
+
+export class JsonSource {
+  readonly #text: string;
+  /** Shared by all parts of a request. */
+  readonly #opened: { items: number };
+
+  private constructor(text: string, opened: { items: number }) {
+    this.#text = text;
+    this.#opened = opened;
+  }
+
+  /**
+   * Parses a valid object or array of bounded depth, except within members named `exactMember`. Objects and arrays there
+   * are a `JsonSource`, and numbers are exact. Throws `FieldError`.
+   */
+  static parse(text: string, exactMember: string): unknown {
+    const whole = new JsonSource(text.trim(), { items: 0 });
+    return exactMember === WHOLE_TEXT ? whole : whole.#openOutside(exactMember);
+  }
+
+  /** Parses one level, with exact numbers. Throws `FieldError`. */
+  open(): object {
+    return this.#map((text) => this.#part(text) ?? parseExactJson(text));
+  }
+
+  /** The text that `JSON.stringify` would write for its exact tree. */
+  compact(): string {
+    const text = this.#text;
+    const out = Buffer.allocUnsafe(Buffer.byteLength(text));
+    let [length, copied] = [0, 0];
+    const replace = (start: number, end: number, replacement: string): void => {
+      length += out.write(text.slice(copied, start) + replacement, length);
+      copied = end;
+    };
+    for (let at = 0; at < text.length;) {
+      const start = at++;
+      const code = text.charCodeAt(start);
+      if (code <= SPACE) {
+        at = skipJsonSpace(text, start);
+        replace(start, at, '');
+      } else if (code === QUOTE) {
+        at = skipJsonString(text, start);
+        const quoted = text.slice(start, at);
+        if (quoted.includes('\\')) replace(start, at, JSON.stringify(JSON.parse(quoted)));
+      }
+    }
+    return out.toString('utf8', 0, length) + text.slice(copied);
+  }
+
+  #openOutside(exactMember: string): object {
+    return this.#map((text, name): unknown => {
+      const part = this.#part(text);
+      if (name === exactMember) return part ?? parseExactJson(text);
+      return part === undefined ? JSON.parse(text) : part.#openOutside(exactMember);
+    });
+  }
+
+  /** Undefined: the text is a scalar. */
+  #part(text: string): JsonSource | undefined {
+    const isNested = text.startsWith('{') || text.startsWith('[');
+    return isNested ? new JsonSource(text, this.#opened) : undefined;
+  }
+
+  #map(valueOf: (text: string, name: string) => unknown): object {
+    const text = this.#text;
+    const members: [string, unknown][] = [];
+    visitJsonMembers(text, 0, (name, start) => {
+      if (++this.#opened.items > ITEMS_MAX) {
+        throw new FieldError(
+          `The body has more than ${ITEMS_MAX} fields and list items outside of JSON values: send several requests.`,
+        );
+      }
+      const end = skipJsonValue(text, start);
+      members.push([name, valueOf(text.slice(start, end), name)]);
+      return end;
+    });
+    return text.startsWith('[') ? members.map(([, value]) => value) : Object.fromEntries(members);
+  }
+}

@@ -1,0 +1,104 @@
+/** Checks and measures a JSON text (RFC 8259) without building its tree. */
+
+const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const UNESCAPED = /[ !#-[\]-\uffff]*/y;
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
+const SPACE = /[ \t\n\r]*/y;
+const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, OPEN_OBJECT] = [0x22, 0x2c, 0x5c, 0x5b, 0x7b];
+
+/** An upper bound for the members and items at all levels. The text need not be JSON. */
+export function itemsIn(text: string): number {
+  let items = 0;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) at = closingQuote(text, at);
+    else if (code === COMMA || code === OPEN_ARRAY || code === OPEN_OBJECT) items++;
+  }
+  return items;
+}
+
+function closingQuote(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
+    let before = at - 1;
+    while (text.charCodeAt(before) === BACKSLASH) before--;
+    if ((at - before) % 2 === 1) return at;
+  }
+  return text.length;
+}
+
+/** Throws `SyntaxError` with line and column, as `JSON.parse` does. The caller has bounded the depth. */
+export function checkJsonSyntax(text: string): void {
+  new SyntaxCheck(text).run();
+}
+
+class SyntaxCheck {
+  readonly #text: string;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  run(): void {
+    this.#value();
+    if (this.#peek() !== undefined) this.#fail();
+  }
+
+  #value(): void {
+    if (this.#takes('{')) this.#items('}');
+    else if (this.#takes('[')) this.#items(']');
+    else if (this.#peek() === '"') this.#string();
+    else if (!this.#matches(LITERAL)) this.#fail();
+  }
+
+  #items(close: string): void {
+    if (this.#takes(close)) return;
+    do {
+      if (close === '}') {
+        this.#string();
+        this.#expect(':');
+      }
+      this.#value();
+    } while (this.#takes(','));
+    this.#expect(close);
+  }
+
+  #string(): void {
+    this.#expect('"');
+    do this.#matches(UNESCAPED);
+    while (this.#matches(ESCAPE));
+    if (this.#text[this.#at] !== '"') this.#fail();
+    this.#at++;
+  }
+
+  #peek(): string | undefined {
+    if (this.#text.charCodeAt(this.#at) <= 0x20) this.#matches(SPACE);
+    return this.#text[this.#at];
+  }
+
+  #takes(char: string): boolean {
+    if (this.#peek() !== char) return false;
+    this.#at++;
+    return true;
+  }
+
+  #expect(char: string): void {
+    if (!this.#takes(char)) this.#fail();
+  }
+
+  #matches(pattern: RegExp): boolean {
+    pattern.lastIndex = this.#at;
+    if (!pattern.test(this.#text)) return false;
+    this.#at = pattern.lastIndex;
+    return true;
+  }
+
+  #fail(): never {
+    const before = this.#text.slice(0, this.#at);
+    let line = 1;
+    for (let at = before.indexOf('\n'); at !== -1; at = before.indexOf('\n', at + 1)) line++;
+    throw new SyntaxError(
+      `Invalid JSON (line ${line} column ${this.#at - before.lastIndexOf('\n')})`,
+    );
+  }
+}
