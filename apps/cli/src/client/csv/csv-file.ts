@@ -25,6 +25,10 @@ export interface Preview {
 /** The comma is last, because the cells of the other files often have one. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
+/** A preview of very long rows ends sooner, once its cells and their characters are this many. */
+const PREVIEW_SIZE = 1_000_000;
+/** An empty cell takes memory too, but the parser does not count it for the size of its row. */
+const CELLS_MAX = 100_000;
 /** Parsed at once. A preview needs little more. */
 const PIECE_BYTES = 8_192;
 const LINE_BREAK = /\r\n|\r|\n/g;
@@ -50,10 +54,14 @@ export class CsvFile {
     const previews: Preview[] = [];
     for (const separator of given === undefined ? SEPARATORS : [given]) {
       const rows: Row[] = [];
+      let size = 0;
       try {
         const lenient = { delimiter: separator, relax_quotes: true };
         for await (const part of this.#parse(skipLines + 1, lenient)) {
           if (rows.push(...part.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
+          for (const { cells } of part)
+            size += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
+          if (size > PREVIEW_SIZE && rows.length > 1) break;
         }
       } catch (error) {
         // Either the separator is wrong, or `rows` will report the error.
@@ -78,9 +86,17 @@ export class CsvFile {
       relax_column_count: true,
       trim: true,
       max_record_size: Limits.valueBytesMax,
+      // Further separators become the text of one last cell.
+      ignore_last_delimiters: CELLS_MAX + 1,
       on_record(cells) {
+        if (cells.length > CELLS_MAX) {
+          throw new Unreadable(
+            `line ${line}`,
+            `the row has more than ${CELLS_MAX} cells: check its line breaks and --separator`,
+          );
+        }
         if (cells.some((cell) => cell !== '')) rows.push({ line, cells });
-        for (const cell of cells) line += cell.match(LINE_BREAK)?.length ?? 0;
+        for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
         line += 1;
         return undefined;
       },

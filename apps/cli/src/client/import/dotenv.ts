@@ -8,6 +8,8 @@ import { type Imported, Unreadable } from './imported.ts';
 const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])[^\S\n]*/y;
 const UNQUOTED = /[^#\n]*/y;
+/** All names are kept until the end of the file, because a later line may assign one again. */
+const NAMES_MAX = 200_000;
 const QUOTES = new Set(['"', "'", '`']);
 
 export interface DotenvOptions {
@@ -43,6 +45,9 @@ export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Im
         options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
       }
       records.set(key, { place, key, value: valueOf(source), contentType: 'text/plain' });
+      if (records.size > NAMES_MAX) {
+        throw new Unreadable(place, `a .env file has at most ${NAMES_MAX} names: split it`);
+      }
     }
     at += matchAt(BLANK_LINE, text, at)?.[0].length ?? 0;
     line += positionAfter(text.slice(start, at)).line - 1;

@@ -105,3 +105,8 @@ test('the type of a column decides between a list and a decimal comma', async ()
   expect(await read(file, { textColumns: ['b'] })).toEqual(['k={"id":"k","a":1.5,"b":"1,2"}']);
   expect(await read(file, { numberColumns: ['b'] })).toEqual(['k={"id":"k","a":1.5,"b":1.2}']);
 });
+
+test('a row of too many empty cells is refused', async () => {
+  const file = sourceOf(`id,a\n1${','.repeat(100_000)}\n`);
+  await expect(read(file, { separator: ',' })).rejects.toThrow('more than 100000 cells');
+});

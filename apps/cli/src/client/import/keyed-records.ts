@@ -112,8 +112,11 @@ async function jsonRecord(input: Input, item: number, keyColumn: string): Promis
   const place = `line ${input.line}, item ${item}`;
   const source = await input.value();
   if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object');
-  const keys = [...new JsonScanner(source).members()].filter(([name]) => name === keyColumn);
-  const text = keys[0]?.[1] ?? '';
+  const keys: string[] = [];
+  for (const [name, value] of new JsonScanner(source).members()) {
+    if (name === keyColumn && keys.push(value) > 1) break;
+  }
+  const text = keys[0] ?? '';
   if (keys.length !== 1 || !/^["\d-]/.test(text)) {
     throw new Unreadable(
       place,
