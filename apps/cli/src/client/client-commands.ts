@@ -16,6 +16,7 @@ import { mirrorCommands } from './commands/mirrors.ts';
 import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
 import { quotaCommands } from './commands/quotas.ts';
+import { workLimitCommands } from './commands/work-limit.ts';
 import { restore } from './commands/restore.ts';
 import { schemaCommands } from './commands/schemas.ts';
 import { seriesCommands } from './commands/series.ts';
@@ -44,6 +45,7 @@ const written: readonly ClientCommand[] = [
   ...callCommands,
   ...userCommands,
   ...quotaCommands,
+  ...workLimitCommands,
   ...schemaCommands,
   traverse,
   ...sinkCommands,

@@ -72,6 +72,8 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Metrics: { request: {}, needs: ['cluster:read'] },
   Retention: { request: {}, needs: ['cluster:read'] },
   SetRetention: { request: { age_seconds: 600, revisions: 0 }, needs: ['cluster:write'] },
+  WorkLimitGet: { request: {}, needs: ['cluster:read'] },
+  WorkLimitSet: { request: { automatic: true }, needs: ['cluster:read', 'cluster:write'] },
   Compact: { request: { revision: 1 }, needs: ['cluster:write'] },
   AuditAnchors: { request: {}, needs: ['cluster:read'] },
   QuotaSet: { request: { namespace: 'spare', keys: 1 }, needs: ['cluster:write'] },

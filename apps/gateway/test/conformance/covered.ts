@@ -40,6 +40,8 @@ type Elsewhere =
   | 'Status'
   | 'Metrics'
   | 'Advice'
+  | 'WorkLimitGet'
+  | 'WorkLimitSet'
   | 'HotKeys'
   | 'LeaderTransfer'
   | 'AuditAnchors'

@@ -164,6 +164,12 @@ type KVStoreClient interface {
 	// Sets how much history is kept. The cluster drops by itself what the rule does not keep.
 	// Example: {"age_seconds": 86400, "revisions": 1000000}
 	SetRetention(ctx context.Context, in *SetRetentionRequest, opts ...grpc.CallOption) (*SetRetentionResponse, error)
+	// Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows.
+	// Example: {}
+	WorkLimitGet(ctx context.Context, in *WorkLimitGetRequest, opts ...grpc.CallOption) (*WorkLimitGetResponse, error)
+	// Sets the work limit. A member with too little memory for the limit can be killed by one write.
+	// Example: {"bytes": 67108864}
+	WorkLimitSet(ctx context.Context, in *WorkLimitSetRequest, opts ...grpc.CallOption) (*WorkLimitSetResponse, error)
 	// Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
 	// says what can still be read.
 	// Example: {"revision": 1}
@@ -716,6 +722,24 @@ func (c *kVStoreClient) Retention(ctx context.Context, in *RetentionRequest, opt
 func (c *kVStoreClient) SetRetention(ctx context.Context, in *SetRetentionRequest, opts ...grpc.CallOption) (*SetRetentionResponse, error) {
 	out := new(SetRetentionResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SetRetention", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) WorkLimitGet(ctx context.Context, in *WorkLimitGetRequest, opts ...grpc.CallOption) (*WorkLimitGetResponse, error) {
+	out := new(WorkLimitGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/WorkLimitGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) WorkLimitSet(ctx context.Context, in *WorkLimitSetRequest, opts ...grpc.CallOption) (*WorkLimitSetResponse, error) {
+	out := new(WorkLimitSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/WorkLimitSet", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1341,6 +1365,12 @@ type KVStoreServer interface {
 	// Sets how much history is kept. The cluster drops by itself what the rule does not keep.
 	// Example: {"age_seconds": 86400, "revisions": 1000000}
 	SetRetention(context.Context, *SetRetentionRequest) (*SetRetentionResponse, error)
+	// Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows.
+	// Example: {}
+	WorkLimitGet(context.Context, *WorkLimitGetRequest) (*WorkLimitGetResponse, error)
+	// Sets the work limit. A member with too little memory for the limit can be killed by one write.
+	// Example: {"bytes": 67108864}
+	WorkLimitSet(context.Context, *WorkLimitSetRequest) (*WorkLimitSetResponse, error)
 	// Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
 	// says what can still be read.
 	// Example: {"revision": 1}
@@ -1638,6 +1668,12 @@ func (UnimplementedKVStoreServer) Retention(context.Context, *RetentionRequest) 
 }
 func (UnimplementedKVStoreServer) SetRetention(context.Context, *SetRetentionRequest) (*SetRetentionResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SetRetention not implemented")
+}
+func (UnimplementedKVStoreServer) WorkLimitGet(context.Context, *WorkLimitGetRequest) (*WorkLimitGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method WorkLimitGet not implemented")
+}
+func (UnimplementedKVStoreServer) WorkLimitSet(context.Context, *WorkLimitSetRequest) (*WorkLimitSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method WorkLimitSet not implemented")
 }
 func (UnimplementedKVStoreServer) Compact(context.Context, *CompactRequest) (*CompactResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Compact not implemented")
@@ -2509,6 +2545,42 @@ func _KVStore_SetRetention_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).SetRetention(ctx, req.(*SetRetentionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_WorkLimitGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WorkLimitGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).WorkLimitGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/WorkLimitGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).WorkLimitGet(ctx, req.(*WorkLimitGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_WorkLimitSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WorkLimitSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).WorkLimitSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/WorkLimitSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).WorkLimitSet(ctx, req.(*WorkLimitSetRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3604,6 +3676,14 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetRetention",
 			Handler:    _KVStore_SetRetention_Handler,
+		},
+		{
+			MethodName: "WorkLimitGet",
+			Handler:    _KVStore_WorkLimitGet_Handler,
+		},
+		{
+			MethodName: "WorkLimitSet",
+			Handler:    _KVStore_WorkLimitSet_Handler,
 		},
 		{
 			MethodName: "Compact",

@@ -306,6 +306,39 @@ export interface RetentionResponse {
   readonly revision?: number;
 }
 
+/** The most work that one atomic change of several keys may cause. */
+export interface WorkLimit {
+  /** The limit, in bytes of keys, values and index rows. */
+  readonly bytes?: number;
+  /** The limit follows the memory of the smallest member. False: an operator has set it. */
+  readonly automatic?: boolean;
+  /** The highest limit that is safe for the smallest member. */
+  readonly safe_bytes?: number;
+  /** The member with the least memory, among those that answered. */
+  readonly smallest_member?: string;
+  /** The memory limit of that member's storage. */
+  readonly memory_bytes?: number;
+  /** Set if the limit is above the safe one, or a member did not answer. */
+  readonly warning?: string;
+}
+
+export interface WorkLimitGetRequest {}
+
+export interface WorkLimitGetResponse {
+  readonly limit?: WorkLimit;
+}
+
+export interface WorkLimitSetRequest {
+  /** The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`. */
+  readonly bytes?: number;
+  /** Lets the limit follow the memory of the smallest member again. */
+  readonly automatic?: boolean;
+}
+
+export interface WorkLimitSetResponse {
+  readonly limit?: WorkLimit;
+}
+
 export interface SetRetentionRequest {
   /** At least 120, or 0: forever. */
   readonly age_seconds: number;
@@ -2414,6 +2447,10 @@ export interface Operations {
   readonly Retention: { readonly request: RetentionRequest; readonly reply: RetentionResponse };
   /** Sets how much history is kept. The cluster drops by itself what the rule does not keep. */
   readonly SetRetention: { readonly request: SetRetentionRequest; readonly reply: SetRetentionResponse };
+  /** Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows. */
+  readonly WorkLimitGet: { readonly request: WorkLimitGetRequest; readonly reply: WorkLimitGetResponse };
+  /** Sets the work limit. A member with too little memory for the limit can be killed by one write. */
+  readonly WorkLimitSet: { readonly request: WorkLimitSetRequest; readonly reply: WorkLimitSetResponse };
   /**
    * Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
    * says what can still be read.
@@ -2609,6 +2646,8 @@ export const routes = {
   Advice: {"method":"GET","path":"/api/v1/admin/advice","body":"","answer":"","once":false,"namespaced":false},
   Retention: {"method":"GET","path":"/api/v1/admin/retention","body":"","answer":"","once":false,"namespaced":false},
   SetRetention: {"method":"PUT","path":"/api/v1/admin/retention","body":"*","answer":"","once":false,"namespaced":false},
+  WorkLimitGet: {"method":"GET","path":"/api/v1/admin/work-limit","body":"","answer":"","once":false,"namespaced":false},
+  WorkLimitSet: {"method":"PUT","path":"/api/v1/admin/work-limit","body":"*","answer":"","once":false,"namespaced":false},
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},
   AuditAnchors: {"method":"GET","path":"/api/v1/admin/audit/anchors","body":"","answer":"","once":false,"namespaced":false},
   QuotaSet: {"method":"PUT","path":"/api/v1/admin/quotas/{namespace}","body":"*","answer":"quota","once":false,"namespaced":true},

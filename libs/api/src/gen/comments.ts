@@ -42,6 +42,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Advice": "Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.",
     "Retention": "Shows how much history is kept, and from when on there is some.",
     "SetRetention": "Sets how much history is kept. The cluster drops by itself what the rule does not keep.",
+    "WorkLimitGet": "Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows.",
+    "WorkLimitSet": "Sets the work limit. A member with too little memory for the limit can be killed by one write.",
     "Compact": "Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest` says what can still be read.",
     "AuditAnchors": "Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.",
     "QuotaSet": "Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.",
@@ -160,6 +162,15 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RetentionResponse.oldest": "The oldest revision that can be read.",
     "RetentionResponse.oldest_at": "When it was written; unset while nothing was dropped.",
     "RetentionResponse.revision": "Of the store.",
+    "WorkLimit": "The most work that one atomic change of several keys may cause.",
+    "WorkLimit.bytes": "The limit, in bytes of keys, values and index rows.",
+    "WorkLimit.automatic": "The limit follows the memory of the smallest member. False: an operator has set it.",
+    "WorkLimit.safe_bytes": "The highest limit that is safe for the smallest member.",
+    "WorkLimit.smallest_member": "The member with the least memory, among those that answered.",
+    "WorkLimit.memory_bytes": "The memory limit of that member's storage.",
+    "WorkLimit.warning": "Set if the limit is above the safe one, or a member did not answer.",
+    "WorkLimitSetRequest.bytes": "The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`.",
+    "WorkLimitSetRequest.automatic": "Lets the limit follow the memory of the smallest member again.",
     "SetRetentionRequest.age_seconds": "At least 120, or 0: forever.",
     "SetRetentionRequest.revisions": "0: unlimited.",
     "CompactRequest.revision": "The oldest one that shall be left.",
@@ -936,6 +947,14 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "age_seconds": 86400,
         "revisions": 1000000
+      }
+    ],
+    "WorkLimitGet": [
+      {}
+    ],
+    "WorkLimitSet": [
+      {
+        "bytes": 67108864
       }
     ],
     "Compact": [

@@ -300,6 +300,39 @@ export interface RetentionResponse {
   readonly revision: number;
 }
 
+/** The most work that one atomic change of several keys may cause. */
+export interface WorkLimit {
+  /** The limit, in bytes of keys, values and index rows. */
+  readonly bytes: number;
+  /** The limit follows the memory of the smallest member. False: an operator has set it. */
+  readonly automatic: boolean;
+  /** The highest limit that is safe for the smallest member. */
+  readonly safe_bytes: number;
+  /** The member with the least memory, among those that answered. */
+  readonly smallest_member: string;
+  /** The memory limit of that member's storage. */
+  readonly memory_bytes: number;
+  /** Set if the limit is above the safe one, or a member did not answer. */
+  readonly warning: string | undefined;
+}
+
+export type WorkLimitGetRequest = Readonly<Record<never, never>>;
+
+export interface WorkLimitGetResponse {
+  readonly limit: WorkLimit | undefined;
+}
+
+export interface WorkLimitSetRequest {
+  /** The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`. */
+  readonly bytes: number | undefined;
+  /** Lets the limit follow the memory of the smallest member again. */
+  readonly automatic: boolean;
+}
+
+export interface WorkLimitSetResponse {
+  readonly limit: WorkLimit | undefined;
+}
+
 export interface SetRetentionRequest {
   /** At least 120, or 0: forever. */
   readonly age_seconds: number;

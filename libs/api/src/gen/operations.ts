@@ -201,6 +201,25 @@ const RetentionResponse = message('RetentionResponse', [
   ['oldest_at', 4, 'time', 'optional'],
   ['revision', 5, 'uint64', 'one'],
 ]);
+const WorkLimit = message('WorkLimit', [
+  ['bytes', 1, 'uint64', 'one'],
+  ['automatic', 2, 'bool', 'one'],
+  ['safe_bytes', 3, 'uint64', 'one'],
+  ['smallest_member', 4, 'text', 'one'],
+  ['memory_bytes', 5, 'uint64', 'one'],
+  ['warning', 6, 'text', 'optional'],
+]);
+const WorkLimitGetRequest = message('WorkLimitGetRequest', []);
+const WorkLimitGetResponse = message('WorkLimitGetResponse', [
+  ['limit', 1, WorkLimit, 'optional'],
+]);
+const WorkLimitSetRequest = message('WorkLimitSetRequest', [
+  ['bytes', 1, 'uint64', 'optional'],
+  ['automatic', 2, 'bool', 'one'],
+]);
+const WorkLimitSetResponse = message('WorkLimitSetResponse', [
+  ['limit', 1, WorkLimit, 'optional'],
+]);
 const SetRetentionRequest = message('SetRetentionRequest', [
   ['age_seconds', 1, 'int64', 'required'],
   ['revisions', 2, 'uint64', 'required'],
@@ -1805,6 +1824,22 @@ export const operations = {
     request: SetRetentionRequest,
     reply: SetRetentionResponse,
   } as Operation<messages.SetRetentionRequest, messages.SetRetentionResponse>,
+  /** Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows. */
+  WorkLimitGet: {
+    name: 'WorkLimitGet',
+    path: '/kvstore.v1.KVStore/WorkLimitGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/work-limit","body":"","answer":""}],
+    request: WorkLimitGetRequest,
+    reply: WorkLimitGetResponse,
+  } as Operation<messages.WorkLimitGetRequest, messages.WorkLimitGetResponse>,
+  /** Sets the work limit. A member with too little memory for the limit can be killed by one write. */
+  WorkLimitSet: {
+    name: 'WorkLimitSet',
+    path: '/kvstore.v1.KVStore/WorkLimitSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/work-limit","body":"*","answer":""}],
+    request: WorkLimitSetRequest,
+    reply: WorkLimitSetResponse,
+  } as Operation<messages.WorkLimitSetRequest, messages.WorkLimitSetResponse>,
   /**
    * Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
    * says what can still be read.

@@ -6,7 +6,7 @@
  *   2. `value` is written as its option takes it, and differs from the present one.
  *   3. A node that lacks memory is not advised to use more of it.
  */
-import type { NodeStatus } from '@kvstore/cluster-client';
+import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
 import { MINUTE_SECONDS } from '@kvstore/metrics';
 import { sizeText } from '@kvstore/std';
@@ -59,6 +59,7 @@ const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>>
   'other-store': ofEachNode(otherStore),
   'second-store': secondStore,
   'memory-limit': ofEachNode(lowMemoryLimit),
+  'work-limit': unsafeWorkLimit,
   'slow-fsync': ofEachNode(slowFsync),
   'cache-misses': ofEachNode(cacheMisses),
   'history-size': largeHistory,
@@ -134,6 +135,21 @@ function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
     evidence: `the limit is ${sizeText(limitBytes)}, but the process and the sizes that are set need ${sizeText(neededBytes)}: it may be killed`,
     ...moreMemory(HEADROOM * neededBytes),
   };
+}
+
+function unsafeWorkLimit({ nodes }: Observed): readonly Advice[] {
+  const view = workLimitView(nodes);
+  if (view?.limit === undefined || view.limit.isAutomatic || view.limit.bytes <= view.safeBytes)
+    return [];
+  return [
+    {
+      node: view.smallestMember,
+      evidence: `the work limit is ${sizeText(view.limit.bytes)}, but its ${sizeText(view.memoryBytes)} of memory allow ${sizeText(view.safeBytes)}: one write can kill it`,
+      option: 'work-limit',
+      value: 'auto',
+      remedy: 'Run kvstore work-limit set auto, or give the node more memory.',
+    },
+  ];
 }
 
 function slowFsync({ consensus, storage }: NodeStatus): Advice | undefined {

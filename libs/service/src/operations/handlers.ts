@@ -21,6 +21,7 @@ import { patch } from './keys/patch.ts';
 import { compact, retention, setRetention } from './admin/retention.ts';
 import { setTtl } from './keys/set-ttl.ts';
 import { status } from './admin/status.ts';
+import { workLimitHandlers } from './admin/work-limit.ts';
 import { transaction } from './transactions/transaction.ts';
 
 export const coreHandlers = {
@@ -45,6 +46,7 @@ export const coreHandlers = {
   ...lockHandlers,
   Retention: retention,
   SetRetention: setRetention,
+  ...workLimitHandlers,
   Compact: compact,
   AuditAnchors: auditAnchors,
   ...memberHandlers,

@@ -6,10 +6,10 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
+import { parseSize } from '../size.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
 
-const SIZE = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i;
 const DEFAULT = 'Without NAMESPACE it is the one of --namespace.';
 
 const set: ClientCommand = {
@@ -30,7 +30,7 @@ const set: ClientCommand = {
     const { quota = {} } = await session.kv.call('QuotaSet', {
       namespace: namespaceArgument(session, given),
       ...(keys !== undefined && { keys }),
-      ...(size !== undefined && { bytes: bytesOf(size) }),
+      ...(size !== undefined && { bytes: parseSize(size, '--bytes') }),
     });
     await show(session, [quota]);
   },
@@ -95,16 +95,4 @@ export function quotaRow(quota: Quota): Row {
 async function show({ output }: Session, quotas: readonly Quota[]): Promise<void> {
   await output.rows(quotas.map((quota) => (output.isJson ? { ...quota } : quotaRow(quota))));
   for (const { warning } of quotas) if (warning) notice(`warning: ${warning}`);
-}
-
-/** Units are powers of 1024, as in the configuration. It also reads what `sizeText` prints. */
-function bytesOf(size: string): number {
-  const [, amount, unit] = SIZE.exec(size) ?? [];
-  const power = unit === undefined ? 0 : 1 + 'KMGT'.indexOf(unit.toUpperCase());
-  const exact = Number(amount) * 1024 ** power;
-  const bytes = power === 0 ? exact : Math.floor(exact);
-  if (Number.isSafeInteger(bytes)) return bytes;
-  throw new UsageError(
-    `--bytes is a size such as 4096, 500MB or 1.5GB, not ${JSON.stringify(size)}`,
-  );
 }

@@ -64,6 +64,8 @@ const TAG_OF: Readonly<Record<Listed, keyof typeof CORE_TAGS>> = {
   LimitList: 'Limits',
   Retention: 'Limits',
   SetRetention: 'Limits',
+  WorkLimitGet: 'Limits',
+  WorkLimitSet: 'Limits',
   Compact: 'Limits',
 
   Backup: 'Backups',

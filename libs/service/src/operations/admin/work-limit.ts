@@ -1,0 +1,75 @@
+/** `WorkLimitGet` and `WorkLimitSet`: the limit for the work of one atomic change, beside the memory of the members. */
+import type { Draft, WorkLimit as Shown } from '@kvstore/api';
+import { type WorkLimitView, workLimitView } from '@kvstore/cluster-client';
+import { failure, isFailure, orThrow } from '@kvstore/contract';
+import { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit } from '@kvstore/state-machine';
+import { sizeText } from '@kvstore/std';
+import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
+import { refuseField } from '../fields.ts';
+import type { Handlers } from '../operation.ts';
+import { TimeLeft } from '../time-left.ts';
+
+const NO_STORAGE = failure(
+  'UNAVAILABLE',
+  'No storage has reported its memory. Try again when `kvstore status` shows a healthy member.',
+);
+const NO_LIMIT = failure(
+  'CONDITION_FAILED',
+  'The store has no work limit until all its processes are upgraded. `kvstore status` names the others.',
+);
+
+export const workLimitHandlers = {
+  WorkLimitGet: async (_request, { kv, timeoutMs }) => {
+    const view = workLimitView(orThrow(await kv.status(timeoutMs)));
+    if (view === undefined) return NO_STORAGE;
+    return view.limit === undefined ? NO_LIMIT : { limit: shown(view.limit, view) };
+  },
+
+  WorkLimitSet: async ({ bytes, automatic }, { kv, principal, timeoutMs }) => {
+    if (automatic === (bytes !== undefined))
+      refuseField('bytes or automatic is needed, but not both');
+    if (bytes !== undefined && (bytes < WORK_LIMIT_MIN || bytes > WORK_LIMIT_MAX)) {
+      refuseField(
+        `bytes is ${bytes}: use ${sizeText(WORK_LIMIT_MIN)} to ${sizeText(WORK_LIMIT_MAX)}`,
+      );
+    }
+    const time = new TimeLeft(timeoutMs);
+    const view = workLimitView(orThrow(await kv.status(Math.ceil(timeoutMs / 2))));
+    if (view === undefined) return NO_STORAGE;
+    const command = {
+      kind: 'set-work-limit',
+      namespace: DEFAULT_NAMESPACE,
+      principal,
+      idempotencyKey: undefined,
+      limit: { bytes: bytes ?? automaticBytes(view), isAutomatic: automatic },
+      ifAutomatic: false,
+    } as const;
+    const done = await kv.write(command, Math.max(time.ms, 1));
+    return isFailure(done) ? done : { limit: shown(done, view) };
+  },
+} satisfies Partial<Handlers>;
+
+/** A silent member may be the smallest, so the limit does not rise without it. */
+function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
+  return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
+}
+
+function shown({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView): Draft<Shown> {
+  return {
+    bytes,
+    automatic: isAutomatic,
+    safe_bytes: view.safeBytes,
+    smallest_member: view.smallestMember,
+    memory_bytes: view.memoryBytes,
+    warning: warningOf(bytes, view),
+  };
+}
+
+function warningOf(bytes: number, view: WorkLimitView): string | undefined {
+  const { safeBytes, smallestMember, memoryBytes, silent } = view;
+  if (bytes > safeBytes) {
+    return `One write can kill ${smallestMember}: its ${sizeText(memoryBytes)} of memory allow a limit of ${sizeText(safeBytes)}. Give it more memory, or lower the limit.`;
+  }
+  if (silent.length === 0) return undefined;
+  return `These members did not report their memory, and may have less: ${silent.join(', ')}.`;
+}
