@@ -32,6 +32,7 @@ import { memoryStatus, observeMemory } from './memory-status.ts';
 import { sealShare } from './seal-share.ts';
 import { StorageController } from './storage.controller.ts';
 import { MEMORY_STATUS, REPLICA, STORAGE_SELF } from './storage-tokens.ts';
+import { UnfinishedEntries } from './unfinished-entries.ts';
 
 const OPENED = Symbol('OpenedReplica');
 const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before the upgrade.';
@@ -143,12 +144,15 @@ async function openReplica(
       openSegmentBytes: memory.openSegmentBytes,
       onFatal: onStoreFailure,
     });
+    const entryMonitor = new UnfinishedEntries(join(dataPath, 'storage'), memory.limitBytes, log);
+    entryMonitor.report(node, store.durable.index);
     const open = (): Replica =>
       new Replica({
         ...context,
         clusterTag: context.directory.clusterTag,
         consensusNodes: [node, ...nodes.filter((other) => other !== node)],
         store,
+        entryMonitor,
         aheadBytesMax: memory.aheadBytes,
         onNotice: (notice) => {
           handleNotice(context, log, notice);

@@ -10,6 +10,7 @@
 import { decodeBatch, decodeEntryBody, type LogEntry } from '@kvstore/contract';
 import { type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
 import type { AppliedResult, Batch, StateMachine } from '@kvstore/state-machine';
+import type { EntryMonitor } from './entry-monitor.ts';
 import type { ReplicaStore } from './replica-store.ts';
 
 /** This replica and the log have different histories. If the entry is right, the replica must be rebuilt. */
@@ -40,8 +41,10 @@ export interface Applied {
 export class Applier {
   readonly #store: ReplicaStore;
   readonly #stateMachine: StateMachine;
+  readonly #monitor: EntryMonitor | undefined;
 
-  constructor(store: ReplicaStore, stateMachine: StateMachine) {
+  constructor(store: ReplicaStore, stateMachine: StateMachine, monitor?: EntryMonitor) {
+    this.#monitor = monitor;
     this.#store = store;
     this.#stateMachine = stateMachine;
   }
@@ -63,15 +66,29 @@ export class Applier {
           `${before.index}: rebuild this replica from another one`,
       );
     }
-    const { stamp, batches } = content ?? contentOf(entry);
+    const wantsEstimate = this.#monitor?.begin(entry.index) === true;
+    try {
+      const decoded = content ?? contentOf(entry);
+      if (wantsEstimate) this.#monitor?.onHeavy(this.#stateMachine.estimateWork(decoded));
+      return this.#applyContent(entry, decoded);
+    } catch (error) {
+      this.#monitor?.failed(error);
+      throw error;
+    }
+  }
+
+  #applyContent(entry: LogEntry, { stamp, batches }: EntryContent): Applied {
     const { index, term, chain } = entry;
-    const result = this.#stateMachine.apply({
-      index,
-      term,
-      opening: entry.kind === 0,
-      stamp,
-      batches,
-    });
+    const result = this.#stateMachine.apply(
+      {
+        index,
+        term,
+        opening: entry.kind === 0,
+        stamp,
+        batches,
+      },
+      this.#monitor,
+    );
     this.#store.endEntry({ index, term, chain }, entry.body.length);
     return { batches, result };
   }

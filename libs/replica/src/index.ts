@@ -16,3 +16,4 @@ export type {
   ReplicaStoreStatistics,
   StoreSnapshot,
 } from './replica-store.ts';
+export type { EntryMonitor } from './entry-monitor.ts';

@@ -2,6 +2,7 @@
 import type { FrameSecret, Lanes } from '@kvstore/contract';
 import type { Clock, LogIndex, NodeId, Timers } from '@kvstore/std';
 import type { EntryArchive } from './entry-archive.ts';
+import type { EntryMonitor } from './entry-monitor.ts';
 import type { ReplicaStore } from './replica-store.ts';
 
 export interface ReplicaOptions {
@@ -24,6 +25,7 @@ export interface ReplicaOptions {
   readonly aheadBytesMax?: number;
   /** Between two comparisons of the whole state with that of the other storages. `Infinity`: none. */
   readonly comparisonRestMs?: number;
+  readonly entryMonitor?: EntryMonitor;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;

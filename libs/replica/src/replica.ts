@@ -139,7 +139,7 @@ export class Replica {
     });
     this.#subjects = new Subjects(options.cluster, options.group);
     this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
-    this.#applier = new Applier(store, this.#stateMachine);
+    this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
     this.#waiters = new Waiters(clock, timers);
     this.#pulls = new ConsensusPulls({
       bus: lanes.data,
@@ -162,7 +162,10 @@ export class Replica {
       timers,
     });
     this.#beacons = this.#createBeacons();
-    store.onDurable = () => this.#beacons.changed();
+    store.onDurable = () => {
+      options.entryMonitor?.durable(store.durable.index);
+      this.#beacons.changed();
+    };
     this.#sender = new SnapshotSender({
       store,
       frames: this.#frames,
@@ -518,6 +521,10 @@ export class Replica {
       return undefined;
     }
     this.#count(entry, applied, startMs);
+    // Why at once: until a heavy entry is durable, the monitor blames it for any end of the process.
+    if (this.#stateMachine.lastWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
+      this.#options.store.flush().catch((error: unknown) => this.failed(error));
+    }
     if (featureLevel < FEATURE_LEVEL) this.#heedLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     this.#waiters.reached(this.#reached());
@@ -593,7 +600,7 @@ export class Replica {
       },
       renew: () => {
         this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
-        this.#applier = new Applier(store, this.#stateMachine);
+        this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
         this.#pulled = new PulledOutcomes();
       },
       changed: () => this.#beacons.publish(),

@@ -71,6 +71,7 @@ import type { Retained } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
+import { EntryEstimate } from './work/entry-estimate.ts';
 import type { WorkLimit } from './work/work-limit.ts';
 import type { WorkObserver } from './work/work-meter.ts';
 
@@ -312,6 +313,20 @@ export class StateMachine {
     this.#sessions.flush();
     state.save(this.#store);
     return new AppliedResult(encoded, state.revision);
+  }
+
+  /** Estimates the work of the next entry in little memory, and changes nothing. */
+  estimateWork({ stamp, batches }: Pick<AppliedEntry, 'stamp' | 'batches'>): number {
+    const estimate = new EntryEstimate(this.#keyspace);
+    const logTime = Math.max(stamp ?? 0, this.#state.logTime);
+    this.#keyspace.work.beginEntry();
+    estimate.addExpiries(this.#leaseExpiry, logTime);
+    estimate.addExpiries(this.#expiry, logTime);
+    for (const command of batches.flatMap(({ commands }) => commands)) {
+      const isValid = 'principal' in command && invalidReason(command, this.#kinds) === undefined;
+      if (isValid) estimate.addCommand(command);
+    }
+    return estimate.work;
   }
 
   /**

@@ -14,7 +14,7 @@ import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 6;
-const KEYS_MAX = 1_000;
+export const RANGE_KEYS_MAX = 1_000;
 /**
  * Limit for the keys that are examined, including removed ones: a range that was emptied before
  * must not delay other entries either.
@@ -93,7 +93,7 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
   let looks = 0;
   let work = 0;
   for (const { key, modRevision, isLive, record } of keyspace.storedKeys(namespace, from, to)) {
-    if (looks++ === LOOKS_MAX || (isLive && doomed.length === KEYS_MAX)) {
+    if (looks++ === LOOKS_MAX || (isLive && doomed.length === RANGE_KEYS_MAX)) {
       return smallStep ?? { doomed, next: key };
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;

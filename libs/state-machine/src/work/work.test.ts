@@ -191,6 +191,24 @@ describe('a lease', () => {
   });
 });
 
+test.each<[string, (lease: number) => Command]>([
+  ['a transaction', () => transaction(heavyPuts(4).slice(2))],
+  ['a range delete', () => deleteAll()],
+  ['a nested delete', () => nested([deleteOf('h', '')])],
+  ['a revoked lease', (lease) => ({ kind: 'lease-revoke', ...write, lease })],
+])('the estimate for %s is its work', (_name, commandOf) => {
+  const machine = new MeasuredMachine(WORK_LIMIT_LEVEL - 1);
+  const lease = grant(machine);
+  machine.run([BY_TAG, ...heavyPuts(2, { lease })]);
+  const commands = [commandOf(lease)];
+  const batches = [{ session: machine.register(), batchNo: 1, doneBelow: 1, commands }];
+  const { writes } = machine.store;
+  const estimate = machine.machine.estimateWork({ stamp: undefined, batches });
+  expect(machine.store.writes).toBe(writes);
+  machine.entry(batches);
+  expect(estimate / machine.machine.lastWork).toBeCloseTo(1, 1);
+});
+
 test('an automatic limit does not replace that of an operator', () => {
   const machine = new MeasuredMachine();
   const limit = { bytes: workLimitFor(512 * MIB), isAutomatic: true };

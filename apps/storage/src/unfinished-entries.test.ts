@@ -1,0 +1,47 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { UnfinishedEntries } from './unfinished-entries.ts';
+
+const MIB = 1024 ** 2;
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'unfinished-entries-'));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+function start(durableIndex = 6) {
+  const reports: unknown[] = [];
+  const log: EventLog = { event: (_level, _message, fields) => void reports.push(fields) };
+  const monitor = new UnfinishedEntries(directory, 512 * MIB, log);
+  monitor.report('node-1', durableIndex);
+  return { monitor, reports, wantsEstimate: monitor.begin(durableIndex + 1) };
+}
+
+test('the third start names the heavy entry and the memory for it, until the entry is durable', () => {
+  const first = start();
+  expect(readdirSync(directory)).toEqual([]);
+  first.monitor.onHeavy(24 * MIB);
+  first.monitor.onHeavy(48 * MIB);
+  const second = start();
+  expect([first.wantsEstimate, second.wantsEstimate, second.reports]).toEqual([false, true, []]);
+  second.monitor.onHeavy(300 * MIB);
+  second.monitor.onHeavy(24 * MIB);
+  expect(start().reports).toMatchObject([{ index: 7, memory: '1792MB' }]);
+  expect([start(7).reports, readdirSync(directory)]).toEqual([[], []]);
+});
+
+test('an entry that throws twice is reported with its error', () => {
+  start().monitor.failed(new Error('broken'));
+  start().monitor.failed(new Error('broken'));
+  expect(start().reports).toMatchObject([{ index: 7, cause: 'Error: broken' }]);
+});
+
+test.each(['', 'null', '{"format":1,"entries":[{"attempts":5}]}'])(
+  'the damaged file %j stops nothing',
+  (text) => {
+    writeFileSync(join(directory, 'unfinished-entries.json'), text);
+    expect(start().reports).toEqual([]);
+  },
+);

@@ -1,0 +1,151 @@
+/**
+ * Remembers the log entries at which this storage has died, so that its next start can say why. An entry is
+ * noted when it turns out to be heavy or fails, and forgotten when it is durable. Ordinary entries write nothing.
+ *
+ * Invariant: the notes are only advice. No entry is skipped, and a file that cannot be read or written stops nothing.
+ */
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { replaceFileSync } from '@kvstore/files';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { EntryMonitor } from '@kvstore/replica';
+import { workLimitFor } from '@kvstore/state-machine';
+import { isCount, sizeText } from '@kvstore/std';
+
+const FILE = 'unfinished-entries.json';
+const FORMAT = 1;
+/** One end may be a coincidence, such as a power cut. */
+const DEATHS_MIN = 2;
+/** An entry is in a memtable, in the file that is built from it, and in garbage. Caches grow with the limit, too. */
+const MEMORY_PER_WORK = 4;
+const ADVICE_STEP_MIB = 256;
+const MIB = 1024 ** 2;
+
+interface Unfinished {
+  readonly index: number;
+  /** The processes that began the entry. */
+  readonly attempts: number;
+  /** The highest count or estimate of its work. */
+  readonly work: number;
+  /** The memory limit of the last attempt. */
+  readonly memoryBytes: number;
+  /** What the last attempt has thrown. Absent: it was killed. */
+  readonly error?: string | undefined;
+}
+
+export class UnfinishedEntries implements EntryMonitor {
+  readonly threshold: number;
+  readonly #path: string;
+  readonly #memoryBytes: number;
+  readonly #log: EventLog;
+  readonly #entries: Map<number, Unfinished>;
+  /** The entry that is being applied, and whether this attempt is counted yet. */
+  #index = 0;
+  #isCounted = false;
+
+  constructor(directory: string, memoryBytes: number, log: EventLog) {
+    this.threshold = workLimitFor(memoryBytes) / 2;
+    this.#path = join(directory, FILE);
+    this.#memoryBytes = memoryBytes;
+    this.#log = log;
+    this.#entries = new Map(load(this.#path).map((entry) => [entry.index, entry]));
+  }
+
+  /** Called at the start. Logs the last entry at which the storage has died repeatedly. */
+  report(node: string, durableIndex: number): void {
+    this.durable(durableIndex);
+    const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= DEATHS_MIN);
+    if (entry === undefined) return;
+    const { index, attempts } = entry;
+    this.#log.event('error', `${node} has died ${attempts} times at log entry ${index}`, {
+      index,
+      ...diagnosisOf(entry, this.#memoryBytes),
+      consequence: 'no entry is skipped, so this start applies it again; the data is intact',
+    });
+  }
+
+  begin(index: number): boolean {
+    this.#index = index;
+    this.#isCounted = false;
+    const earlier = this.#entries.get(index);
+    return earlier !== undefined && earlier.error === undefined;
+  }
+
+  onHeavy(work: number): void {
+    this.#note(work, undefined);
+  }
+
+  failed(error: unknown): void {
+    this.#note(0, String(error));
+  }
+
+  durable(index: number): void {
+    const finished = [...this.#entries.values()].filter((entry) => entry.index <= index);
+    for (const entry of finished) {
+      this.#entries.delete(entry.index);
+      if (entry.attempts <= DEATHS_MIN) continue;
+      this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);
+    }
+    if (finished.length > 0) this.#save();
+  }
+
+  #note(work: number, error: string | undefined): void {
+    const earlier = this.#entries.get(this.#index);
+    this.#entries.set(this.#index, {
+      index: this.#index,
+      attempts: (earlier?.attempts ?? 0) + (this.#isCounted ? 0 : 1),
+      work: Math.max(work, earlier?.work ?? 0),
+      memoryBytes: this.#memoryBytes,
+      error,
+    });
+    this.#isCounted = true;
+    this.#save();
+  }
+
+  /** Why without fsync: the file has to outlive the process, not the machine. */
+  #save(): void {
+    const entries = [...this.#entries.values()];
+    try {
+      if (entries.length === 0) rmSync(this.#path, { force: true });
+      else
+        replaceFileSync(this.#path, JSON.stringify({ format: FORMAT, entries }), { flush: false });
+    } catch (error) {
+      this.#log.event('debug', `${this.#path} cannot be written`, { cause: String(error) });
+    }
+  }
+}
+
+function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: number) {
+  if (error !== undefined && work === 0) {
+    return {
+      cause: error,
+      remedy:
+        'more memory will not help: keep the data directory, and fix the cause or report it as a bug',
+    };
+  }
+  const neededBytes = memoryBytes + Math.max(memoryBytes, MEMORY_PER_WORK * work);
+  const mib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
+  return {
+    cause: `the entry causes about ${sizeText(work)} of work, and the process had ${sizeText(memoryBytes)} of memory: ${error ?? 'it was probably killed for lack of memory'}`,
+    memory: `${mib}MB`,
+    remedy:
+      presentBytes >= neededBytes
+        ? 'none: this start has enough memory'
+        : `start it once with ${mib} MiB of memory, in its container or unit and in memory_limit if that is set`,
+  };
+}
+
+function load(path: string): readonly Unfinished[] {
+  try {
+    const file = JSON.parse(readFileSync(path, 'utf8')) as {
+      format: number;
+      entries: Unfinished[];
+    };
+    if (file.format !== FORMAT) return [];
+    return file.entries.filter(({ index, attempts, work, memoryBytes }) =>
+      [index, attempts, work, memoryBytes].every(isCount),
+    );
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Estimates the work of an entry without applying it, one key at a time. A member that cannot finish an entry uses this
+ * to say how much memory it needs. The estimate decides nothing, and takes both branches of a transaction.
+ */
+import type { Command } from '../commands/command.ts';
+import { RANGE_KEYS_MAX } from '../commands/delete-range.ts';
+import type { ExpiryIndex } from '../expiry-index.ts';
+import { ExpiryKind } from '../expiry-keys.ts';
+import { readU64 } from '../fixed-fields.ts';
+import type { NewValue } from '../key-change.ts';
+import type { Keyspace } from '../keyspace.ts';
+import type { Lease } from '../lease-table.ts';
+import { type Leaf, NestedLimits, partsOf } from '../nested/branch.ts';
+import { decodeIdentity, type UserKey } from '../ordered-keys.ts';
+import type { Operation } from '../transactions/operation.ts';
+import { isRejected, UploadedValues } from '../uploaded-values.ts';
+import { changeWork, copyWork } from './change-work.ts';
+
+/** No entry removes more items, at any feature level. */
+const DUE_MAX = 1_000;
+
+export class EntryEstimate {
+  work = 0;
+  readonly #keyspace: Keyspace;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  addExpiries(expiry: ExpiryIndex, logTime: number): void {
+    for (const { kind, id } of expiry.due(logTime, DUE_MAX)) {
+      if (kind === ExpiryKind.key) this.#addChange(decodeIdentity(id));
+      if (kind === ExpiryKind.lease) this.#addLease(this.#keyspace.leases.find(readU64(id, 0)));
+    }
+  }
+
+  /** The command must be valid. */
+  addCommand(command: Command): void {
+    if (command.kind === 'put') this.#addChange(command, command);
+    if (command.kind === 'delete') this.#addChange(command);
+    if (command.kind === 'set-ttl') this.#addCopy(command);
+    if (command.kind === 'patch') {
+      this.#addCopy(command);
+      this.#addChange(command, contentOf(command.patch));
+    }
+    if (command.kind === 'delete-range') {
+      this.#addRange(
+        { namespace: command.namespace, key: command.from },
+        command.to,
+        RANGE_KEYS_MAX,
+      );
+    }
+    if (command.kind === 'lease-revoke') {
+      this.#addLease(this.#keyspace.leases.findIn(command.namespace, command.lease));
+    }
+    if (command.kind === 'transaction') {
+      for (const each of [...command.success, ...command.failure])
+        this.#addOperation(command.namespace, each);
+    }
+    if (command.kind === 'nested-transaction') {
+      for (const leaf of partsOf(command).leaves) this.#addOperation(command.namespace, leaf);
+    }
+  }
+
+  #addOperation(namespace: string, operation: Operation | Leaf): void {
+    const key = { namespace, key: operation.key };
+    if (operation.kind === 'delete') {
+      const end = 'end' in operation ? operation.end : undefined;
+      if (end === undefined) this.#addChange(key);
+      else this.#addRange(key, end.length === 0 ? undefined : end, NestedLimits.deletedKeysMax);
+    }
+    if (operation.kind !== 'put') return;
+    if ('keepsValue' in operation && operation.keepsValue) return this.#addCopy(key);
+    const { uploaded } = operation;
+    const inline = contentOf(operation.value);
+    const content =
+      uploaded &&
+      new UploadedValues(this.#keyspace, namespace, [uploaded]).valueOf(inline, uploaded);
+    this.#addChange(key, content === undefined || isRejected(content) ? inline : content);
+  }
+
+  #addRange({ namespace, key: from }: UserKey, to: Uint8Array | undefined, keysMax: number): void {
+    let left = keysMax;
+    for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
+      if (!isLive) continue;
+      if (left-- === 0) return;
+      this.#addChange({ namespace, key });
+    }
+  }
+
+  #addLease(lease: Lease | undefined): void {
+    if (lease === undefined) return;
+    for (const identity of this.#keyspace.leases.membersOf(lease))
+      this.#addChange(decodeIdentity(identity));
+  }
+
+  #addChange({ namespace, key }: UserKey, content?: NewValue): void {
+    this.work += changeWork(this.#keyspace, this.#keyspace.peek(namespace, key), content);
+  }
+
+  #addCopy({ namespace, key }: UserKey): void {
+    this.work += copyWork(this.#keyspace, this.#keyspace.peek(namespace, key));
+  }
+}
+
+function contentOf(value: Uint8Array): NewValue {
+  return { value, contentType: '', tags: [], ttlMs: undefined };
+}
