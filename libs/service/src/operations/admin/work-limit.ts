@@ -35,13 +35,15 @@ export const workLimitHandlers = {
     }
     const time = new TimeLeft(timeoutMs);
     const view = workLimitView(orThrow(await kv.status(Math.ceil(timeoutMs / 2))));
-    if (view === undefined) return NO_STORAGE;
     const command = {
       kind: 'set-work-limit',
       namespace: DEFAULT_NAMESPACE,
       principal,
       idempotencyKey: undefined,
-      limit: { bytes: bytes ?? automaticBytes(view), isAutomatic: automatic },
+      limit: {
+        bytes: bytes ?? (view ? automaticBytes(view) : WORK_LIMIT_MIN),
+        isAutomatic: automatic,
+      },
       ifAutomatic: false,
     } as const;
     const done = await kv.write(command, Math.max(time.ms, 1));
@@ -54,7 +56,8 @@ function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
   return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
 }
 
-function shown({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView): Draft<Shown> {
+function shown({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefined): Draft<Shown> {
+  if (view === undefined) return { bytes, automatic: isAutomatic, warning: NO_STORAGE.detail };
   return {
     bytes,
     automatic: isAutomatic,
