@@ -28,7 +28,9 @@ test('the third start names the heavy entry and the memory for it, until the ent
   expect([first.wantsEstimate, second.wantsEstimate, second.reports]).toEqual([false, true, []]);
   second.monitor.onHeavy(300 * MIB);
   second.monitor.onHeavy(24 * MIB);
-  expect(start().reports).toMatchObject([{ index: 7, memory: '1792MB' }]);
+  expect(start().reports).toMatchObject([
+    { index: 7, remedy: expect.stringContaining('1792 MiB') },
+  ]);
   expect([start(7).reports, readdirSync(directory)]).toEqual([[], []]);
 });
 

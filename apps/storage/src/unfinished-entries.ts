@@ -127,7 +127,6 @@ function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: num
   const mib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
   return {
     cause: `the entry causes about ${sizeText(work)} of work, and the process had ${sizeText(memoryBytes)} of memory: ${error ?? 'it was probably killed for lack of memory'}`,
-    memory: `${mib}MB`,
     remedy:
       presentBytes >= neededBytes
         ? 'none: this start has enough memory'
