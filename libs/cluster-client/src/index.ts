@@ -12,10 +12,10 @@ export { levelRequirement, needsUpgrade } from './feature-view.ts';
 export type { ChangeSource, FeedSource, NextChanges } from './watch/change-source.ts';
 export { STALLED_MS_MAX, stalledReader, WatchHub } from './watch/watch-hub.ts';
 export type { WatchHubOptions } from './watch/watch-hub.ts';
-export { boundsOf } from './watch/watch-range.ts';
+export { boundsOf, rangeName } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
 export { type SnapshotMarks, WatchedRevision } from './watch/watched-revision.ts';
-export type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
+export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 export { followUp, LINEARIZABLE } from './kv-client.ts';
 export type {
   Consistency,

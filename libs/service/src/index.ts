@@ -157,18 +157,14 @@ export {
   type OutgoingValue,
   sizeOf,
 } from './values/value-parts.ts';
+export { SMALL_MESSAGE_BYTES } from './watch/change-queue.ts';
+export { JSON_FORMAT, type MessageFormat, PROTOBUF_FORMAT } from './watch/memory/event-sizes.ts';
+export { type Hold, MemoryPool } from './watch/memory/memory-pool.ts';
+export { WatchMemory } from './watch/memory/watch-memory.ts';
 export { isOutage } from './watch/outage.ts';
 export type { WatchExpiryLimit } from './watch/region-watch.ts';
-export {
-  asJson,
-  asMessage,
-  type Before,
-  eventOf,
-  eventsOf,
-  jsonOf,
-  messageOf,
-} from './watch/shown-revision.ts';
-export type { WatchOutput } from './watch/watch-output.ts';
+export { asJson, asMessage, eventOf, eventsOf } from './watch/shown-revision.ts';
+export type { WatchConnection, WatchOutput } from './watch/watch-output.ts';
 export { watchBoundOf, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';

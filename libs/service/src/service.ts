@@ -70,14 +70,16 @@ export class Service {
     this.audit = parts.audit;
     this.kv = new KvApi(client);
     this.stores = new Stores(callersClient, this.kv, access, gate, soleHook(hooks, 'keyMonitor'));
-    this.watches = new Watches(
-      this.stores,
-      this.storeIdentity,
+    this.watches = new Watches({
+      stores: this.stores,
+      identity: this.storeIdentity,
       authenticator,
       metrics,
-      parts.audit,
-      soleHook(hooks, 'watchExpiryLimit'),
-    );
+      answers,
+      audit: parts.audit,
+      expiryLimit: soleHook(hooks, 'watchExpiryLimit'),
+      failureOf: (error, requestId) => this.calls.failureOf(error, requestId, 'Watch'),
+    });
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;
     this.calls = new Calls({

@@ -1,7 +1,7 @@
 /** One call on the etcd port, as gRPC and JSON each present it to `EtcdRoutes`. */
 import type { Failure } from '@kvstore/contract';
 import type { Layout, Message } from '@kvstore/features/etcd/api';
-import type { Credentials, TraceableCall } from '@kvstore/service';
+import type { Credentials, TraceableCall, WatchConnection } from '@kvstore/service';
 
 export interface Exchange extends TraceableCall {
   /** `Authenticate` has them in its request. */
@@ -25,7 +25,7 @@ export interface UnaryExchange extends Exchange {
   answerInParts(layout: Layout, response: Message): Promise<void>;
 }
 
-export interface StreamExchange extends Exchange {
+export interface StreamExchange extends Exchange, WatchConnection {
   onDrain: (() => void) | undefined;
   /** Called when it is over, but not by `answer`, `fail` or `end`. */
   onEnd: (() => void) | undefined;

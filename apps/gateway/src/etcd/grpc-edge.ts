@@ -152,6 +152,14 @@ class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
     this.end();
   }
 
+  get unsentBytes(): number {
+    return this.call.bufferedBytes;
+  }
+
+  cut(): void {
+    this.call.abort();
+  }
+
   end(): void {
     this.call.end();
   }

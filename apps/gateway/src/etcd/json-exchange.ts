@@ -111,6 +111,14 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return response.write(`{"result":${encodeJson(layout, message)}}\n`);
   }
 
+  get unsentBytes(): number {
+    return this.#response.destroyed ? 0 : this.#response.writableLength;
+  }
+
+  cut(): void {
+    this.#response.destroy();
+  }
+
   end(): void {
     this.#response.end();
   }

@@ -13,7 +13,7 @@ import {
   type Message,
   type StreamReceiver,
 } from '@kvstore/features/etcd/api';
-import type { OperationContext } from '@kvstore/service';
+import type { OperationContext, WatchConnection } from '@kvstore/service';
 import { assert, crash } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 
@@ -56,6 +56,10 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   get context(): OperationContext {
     assert(this.#context !== undefined, 'a stream is used before its caller is known');
     return this.#context;
+  }
+
+  get connection(): WatchConnection {
+    return this.exchange;
   }
 
   get signal(): AbortSignal {

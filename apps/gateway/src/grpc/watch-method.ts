@@ -6,11 +6,10 @@ import type { StreamCall, StreamHandler } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
   asMessage,
-  type Before,
-  eventsOf,
   isOutage,
-  messageOf,
+  PROTOBUF_FORMAT,
   type Service,
+  type WatchConnection,
   type WatchOutput,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
@@ -20,87 +19,59 @@ import { grpcFailure } from './grpc-failure.ts';
 const { request: asked, reply } = streamOf('Watch');
 
 export function watchMethod({ calls, watches }: Service): StreamHandler {
-  const begin: StreamHandler = (message, call) => {
-    const output = new StreamOutput(call);
-    try {
-      const { requestId } = output;
-      const sender = { ...originOfCall(call), requestId, socket: call.socket };
-      const request = decodeMessage(asked, message);
-      const watching = watches.watch('grpc', sender, request, output);
-      call.onDrain = () => {
-        output.goOn();
-        watching.resume();
-      };
-      call.onEnd = () => watching.close();
-    } catch (error) {
-      output.end(calls.failureOf(error, output.requestId), undefined);
-    }
+  const begin = async (message: Buffer, call: StreamCall, output: StreamOutput): Promise<void> => {
+    const sender = { ...originOfCall(call), requestId: output.requestId, socket: call.socket };
+    const caller = await calls.authenticateWatcher(sender.credentials);
+    if (call.isEnded) return;
+    // Other refusals are reported and audited when the watch begins.
+    if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
+    const watching = watches.watch('grpc', sender, decodeMessage(asked, message), output);
+    call.onDrain = () => watching.resume();
+    call.onEnd = () => watching.close();
   };
   return (message, call) => {
-    call.run(async () => {
-      const caller = await calls.authenticateWatcher(originOfCall(call).credentials);
-      if (call.isEnded) return;
-      // Other refusals are reported and audited when the watch begins.
-      if (isFailure(caller) && isOutage(caller)) new StreamOutput(call).end(caller, undefined);
-      else begin(message, call);
-    });
+    const output = new StreamOutput(call);
+    begin(message, call, output).catch((error: unknown) =>
+      output.end(calls.failureOf(error, output.requestId), undefined),
+    );
   };
 }
 
-/**
- * Most clients have windows smaller than a large value, so a call is often full for a moment. Then
- * the next revision waits here, and the watch need not read it again for each client.
- */
-class StreamOutput implements WatchOutput {
+class StreamOutput implements WatchOutput, WatchConnection {
+  readonly format = PROTOBUF_FORMAT;
+  readonly connection = this;
   readonly requestId: string;
   readonly #call: StreamCall;
-  #isFull = false;
-  #next: { readonly revision: WatchedRevision; readonly before: Before | undefined } | undefined;
-  #given: Revision | undefined;
 
   constructor(call: StreamCall) {
     this.#call = call;
     this.requestId = requestIdOf(call.metadata.get(REQUEST_ID_HEADER));
   }
 
+  get unsentBytes(): number {
+    return this.#call.bufferedBytes;
+  }
+
+  cut(): void {
+    this.#call.abort();
+  }
+
   open(revision: Revision, store?: string): void {
-    this.#given = revision;
     this.#call.write(encodeMessage(reply, { revision, store }));
   }
 
-  changes(revision: WatchedRevision, before?: Before): boolean {
-    if (this.#isFull) this.#next = { revision, before };
-    else this.#give(revision, before);
-    return this.#next === undefined;
-  }
-
-  /** The call has room again. */
-  goOn(): void {
-    this.#isFull = false;
-    const next = this.#next;
-    this.#next = undefined;
-    if (next !== undefined) this.#give(next.revision, next.before);
+  changes(revision: WatchedRevision): boolean {
+    return this.#call.write(revision.as(asMessage));
   }
 
   progress(revision: Revision): void {
     // Waiting data also shows the client that the connection is alive.
-    if (this.#call.bufferedBytes === 0 && this.#next === undefined)
-      this.#call.write(messageOf(revision, []));
+    if (this.#call.bufferedBytes === 0) this.#call.write(encodeMessage(reply, { revision }));
   }
 
   /** The status names the last delivered revision, from which the client can continue. */
-  end(why: Failure, told: Revision | undefined): void {
-    const revision = this.#next === undefined ? told : this.#given;
+  end(why: Failure, revision: Revision | undefined): void {
     const extra = { ...why.extra, ...(revision !== undefined && { revision }) };
     this.#call.end(grpcFailure({ ...why, extra }, this.requestId));
-  }
-
-  #give(revision: WatchedRevision, before: Before | undefined): void {
-    this.#given = revision.revision;
-    this.#isFull = !this.#call.write(
-      before === undefined
-        ? revision.as(asMessage)
-        : messageOf(revision.revision, eventsOf(revision, before)),
-    );
   }
 }

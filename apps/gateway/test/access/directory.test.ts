@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { failure, type Failure } from '@kvstore/contract';
 import { decodeJson, streamOf } from '@kvstore/api';
 import { MetricRegistry } from '@kvstore/metrics';
-import { encodeDocument, KvApi, Stores, Watches } from '@kvstore/service';
+import { encodeDocument, JSON_FORMAT, KvApi, Stores, Watches } from '@kvstore/service';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -48,18 +48,28 @@ test('a user is asked about as one that was right, and stays while the directory
 
 test('a watch ends when the directory refuses its user', async () => {
   const { client, access } = gateway;
-  const watches = new Watches(
-    new Stores(client, new KvApi(client), access),
-    gateway.gateway.service.storeIdentity,
+  const { storeIdentity, answers, calls } = gateway.gateway.service;
+  const watches = new Watches({
+    stores: new Stores(client, new KvApi(client), access),
+    identity: storeIdentity,
     authenticator,
-    new MetricRegistry(),
-  );
+    metrics: new MetricRegistry(),
+    answers,
+    failureOf: (error, id) => calls.failureOf(error, id),
+  });
   const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 10 * LATER_MS);
   ldap.mockResolvedValue(true);
   await authenticator.verify(ANN);
   const ends: string[] = [];
   const end = ({ code }: Failure): void => void ends.push(code);
-  const output = { open: jest.fn(), changes: () => true, progress: jest.fn(), end };
+  const output = {
+    connection: { unsentBytes: 0, cut: jest.fn() },
+    format: JSON_FORMAT,
+    open: jest.fn(),
+    changes: () => true,
+    progress: jest.fn(),
+    end,
+  };
   watches.watch(
     'sse',
     { credentials: ANN, requestId: 'id' },

@@ -2,7 +2,7 @@
 import 'reflect-metadata';
 import { decodeJson, streamOf } from '@kvstore/api';
 import { failure } from '@kvstore/contract';
-import { encodeDocument, type Sender } from '@kvstore/service';
+import { encodeDocument, JSON_FORMAT, type Sender } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -183,7 +183,14 @@ test('pages are read as the client takes them, and a client that takes none is d
       await jest.advanceTimersByTimeAsync(40_000);
       return query.mock.calls.filter(([{ kind }]) => kind === 'range').length;
     };
-    const output = { open: jest.fn(), changes: () => false, progress: jest.fn(), end: jest.fn() };
+    const output = {
+      connection: { unsentBytes: 0, cut: jest.fn() },
+      format: JSON_FORMAT,
+      open: jest.fn(),
+      changes: () => false,
+      progress: jest.fn(),
+      end: jest.fn(),
+    };
     const request = decodeJson(streamOf('Watch').request, CURRENT);
     const watching = gateway.gateway.service.watches.watch('sse', {} as Sender, request, output);
     expect(await pagesRead()).toBe(1);
@@ -197,3 +204,27 @@ test('pages are read as the client takes them, and a client that takes none is d
     jest.useRealTimers();
   }
 });
+
+test('previous values of several keys reach watchers of every protocol as one message', async () => {
+  await gateway.request('/api/v1/keys?prefix=k', { method: 'DELETE' });
+  for (const protocol of Object.keys(WATCHERS) as Protocol[]) {
+    await expectMessages(protocol, { prefix: 'k', previous: true, from: 4 }, [
+      '4',
+      '5 -k1 -k2 -k3',
+    ]);
+  }
+});
+
+test('an exception while previous values are read ends only that watch, in every protocol', async () => {
+  await put('k1');
+  jest.spyOn(gateway.client, 'get').mockRejectedValue(new RangeError('Invalid string length'));
+  for (const protocol of Object.keys(WATCHERS) as Protocol[]) {
+    const ended = Promise.withResolvers<string>();
+    const receiver = { message: jest.fn(), end: ended.resolve };
+    disconnects.push(
+      WATCHERS[protocol](gateway, { prefix: 'k', previous: true, from: 4 }, receiver),
+    );
+    expect(await ended.promise).toBe('INTERNAL');
+    await expectMessages(protocol, { prefix: 'k', from: 4 }, ['4', '5 k1@2']);
+  }
+}, 60_000);

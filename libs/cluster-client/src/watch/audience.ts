@@ -5,7 +5,7 @@
  */
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { boundsOf, type WatchRange } from './watch-range.ts';
+import { boundsOf, mapKeyOf, rangeName, type WatchRange } from './watch-range.ts';
 import { WatchedRevision } from './watched-revision.ts';
 
 export interface Listener {
@@ -16,8 +16,6 @@ export interface Listener {
 
 interface Group {
   readonly listeners: Set<Listener>;
-  /** What the revision being delivered did to its range. */
-  heard: Change[] | undefined;
 }
 
 interface Bounded {
@@ -33,6 +31,10 @@ interface Groups {
   readonly ofPrefix: Map<number, Map<string, Group>>;
   readonly ofRange: Map<string, Bounded>;
 }
+
+/** Limits on the memory and the time for matching one revision with all ranges. */
+const MATCHES_MAX = 500_000;
+const COMPARISONS_MAX = 10_000_000;
 
 export class Audience {
   readonly #namespaces = new Map<string, Groups>();
@@ -61,18 +63,8 @@ export class Audience {
   /** Sends each watcher of a changed key what the whole revision did to its range. Returns how many were notified. */
   deliver(revision: Revision, changes: readonly Change[]): number {
     let delivered = 0;
-    const concerned = new Set<Group>();
-    for (const change of changes) {
-      const groups = this.#namespaces.get(change.namespace);
-      if (groups === undefined) continue;
-      for (const group of groupsOf(groups, mapKeyOf(change.key))) {
-        (group.heard ??= []).push(change);
-        concerned.add(group);
-      }
-    }
-    for (const group of concerned) {
-      const watched = new WatchedRevision(revision, group.heard ?? []);
-      group.heard = undefined;
+    for (const [group, heard] of this.#match(changes)) {
+      const watched = new WatchedRevision(revision, heard);
       delivered += group.listeners.size;
       // Why a copy: a listener may leave when it hears.
       for (const listener of Array.from(group.listeners)) listener.hear(watched);
@@ -81,14 +73,50 @@ export class Audience {
   }
 
   dismiss(): void {
-    const all = [...this.#namespaces.values()].flatMap(({ ofKey, ofPrefix, ofRange }) => [
-      ...ofKey.values(),
-      ...[...ofPrefix.values()].flatMap((alike) => [...alike.values()]),
-      ...[...ofRange.values()].map(({ group }) => group),
-    ]);
+    this.#dismissRanges();
+    const all = [...this.#namespaces.values()].flatMap(({ ofKey }) => [...ofKey.values()]);
     this.#namespaces.clear();
-    this.#size = 0;
-    for (const { listeners } of all) for (const listener of listeners) listener.dismiss();
+    this.#dismissGroups(all);
+  }
+
+  /** If that is too much work for one step, the watchers of prefixes and ranges read the revision by themselves. */
+  #match(changes: readonly Change[]): Map<Group, Change[]> {
+    const concerned = new Map<Group, Change[]>();
+    let matches = 0;
+    let comparisons = 0;
+    for (const change of changes) {
+      const groups = this.#namespaces.get(change.namespace);
+      if (groups === undefined) continue;
+      comparisons += groups.ofPrefix.size + groups.ofRange.size;
+      if (comparisons > COMPARISONS_MAX || matches > Math.max(MATCHES_MAX, changes.length)) {
+        this.#dismissRanges();
+        return this.#match(changes);
+      }
+      for (const group of groupsOf(groups, mapKeyOf(change.key))) {
+        const heard = concerned.get(group);
+        if (heard === undefined) concerned.set(group, [change]);
+        else heard.push(change);
+        matches += 1;
+      }
+    }
+    return concerned;
+  }
+
+  #dismissRanges(): void {
+    for (const [namespace, { ofKey, ofPrefix, ofRange }] of this.#namespaces) {
+      for (const alike of ofPrefix.values()) this.#dismissGroups(alike.values());
+      this.#dismissGroups([...ofRange.values()].map(({ group }) => group));
+      ofPrefix.clear();
+      ofRange.clear();
+      if (ofKey.size === 0) this.#namespaces.delete(namespace);
+    }
+  }
+
+  #dismissGroups(groups: Iterable<Group>): void {
+    for (const { listeners } of groups) {
+      this.#size -= listeners.size;
+      for (const listener of listeners) listener.dismiss();
+    }
   }
 
   #group(range: WatchRange): Group {
@@ -99,7 +127,7 @@ export class Audience {
     }
     const found = find(groups, range);
     if (found !== undefined) return found;
-    const group: Group = { listeners: new Set(), heard: undefined };
+    const group: Group = { listeners: new Set() };
     if (range.kind === 'key') groups.ofKey.set(mapKeyOf(range.key), group);
     else if (range.kind === 'prefix') {
       const { length } = range.prefix;
@@ -108,7 +136,7 @@ export class Audience {
     } else {
       const { from, to } = boundsOf(range);
       const bounds = { from: mapKeyOf(from), to: to && mapKeyOf(to), group };
-      groups.ofRange.set(nameOf(range), bounds);
+      groups.ofRange.set(rangeName(range), bounds);
     }
     return group;
   }
@@ -128,26 +156,16 @@ function* groupsOf({ ofKey, ofPrefix, ofRange }: Groups, key: string): Generator
 
 function find({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): Group | undefined {
   if (range.kind === 'key') return ofKey.get(mapKeyOf(range.key));
-  if (range.kind === 'range') return ofRange.get(nameOf(range))?.group;
+  if (range.kind === 'range') return ofRange.get(rangeName(range))?.group;
   return ofPrefix.get(range.prefix.length)?.get(mapKeyOf(range.prefix));
 }
 
 function forget({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): void {
   if (range.kind === 'key') ofKey.delete(mapKeyOf(range.key));
-  else if (range.kind === 'range') ofRange.delete(nameOf(range));
+  else if (range.kind === 'range') ofRange.delete(rangeName(range));
   else {
     const alike = ofPrefix.get(range.prefix.length);
     alike?.delete(mapKeyOf(range.prefix));
     if (alike?.size === 0) ofPrefix.delete(range.prefix.length);
   }
-}
-
-/** The length says where the first bound ends. */
-function nameOf(range: WatchRange): string {
-  const { from, to } = boundsOf(range);
-  return `${from.length}:${mapKeyOf(from)}${to === undefined ? '' : `:${mapKeyOf(to)}`}`;
-}
-
-function mapKeyOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }

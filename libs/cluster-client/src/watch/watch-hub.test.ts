@@ -25,7 +25,7 @@ import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
 import type { ChangeSource, NextChanges } from './change-source.ts';
 import { WatchHub } from './watch-hub.ts';
 import type { WatchRange } from './watch-range.ts';
-import type { Watch, WatchSink } from './watch.ts';
+import type { Delivered, Watch, WatchSink } from './watch.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
 type Edit = readonly [key: string, value: string | undefined];
@@ -157,6 +157,8 @@ class Sink implements WatchSink {
   ended: Failure | undefined;
   endedAt: number | undefined;
   room = Infinity;
+  declines = (): boolean => false;
+  newest: WatchedRevision | undefined;
   watch: Watch | undefined;
 
   open(revision: Revision): void {
@@ -164,7 +166,9 @@ class Sink implements WatchSink {
     this.opened = revision;
   }
 
-  deliver(watched: WatchedRevision): boolean {
+  deliver(watched: WatchedRevision): Delivered {
+    if (this.declines()) return 'declined';
+    this.newest = watched;
     const { revision, changes: all } = watched;
     expect(this.room).toBeGreaterThan(0);
     expect(revision).toBeGreaterThan(this.#last);
@@ -266,7 +270,7 @@ test('what one revision did is shown once for all watchers of a range', async ()
   const show = ({ revision }: WatchedRevision): number => (shown += 1) && revision;
   const seen: number[] = [];
   class Showing extends Sink {
-    override deliver(revision: WatchedRevision): boolean {
+    override deliver(revision: WatchedRevision): Delivered {
       seen.push(revision.as(show));
       return super.deliver(revision);
     }
@@ -276,6 +280,36 @@ test('what one revision did is shown once for all watchers of a range', async ()
   source.write(['a', '1']);
   await eventually('all were told', () => seen.length === 3);
   expect([seen, shown]).toEqual([[1, 1, 1], 1]);
+});
+
+test('watchers that catch up share a revision that is larger than one answer', async () => {
+  const source = new Replicas();
+  source.write(['a', '1'], ['b', '2'], ['c', '3']);
+  source.bytesMax = 1;
+  hubOver(source);
+  const sinks = [watch(prefix(''), 0), watch(prefix(''), 0), watch(prefix('b'), 0)] as const;
+  await eventually('all were told', () => sinks.every(({ newest }) => newest !== undefined));
+  expect(sinks.flatMap(({ delivered }) => delivered)).toEqual([
+    '1 a=1 b=2 c=3',
+    '1 a=1 b=2 c=3',
+    '1 b=2',
+  ]);
+  expect(sinks[0].newest).toBe(sinks[1].newest);
+});
+
+test('a declined revision does not count as delivered, and comes again', async () => {
+  const source = new Replicas();
+  hubOver(source);
+  const sink = watch(prefix(''));
+  let offers = 0;
+  sink.declines = () => ++offers === 1;
+  await eventually('it is open', isOpen(sink));
+  source.write(['a', '1']);
+  await eventually('it has declined', () => offers === 1);
+  expect(sink.watch?.delivered).toBe(0);
+  sink.take(Infinity);
+  await eventually('it was told', () => offers === 2);
+  expect(sink.delivered).toEqual(['1 a=1']);
 });
 
 test('many watchers are told in batches', async () => {

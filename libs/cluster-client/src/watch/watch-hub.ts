@@ -6,7 +6,7 @@
  * Invariants
  *   1. `delivered` never goes back while a watcher listens, and all that is at or below it was delivered to every watcher that listens.
  *   2. A watcher joins at `delivered` or above, so it misses nothing; it passes over what it knows already.
- *   3. Changes are held by nobody but the sinks, which say when they are full.
+ *   3. The hub and `LargeRevisions` each hold one revision. All others are held by the sinks, which say when they are full.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change, ChangesQuery } from '@kvstore/state-machine';
@@ -21,6 +21,7 @@ import {
 import type { QueryAnswer } from '../kv-client.ts';
 import { Audience, type Listener } from './audience.ts';
 import type { ChangeSource } from './change-source.ts';
+import { LargeRevisions } from './large-revisions.ts';
 import { Revisions } from './revisions.ts';
 import type { WatchRange } from './watch-range.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch.ts';
@@ -36,7 +37,7 @@ export interface WatchHubOptions {
 
 const WATCHERS_MAX = 50_000;
 /** Watchers that read by themselves at a time: each answer may have 384 KiB. */
-const READERS_MAX = 64;
+const READERS_MAX = 16;
 const READ_TIMEOUT_MS = 5_000;
 /** Short, so that a storage that died without a word costs no more than this. */
 const WAIT_MS = 500;
@@ -56,6 +57,7 @@ export const STALLED_MS_MAX = 60_000;
 const SWEEP_MS = 5_000;
 
 export class WatchHub {
+  readonly largeRevisions = new LargeRevisions((query) => this.read(query, undefined));
   readonly #options: WatchHubOptions;
   readonly #audience = new Audience();
   readonly #watchers = new Set<Watcher>();

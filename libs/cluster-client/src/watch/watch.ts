@@ -4,11 +4,16 @@ import type { Revision } from '@kvstore/std';
 import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
+/**
+ * True: the sink wants more. Otherwise it gets nothing until `resume` is called. After false the revision counts as
+ * delivered, and after 'declined' it comes again.
+ */
+export type Delivered = boolean | 'declined';
+
 export interface WatchSink {
   /** The first call: changes above `revision` follow. */
   open(revision: Revision): void;
-  /** False: it gets no more until `resume` is called. This revision counts as delivered. */
-  deliver(revision: WatchedRevision): boolean;
+  deliver(revision: WatchedRevision): Delivered;
   /** The last call. Everything up to `delivered` was sent, so that another watch can continue there; undefined: it never opened. */
   end(why: Failure, delivered: Revision | undefined): void;
 }
@@ -27,7 +32,7 @@ export interface WatchRequest {
 export interface Watch {
   /** Everything up to it was delivered; undefined before it opened. It never goes back. */
   readonly delivered: Revision | undefined;
-  /** After `deliver` returned false. */
+  /** After `deliver` did not return true. */
   resume(): void;
   /** The sink is not called any more. */
   close(): void;

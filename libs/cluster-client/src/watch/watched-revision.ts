@@ -1,5 +1,5 @@
 /** What one revision did to the keys of a range: delivered whole, or not at all. */
-import type { Change } from '@kvstore/state-machine';
+import type { Change, ValueRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 
 /** The position of a page in a snapshot of the current keys. */
@@ -14,12 +14,20 @@ export class WatchedRevision {
   readonly changes: readonly Change[];
   /** Set if the changes are a page of the current keys. */
   readonly snapshot: SnapshotMarks | undefined;
+  /** The entry before each change, if the watch has asked for it. */
+  readonly previous: readonly (Omit<ValueRecord, 'kind'> | undefined)[] | undefined;
   readonly #shown = new Map<unknown, unknown>();
 
-  constructor(revision: Revision, changes: readonly Change[], snapshot?: SnapshotMarks) {
+  constructor(
+    revision: Revision,
+    changes: readonly Change[],
+    snapshot?: SnapshotMarks,
+    previous?: WatchedRevision['previous'],
+  ) {
     this.revision = revision;
     this.changes = changes;
     this.snapshot = snapshot;
+    this.previous = previous;
   }
 
   /** What `show` makes of it, made once for all watchers that take it in this form. */

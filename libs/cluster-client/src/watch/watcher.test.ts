@@ -1,4 +1,5 @@
 import { revision } from '@kvstore/std';
+import { LargeRevisions } from './large-revisions.ts';
 import type { WatchSink } from './watch.ts';
 import { positionAfter, Watcher, type WatcherHub } from './watcher.ts';
 
@@ -10,6 +11,7 @@ test('a watcher of a quiet range keeps its progress when the hub dismisses it', 
       return heard;
     },
     nowMs: 0,
+    largeRevisions: new LargeRevisions((query) => hub.read(query, undefined)),
     read: async ({ at }) => {
       readFrom.push(at?.revision);
       const result = { changes: [], next: positionAfter(heard) };

@@ -9,8 +9,9 @@ import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { QueryAnswer } from '../kv-client.ts';
 import type { Listener } from './audience.ts';
+import type { LargeRevisions } from './large-revisions.ts';
 import { Revisions } from './revisions.ts';
-import { boundsOf, type WatchRange } from './watch-range.ts';
+import { changesQuery, type WatchRange } from './watch-range.ts';
 import { WatchedRevision } from './watched-revision.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 
@@ -18,6 +19,7 @@ import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 export interface WatcherHub {
   readonly delivered: Revision;
   readonly nowMs: number;
+  readonly largeRevisions: LargeRevisions;
   read(query: ChangesQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>>;
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
@@ -26,7 +28,9 @@ export interface WatcherHub {
   pause(ms?: number): Promise<void>;
 }
 
-const BYTES_MAX = 256 * 1024;
+/** What a watcher reads next: one answer, or a revision that is larger than that. */
+type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
+
 const SOON_MS = 5;
 
 export class Watcher implements Watch, Listener {
@@ -90,7 +94,9 @@ export class Watcher implements Watch, Listener {
   #deliver(revision: WatchedRevision): boolean {
     if (this.#delivered !== undefined && revision.revision <= this.#delivered) return true;
     this.#delivered = revision.revision;
-    if (this.#sink.deliver(revision)) return true;
+    const outcome = this.#sink.deliver(revision);
+    if (outcome === true) return true;
+    if (outcome === 'declined') this.#delivered = (revision.revision - 1) as Revision;
     this.#restsSinceMs = this.#hub.nowMs;
     this.#leave('resting');
     return false;
@@ -104,37 +110,68 @@ export class Watcher implements Watch, Listener {
 
   /** Until it has caught up with the hub, has to rest, or ends. For the hub to call. */
   async read(): Promise<void> {
-    const { range, after, timeoutMs, waitsForStore = false } = this.#request;
-    const revisions = new Revisions();
-    const delivered = this.#delivered ?? after;
-    let at = delivered === undefined ? undefined : positionAfter(delivered);
-    while (this.#state === 'reading') {
-      const query = { kind: 'changes', ...boundsOf(range), at, bytesMax: BYTES_MAX } as const;
-      const answer = await this.#hub.read(query, this.#hasDoubts ? timeoutMs : undefined);
-      if (this.#state !== 'reading') return;
-      if (isFailure(answer)) {
-        const mayWait = waitsForStore || this.#delivered !== undefined;
-        if (!mayWait || !errorRow(answer.code).retryable) return this.end(answer);
-        await this.#hub.pause();
-        continue;
-      }
-      this.#hasDoubts = false;
-      const { next } = answer.result;
-      if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
-      // The sink may have closed the watch as it opened.
-      if (this.#state !== 'reading') return;
-      for (const changes of revisions.take(answer.result)) {
-        const revision = changes[0]?.record.modRevision as Revision;
-        if (!this.#deliver(new WatchedRevision(revision, changes))) return;
-        if (this.#state !== 'reading') return;
-      }
-      at = next;
-      if (next.taken > 0) continue;
-      this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
-      if (this.#hub.join(range, this, this.#delivered)) this.#state = 'listening';
-      // The hub has heard more meanwhile. Where nothing came, asking at once would bring the same.
-      else if (answer.result.changes.length === 0) await this.#hub.pause(SOON_MS);
+    const delivered = this.#delivered ?? this.#request.after;
+    let step: Step | undefined = {
+      at: delivered === undefined ? undefined : positionAfter(delivered),
+    };
+    // Why in steps: a function that waits keeps its last answer alive.
+    while (step !== undefined && this.#state === 'reading') {
+      step = await this.#take(step);
     }
+  }
+
+  #take(step: Step): Promise<Step | undefined> {
+    return 'large' in step ? this.#readLarge(step.large) : this.#readPage(step.at);
+  }
+
+  async #readPage(at: ChangePosition | undefined): Promise<Step | undefined> {
+    const { range, after, timeoutMs } = this.#request;
+    const answer = await this.#hub.read(
+      changesQuery(range, at),
+      this.#hasDoubts ? timeoutMs : undefined,
+    );
+    if (this.#state !== 'reading') return undefined;
+    if (isFailure(answer)) return this.#retry(answer, { at });
+    this.#hasDoubts = false;
+    const { next, changes } = answer.result;
+    if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
+    // The sink may have closed the watch as it opened.
+    if (this.#state !== 'reading') return undefined;
+    for (const whole of new Revisions().take(answer.result)) {
+      const revision = whole[0]?.record.modRevision as Revision;
+      if (!this.#deliver(new WatchedRevision(revision, whole)) || this.#state !== 'reading')
+        return undefined;
+    }
+    if (changes.at(-1)?.record.modRevision === next.revision) {
+      // The answer ends within a revision. Its beginning is not kept, because thousands of watchers may be here.
+      const { revision } = next;
+      return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
+    }
+    if (next.taken > 0) return { at: next };
+    this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
+    if (this.#hub.join(range, this, this.#delivered)) {
+      this.#state = 'listening';
+      return undefined;
+    }
+    // The hub has heard more meanwhile. Where nothing came, asking at once would bring the same.
+    if (changes.length === 0) await this.#hub.pause(SOON_MS);
+    return { at: next };
+  }
+
+  async #readLarge(revision: Revision): Promise<Step | undefined> {
+    const isWanted = (): boolean => this.#state === 'reading';
+    const whole = await this.#hub.largeRevisions.read(this.#request.range, revision, isWanted);
+    if (!isWanted()) return undefined;
+    if (whole === undefined) return { large: revision };
+    if (isFailure(whole)) return this.#retry(whole, { large: revision });
+    return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;
+  }
+
+  async #retry(why: Failure, step: Step): Promise<Step> {
+    const mayWait = this.#request.waitsForStore === true || this.#delivered !== undefined;
+    if (mayWait && errorRow(why.code).retryable) await this.#hub.pause();
+    else this.end(why);
+    return step;
   }
 
   #open(revision: Revision): void {

@@ -184,6 +184,11 @@ export class StreamCall implements StreamReceiver {
     else this.#stream.sendTrailers(isOk ? OK_TRAILERS : trailers(status));
   }
 
+  /** Drops the messages that wait, also after `end`. Clients see UNAVAILABLE. */
+  abort(): void {
+    this.#stream.abort(ErrorCode.refusedStream);
+  }
+
   /** Runs code of the handler. If it throws, only this call ends, and not the connection. */
   run(callback: (() => void) | undefined): void {
     try {

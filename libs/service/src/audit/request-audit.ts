@@ -188,12 +188,14 @@ class AuditedRequest {
   /** A watch is recorded when it opens or fails to, and again if it loses its access. */
   watching(output: WatchOutput): WatchOutput {
     return {
+      connection: output.connection,
+      format: output.format,
       open: (revision, store) => {
         this.answered({ revision });
         this.end(undefined);
         output.open(revision, store);
       },
-      changes: (revision, before) => output.changes(revision, before),
+      changes: (revision) => output.changes(revision),
       progress: (revision) => output.progress(revision),
       end: (why, delivered) => {
         if (this.#output === undefined) this.end(why);

@@ -6,12 +6,13 @@
  *   1. All pages of a snapshot show one revision, and the changes that follow begin right after it.
  *   2. The position is 0 until the last page, and a watch from 0 begins with a snapshot. So a client that
  *      resumes from the last revision it received never takes a part of a snapshot for the whole.
- *   3. A page is read only when the sink has room, so at most one is held here.
+ *   3. A page is read only when the sink has room, and none is held here: one that the sink declines is read again.
  *   4. A watch of the store is open during a snapshot too. It counts for the limits on watches, and ends
  *      when the caller loses a permission.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  type Delivered,
   type KvClient,
   STALLED_MS_MAX,
   stalledReader,
@@ -21,14 +22,24 @@ import {
   type WatchSink,
 } from '@kvstore/cluster-client';
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
-import { crash, type Revision } from '@kvstore/std';
+import type { Revision, Semaphore } from '@kvstore/std';
 import { readSnapshotPage } from './snapshot-page.ts';
 
 const INCOMPLETE = 0 as Revision;
 const RETRY_MS = 500;
 
+export interface SnapshotParts {
+  readonly client: KvClient;
+  /** Limits the pages that all watches read at a time. */
+  readonly reads: Semaphore;
+  readonly threw: (error: unknown) => void;
+}
+
+/** Where the next page begins. Undefined: at the first key. */
+type PageStart = Uint8Array | undefined;
+
 export class CurrentWatch implements Watch {
-  readonly #client: KvClient;
+  readonly #parts: SnapshotParts;
   readonly #request: WatchRequest;
   readonly #sink: WatchSink;
   /** Undefined once it is closed. A snapshot is abandoned when this is replaced. */
@@ -41,8 +52,8 @@ export class CurrentWatch implements Watch {
   #stallTimer: NodeJS.Timeout | undefined;
   #onRoom: (() => void) | undefined;
 
-  constructor(client: KvClient, request: WatchRequest, sink: WatchSink) {
-    this.#client = client;
+  constructor(parts: SnapshotParts, request: WatchRequest, sink: WatchSink) {
+    this.#parts = parts;
     this.#request = request;
     this.#sink = sink;
     const { after = INCOMPLETE } = request;
@@ -72,7 +83,7 @@ export class CurrentWatch implements Watch {
     this.#after = INCOMPLETE;
     this.#replaceWatch(undefined, {
       open: (revision) => {
-        this.#sendSnapshot(revision).catch(crash);
+        this.#sendSnapshot(revision).catch(this.#parts.threw);
         this.#open();
       },
       // These changes are read from history after the last page.
@@ -95,7 +106,7 @@ export class CurrentWatch implements Watch {
     const waitsForStore = this.#isOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#watch?.close();
-    this.#watch = this.#client.watch({ ...this.#request, after, waitsForStore }, sink);
+    this.#watch = this.#parts.client.watch({ ...this.#request, after, waitsForStore }, sink);
   }
 
   #open(): void {
@@ -106,29 +117,46 @@ export class CurrentWatch implements Watch {
 
   async #sendSnapshot(revision: Revision): Promise<void> {
     const watch = this.#watch;
-    let resumeAt: Uint8Array | undefined;
+    let next: PageStart | 'done';
     await this.#waitForRoom();
     while (this.#watch === watch) {
-      const page = await readSnapshotPage(this.#client, this.#request.range, revision, resumeAt);
-      if (this.#watch !== watch) return;
-      if (isFailure(page)) {
-        if (!errorRow(page.code).retryable) return this.#failed(page);
-        await sleep(RETRY_MS);
-        continue;
-      }
-      const marks = { first: resumeAt === undefined, last: page.resumeAt === undefined };
-      resumeAt = page.resumeAt;
-      if (marks.last) this.#after = revision;
-      this.#deliver(new WatchedRevision(this.#after, page.changes, marks));
-      await this.#waitForRoom();
-      if (marks.last && this.#watch === watch) return this.#follow(revision);
+      if (next === 'done') return this.#follow(revision);
+      next = await this.#sendPage(revision, next);
+      if (this.#watch === watch) await this.#waitForRoom();
     }
   }
 
-  #deliver(revision: WatchedRevision): boolean {
-    if (this.#sink.deliver(revision)) return true;
+  async #sendPage(revision: Revision, start: PageStart): Promise<PageStart | 'done'> {
+    const { client, reads } = this.#parts;
+    const watch = this.#watch;
+    const page = await reads.run(async () =>
+      this.#watch === watch
+        ? readSnapshotPage(client, this.#request.range, revision, start)
+        : undefined,
+    );
+    if (page === undefined || this.#watch !== watch) return start;
+    if (isFailure(page)) {
+      if (errorRow(page.code).retryable) await sleep(RETRY_MS);
+      else this.#failed(page);
+      return start;
+    }
+    const marks = { first: start === undefined, last: page.resumeAt === undefined };
+    const position = marks.last ? revision : INCOMPLETE;
+    if (this.#deliver(new WatchedRevision(position, page.changes, marks)) === 'declined')
+      return start;
+    this.#after = position;
+    // Why a copy: a view would keep the whole page alive.
+    return page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
+  }
+
+  #deliver(revision: WatchedRevision): Delivered {
+    const outcome = this.#sink.deliver(revision);
+    if (outcome !== true) this.#startStallTimer();
+    return outcome;
+  }
+
+  #startStallTimer(): void {
     this.#stallTimer ??= setTimeout(() => this.#end(stalledReader()), STALLED_MS_MAX).unref();
-    return false;
   }
 
   /** Never resolves for a snapshot that is abandoned while it waits. */

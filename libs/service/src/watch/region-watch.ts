@@ -3,7 +3,7 @@
  *
  * Invariant: a revision that is held back does not count as delivered.
  */
-import type { Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
+import type { Delivered, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
@@ -49,7 +49,7 @@ export class RegionWatch implements Watch, WatchSink {
     this.#sink.open(at);
   }
 
-  deliver(watched: WatchedRevision): boolean {
+  deliver(watched: WatchedRevision): Delivered {
     const limit = watched.changes.some(isExpiry) ? this.#limit() : Infinity;
     if (limit !== undefined && watched.revision <= limit) {
       this.#held = undefined;
@@ -57,9 +57,7 @@ export class RegionWatch implements Watch, WatchSink {
     }
     this.#held = watched;
     if (limit === undefined) {
-      this.#timer = setTimeout(() => {
-        if (this.deliver(watched)) this.#watch.resume();
-      }, RETRY_MS);
+      this.#retryLater(watched);
     } else {
       this.#watch.close();
       this.#timer = setTimeout(() => this.#sink.end(DEMOTED, this.delivered), END_AFTER_MS);
@@ -70,6 +68,16 @@ export class RegionWatch implements Watch, WatchSink {
   end(why: Failure, delivered: Revision | undefined): void {
     clearTimeout(this.#timer);
     this.#sink.end(why, this.#held === undefined ? delivered : this.delivered);
+  }
+
+  /** The watch below counts the revision as delivered, so it stays here until the sink takes it. */
+  #retryLater(watched: WatchedRevision): void {
+    this.#held = watched;
+    this.#timer = setTimeout(() => {
+      const outcome = this.deliver(watched);
+      if (outcome === 'declined') this.#retryLater(watched);
+      else if (outcome) this.#watch.resume();
+    }, RETRY_MS);
   }
 }
 

@@ -7,24 +7,23 @@ import {
   type Draft,
   encodeJson,
   encodeMessage,
+  type MessageSchema,
   streamOf,
   type WatchResponse,
 } from '@kvstore/api';
 import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import { Limits } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
 import { entryOf, tagsOf, decodeKey } from '../operations/entry.ts';
+import { sizesOf } from './memory/event-sizes.ts';
 
 const { reply } = streamOf('Watch');
+const EVENT = reply.byName.get('events')?.type as MessageSchema;
+/** A larger message is encoded in pieces, so that its objects and strings are never in memory all at once. */
+const PIECE_BYTES = 256 * 1024;
 
-/** The entries before each change of a revision, for watchers that want them. */
-export type Before = readonly (KvEntry | undefined)[];
-
-export function eventsOf(
-  { changes }: Pick<WatchedRevision, 'changes'>,
-  before?: Before,
-): readonly Draft<ShownChange>[] {
-  return changes.map((change, at) => eventOf(change, before?.[at]));
+export function eventsOf({ changes, previous }: WatchedRevision): readonly Draft<ShownChange>[] {
+  return changes.map((change, at) => eventOf(change, previous?.[at]));
 }
 
 export function eventOf({ namespace, key, record }: Change, before?: KvEntry): Draft<ShownChange> {
@@ -52,17 +51,44 @@ export function eventOf({ namespace, key, record }: Change, before?: KvEntry): D
   };
 }
 
-export function jsonOf(revision: Revision, events: readonly Draft<ShownChange>[]): string {
-  return encodeJson(reply, { revision, events });
+export function asJson(watched: WatchedRevision): Buffer {
+  if (isOnePiece(watched)) return Buffer.from(encodeJson(reply, responseOf(watched)));
+  const pieces = [Buffer.from(`{"revision":${watched.revision},"events":[`)];
+  for (const events of piecesOf(watched)) {
+    if (pieces.length > 1) pieces.push(Buffer.from(','));
+    pieces.push(Buffer.from(events.map((event) => encodeJson(EVENT, event)).join()));
+  }
+  return Buffer.concat([...pieces, Buffer.from(']}')]);
 }
 
-export function messageOf(revision: Revision, events: readonly Draft<ShownChange>[]): Buffer {
-  return encodeMessage(reply, { revision, events });
+/** Protobuf merges messages that are concatenated. */
+export function asMessage(watched: WatchedRevision): Buffer {
+  if (isOnePiece(watched)) return encodeMessage(reply, responseOf(watched));
+  const pieces = Array.from(piecesOf(watched), (events) => encodeMessage(reply, { events }));
+  return Buffer.concat([encodeMessage(reply, { revision: watched.revision }), ...pieces]);
 }
 
-export const asJson = (watched: WatchedRevision): string => encodeJson(reply, responseOf(watched));
-export const asMessage = (watched: WatchedRevision): Buffer =>
-  encodeMessage(reply, responseOf(watched));
+function isOnePiece(watched: WatchedRevision): boolean {
+  if (watched.snapshot !== undefined || watched.changes.length === 1) return true;
+  return watched.previous === undefined && watched.as(sizesOf).heapBytes <= PIECE_BYTES;
+}
+
+function* piecesOf({
+  changes,
+  previous,
+}: WatchedRevision): Generator<readonly Draft<ShownChange>[]> {
+  let events: Draft<ShownChange>[] = [];
+  let bytes = 0;
+  for (const [at, change] of changes.entries()) {
+    const event = eventOf(change, previous?.[at]);
+    events.push(event);
+    bytes += Limits.keyBytesMax + (event.value?.length ?? 0) + (event.previous?.value?.length ?? 0);
+    if (bytes < PIECE_BYTES && at < changes.length - 1) continue;
+    yield events;
+    events = [];
+    bytes = 0;
+  }
+}
 
 function responseOf(watched: WatchedRevision): Draft<WatchResponse> {
   return { revision: watched.revision, events: eventsOf(watched), snapshot: watched.snapshot };

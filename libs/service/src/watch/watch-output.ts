@@ -2,13 +2,24 @@
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
-import type { Before } from './shown-revision.ts';
+import type { MessageFormat } from './memory/event-sizes.ts';
+
+/** The socket or stream that carries one or more watches. */
+export interface WatchConnection {
+  /** Bytes that wait for the client. 0 once the connection is gone. */
+  readonly unsentBytes: number;
+  /** Closes the connection and drops what is unsent. Clients reconnect, and resume their watches. */
+  cut(): void;
+}
 
 export interface WatchOutput {
+  readonly connection: WatchConnection;
+  /** Undefined: the output queues revisions, and reserves the memory of its messages by itself. */
+  readonly format: MessageFormat | undefined;
   /** The first call. Changes after `revision` follow. All revisions are of the store with this id. */
   open(revision: Revision, store?: string): void;
   /** Takes the changes of a revision. False: no further ones until `resume` is called. */
-  changes(revision: WatchedRevision, before?: Before): boolean;
+  changes(revision: WatchedRevision): boolean;
   /** All changes up to `revision` were passed on. */
   progress(revision: Revision): void;
   /**

@@ -3,6 +3,7 @@
  *
  * Invariant: a watch ends at most `VERIFY_MS` after its credentials are not valid any more.
  */
+import type { KvClient } from '@kvstore/cluster-client';
 import {
   type Failure,
   failure,
@@ -14,12 +15,14 @@ import {
 import type { MetricRegistry } from '@kvstore/metrics';
 import { crash } from '@kvstore/std';
 import type { Stores } from '../access/stores.ts';
+import type { AnswerBudget } from '../answers/answer-budget.ts';
 import type { RequestAudit, Sender } from '../audit/request-audit.ts';
 import type { Subject } from '../audit/subject.ts';
 import type { Caller, Credentials, Authenticator } from '../auth/authenticator.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
 import type { OperationContext } from '../operations/operation.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
+import { WatchMemory } from './memory/watch-memory.ts';
 import type { WatchExpiryLimit } from './region-watch.ts';
 import { type WatchCall, type WatchTarget, watchTargetOf } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
@@ -33,12 +36,26 @@ const VERIFY_MS = 60_000;
 interface Opener {
   readonly caller: Caller;
   readonly credentials: Credentials;
+  readonly client: KvClient;
+  readonly timeoutMs: number;
+  readonly requestId: string;
+}
+
+export interface WatchesParts {
+  readonly stores: Stores;
+  readonly identity: StoreIdentity;
+  readonly authenticator: Authenticator;
+  readonly metrics: MetricRegistry;
+  readonly answers: AnswerBudget;
+  readonly audit?: RequestAudit | undefined;
+  readonly expiryLimit?: WatchExpiryLimit | undefined;
+  /** See `Calls.failureOf`. */
+  readonly failureOf: (error: unknown, requestId: string) => Failure;
 }
 
 export class Watches {
-  readonly #stores: Stores;
-  readonly #identity: StoreIdentity;
-  readonly #authenticator: Authenticator;
+  readonly memory: WatchMemory;
+  readonly #parts: WatchesParts;
   readonly #open: Readonly<Record<WatchProtocol, Map<Watching, Opener>>> = {
     sse: new Map(),
     websocket: new Map(),
@@ -47,24 +64,18 @@ export class Watches {
     etcd: new Map(),
   };
   readonly #ticker: NodeJS.Timeout;
-  readonly #audit: RequestAudit | undefined;
-  readonly #expiryLimit: WatchExpiryLimit | undefined;
 
-  constructor(
-    stores: Stores,
-    identity: StoreIdentity,
-    authenticator: Authenticator,
-    metrics: MetricRegistry,
-    audit?: RequestAudit,
-    expiryLimit?: WatchExpiryLimit,
-  ) {
-    this.#expiryLimit = expiryLimit;
-    this.#audit = audit;
-    this.#stores = stores;
-    this.#identity = identity;
-    this.#authenticator = authenticator;
+  constructor(parts: WatchesParts) {
+    const { authenticator, metrics, answers } = parts;
+    this.#parts = parts;
+    this.memory = new WatchMemory(answers);
     authenticator.onRevoked(() => this.#endRevoked());
     this.#ticker = setInterval(() => void this.verifyAgain().catch(crash), VERIFY_MS).unref();
+    metrics.observedCounter(
+      'kvstore_gateway_watch_disconnects_total',
+      'Connections that were closed because their watchers read nothing while memory was short.',
+      () => this.memory.backlogs.disconnects,
+    );
     const help = `Open watches, by protocol: ${Object.keys(this.#open).join(', ')}.`;
     for (const [protocol, open] of Object.entries(this.#open)) {
       metrics.gauge('kvstore_gateway_watches', help, () => open.size, { protocol });
@@ -80,30 +91,19 @@ export class Watches {
     timeoutMs: number = Limits.timeoutMsDefault,
   ): Watching {
     const { credentials } = sender;
-    const audited = this.#audit?.operation(protocol, 'Watch').begin(sender);
+    const audited = this.#parts.audit?.operation(protocol, 'Watch').begin(sender);
     try {
-      const caller = this.#authenticator.admit(credentials);
+      const caller = this.#parts.authenticator.admit(credentials);
       audited?.authenticated(caller);
       if (isFailure(caller)) throw new FailureException(caller);
-      const { client } = this.#stores.of(caller);
+      const { client } = this.#parts.stores.of(caller);
       audited?.decoded(request, client);
       // GraphQL clients take every error of a subscription as final.
       const waitsForStore = protocol === 'graphql';
-      const target = { ...watchTargetOf(request), waitsForStore, store: this.#identity };
+      const target = { ...watchTargetOf(request), waitsForStore, store: this.#parts.identity };
       orThrow(checkTimeout(timeoutMs));
-      const open = this.#open[protocol];
-      const auditedOutput = audited?.watching(output) ?? output;
-      const onClosed = (): void => void open.delete(watching);
-      const watching = new Watching(
-        client,
-        target,
-        timeoutMs,
-        auditedOutput,
-        onClosed,
-        this.#expiryLimit,
-      );
-      open.set(watching, { caller, credentials });
-      return watching;
+      const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
+      return this.#start(protocol, opener, target, audited?.watching(output) ?? output);
     } catch (error) {
       if (error instanceof FailureException) audited?.end(error.failure);
       throw error;
@@ -117,21 +117,11 @@ export class Watches {
     output: WatchOutput,
     subjectOf: () => Subject,
   ): Watching {
-    const audited = this.#audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
+    const audited = this.#parts.audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
     audited?.decoded(target, client);
-    const open = this.#open.etcd;
-    const auditedOutput = audited?.watching(output) ?? output;
-    const onClosed = (): void => void open.delete(watching);
-    const watching = new Watching(
-      client,
-      target,
-      timeoutMs,
-      auditedOutput,
-      onClosed,
-      this.#expiryLimit,
-    );
-    open.set(watching, { caller: client.caller, credentials: call.credentials });
-    return watching;
+    const { credentials, requestId } = call;
+    const opener = { caller: client.caller, credentials, client, timeoutMs, requestId };
+    return this.#start('etcd', opener, target, audited?.watching(output) ?? output);
   }
 
   /** Clients continue at another gateway, or at this one when it is back. */
@@ -149,7 +139,27 @@ export class Watches {
   async verifyAgain(): Promise<void> {
     const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
     const all = new Set(openers.map(({ credentials }) => credentials));
-    for (const credentials of all) await this.#authenticator.verify(credentials);
+    for (const credentials of all) await this.#parts.authenticator.verify(credentials);
+  }
+
+  #start(
+    protocol: WatchProtocol,
+    opener: Opener,
+    target: WatchTarget,
+    output: WatchOutput,
+  ): Watching {
+    const open = this.#open[protocol];
+    const parts = {
+      client: opener.client,
+      timeoutMs: opener.timeoutMs,
+      memory: this.memory,
+      expiryLimit: this.#parts.expiryLimit,
+      failureOf: (error: unknown) => this.#parts.failureOf(error, opener.requestId),
+      onClosed: (): void => void open.delete(watching),
+    };
+    const watching = new Watching(parts, target, output);
+    open.set(watching, opener);
+    return watching;
   }
 
   #endRevoked(): void {

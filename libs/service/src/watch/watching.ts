@@ -5,104 +5,158 @@
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.
  *   2. All its revisions are of the store that `open` has named.
+ *   3. An exception of its output ends this watch, and reaches neither the hub nor other watches.
  */
 import { type Failure, failure } from '@kvstore/contract';
-import type { KvClient, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
+import type {
+  Delivered,
+  KvClient,
+  Watch,
+  WatchedRevision,
+  WatchSink,
+} from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
+import { ChangeQueue } from './change-queue.ts';
 import { CurrentWatch } from './current-watch.ts';
+import type { WatchMemory } from './memory/watch-memory.ts';
 import { RegionWatch, type WatchExpiryLimit } from './region-watch.ts';
 import type { WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
-import { WithPrevious } from './with-previous.ts';
+
+export interface WatchingParts {
+  readonly client: KvClient;
+  readonly memory: WatchMemory;
+  readonly timeoutMs: number;
+  readonly expiryLimit?: WatchExpiryLimit | undefined;
+  /** Logs an exception, and converts it for the client. */
+  failureOf(error: unknown): Failure;
+  /** Called after the end or after `close`, perhaps twice. */
+  onClosed(): void;
+}
 
 export class Watching implements WatchSink {
+  readonly #parts: WatchingParts;
   readonly #output: WatchOutput;
   readonly #target: WatchTarget;
-  readonly #watchAfter: (after: Revision | undefined) => Watch;
+  readonly #queue: ChangeQueue;
   #watch: Watch;
   #storeId: string | undefined;
-  /** The last revision that was passed on. */
-  #lastSent: Revision | undefined;
-  readonly #previous: WithPrevious | undefined;
+  /** Set once the watch is open. */
   #ticker: NodeJS.Timeout | undefined;
-  readonly #onClosed: () => void;
 
-  /** `onClosed` is called after the end or after `close`, perhaps twice. */
-  constructor(
-    client: KvClient,
-    target: WatchTarget,
-    timeoutMs: number,
-    output: WatchOutput,
-    onClosed: () => void,
-    expiryLimit?: WatchExpiryLimit,
-  ) {
-    this.#onClosed = onClosed;
-    const { range, previous, current = false, waitsForStore = false } = target;
+  constructor(parts: WatchingParts, target: WatchTarget, output: WatchOutput) {
+    this.#parts = parts;
     this.#output = output;
     this.#target = target;
-    this.#previous = previous
-      ? new WithPrevious(client, output, () => this.#watch.resume())
-      : undefined;
-    this.#watchAfter = (after) => {
-      const request = { range, after, timeoutMs, waitsForStore };
-      const open = (sink: WatchSink): Watch =>
-        current ? new CurrentWatch(client, request, sink) : client.watch(request, sink);
-      return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
-    };
+    this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
+      hasRoom: () => this.#watch.resume(),
+      tooLarge: (watched, bytesMax) => this.#tooLarge(watched, bytesMax),
+      threw: (error) => this.#threw(error),
+    });
     this.#watch = this.#watchAfter(target.after);
   }
 
-  /**
-   * What the store has delivered. With `previous`, some of it may not have reached the output yet.
-   */
+  /** Everything up to this revision has reached the output. */
   get delivered(): Revision | undefined {
-    return this.#watch.delivered;
+    return this.#queue.isEmpty ? this.#watch.delivered : this.#queue.lastSent;
   }
 
   /** The connection has room again. */
   resume(): void {
-    if (this.#previous === undefined) this.#watch.resume();
-    else this.#previous.resume();
+    this.#guarded(() => this.#queue.resume());
   }
 
   /** The client has gone. */
   close(): void {
     clearInterval(this.#ticker);
-    this.#previous?.close();
+    this.#queue.close();
     this.#watch.close();
-    this.#onClosed();
+    this.#parts.onClosed();
   }
 
   stop(why: Failure): void {
-    const { delivered } = this.#watch;
-    this.#watch.close();
-    this.end(why, delivered);
+    this.end(why, this.delivered);
   }
 
   open(revision: Revision): void {
+    if (this.#ticker !== undefined) return;
     this.#storeId = this.#target.store?.id;
-    const { after, afterStore = this.#storeId } = this.#target;
+    const { after, afterStore = this.#storeId, progressMs } = this.#target;
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
-    this.#lastSent = revision;
-    this.#previous?.open(revision);
-    this.#output.open(revision, this.#storeId);
-    this.#ticker = setInterval(() => this.#tick(), this.#target.progressMs);
-    this.#ticker.unref();
+    this.#queue.lastSent = revision;
+    this.#ticker = setInterval(() => this.#guarded(() => this.#tick()), progressMs).unref();
+    this.#guarded(() => this.#output.open(revision, this.#storeId));
   }
 
-  deliver(revision: WatchedRevision): boolean {
+  deliver(revision: WatchedRevision): Delivered {
     if (this.#endIfReplaced()) return false;
-    this.#lastSent = revision.revision;
     this.#ticker?.refresh();
-    return (this.#previous ?? this.#output).changes(revision);
+    try {
+      return this.#queue.add(revision);
+    } catch (error) {
+      this.#threw(error);
+      return false;
+    }
   }
 
+  /** Waiting changes are dropped. The end names the last revision before them, so the next watch repeats them. */
   end(why: Failure, delivered: Revision | undefined): void {
-    clearInterval(this.#ticker);
-    this.#onClosed();
-    if (this.#previous === undefined) this.#output.end(why, delivered);
-    else this.#previous.end(why, delivered);
+    if (this.#queue.isClosed) return;
+    const sent = this.#queue.isEmpty ? delivered : this.#queue.lastSent;
+    this.close();
+    try {
+      this.#output.end(why, sent);
+    } catch (error) {
+      this.#parts.failureOf(error);
+      this.#output.connection.cut();
+    }
+  }
+
+  #watchAfter(after: Revision | undefined): Watch {
+    const { client, memory, timeoutMs, expiryLimit } = this.#parts;
+    const { range, current = false } = this.#target;
+    const waitsForStore = this.#target.waitsForStore === true || this.#ticker !== undefined;
+    const request = { range, after, timeoutMs, waitsForStore };
+    const snapshots = {
+      client,
+      reads: memory.snapshotReads,
+      threw: (error: unknown) => this.#threw(error),
+    };
+    const open = (sink: WatchSink): Watch =>
+      current ? new CurrentWatch(snapshots, request, sink) : client.watch(request, sink);
+    return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
+  }
+
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#threw(error);
+    }
+  }
+
+  #threw(error: unknown): void {
+    this.end(this.#parts.failureOf(error), this.#queue.lastSent);
+  }
+
+  /** To the client this is a gap in history, from which it recovers in the same way. */
+  #tooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
+    const { lastSent } = this.#queue;
+    const cause = `more than ${limit} bytes, which is this node's limit for one message of a watch`;
+    if (snapshot !== undefined) {
+      const detail = `A page of the snapshot has ${cause}. Select fewer fields, or raise the node's memory limit.`;
+      this.end(failure('VALUE_TOO_LARGE', detail, { extra: { limit } }), lastSent);
+    } else if (this.#target.current === true) {
+      this.#watch.close();
+      this.#watch = this.#watchAfter(undefined);
+    } else {
+      const detail = `The events of revision ${revision} have ${cause}. List the keys, and watch from the revision of the listing.`;
+      this.end(
+        failure('REVISION_COMPACTED', detail, { extra: { oldest: revision, limit } }),
+        lastSent,
+      );
+    }
   }
 
   #discardPosition(): void {
@@ -119,17 +173,19 @@ export class Watching implements WatchSink {
   /** The client then reconnects, and learns the id of the new store. */
   #endIfReplaced(): boolean {
     if (this.#target.store?.id === this.#storeId) return false;
-    this.#watch.close();
-    this.end(failure('UNAVAILABLE', 'This gateway serves another store now.'), this.#lastSent);
+    this.end(
+      failure('UNAVAILABLE', 'This gateway serves another store now.'),
+      this.#queue.lastSent,
+    );
     return true;
   }
 
   /** Progress also prevents proxies from closing a quiet connection. */
   #tick(): void {
     if (this.#endIfReplaced()) return;
-    const { delivered } = this.#watch;
-    if (this.#previous?.isBusy === true || delivered === undefined) return;
-    this.#lastSent = delivered;
+    const { delivered } = this;
+    if (delivered === undefined) return;
+    this.#queue.lastSent = delivered;
     this.#output.progress(delivered);
   }
 }

@@ -5,20 +5,15 @@
  *   1. The result depends only on the change and the selection: its resolvers cannot reach the store.
  *      Who receives a change is decided before, by the watch of each subscriber.
  *   2. A result with errors is not shared, because errors name a request and places in its document.
- *   3. Results are kept for one turn of the event loop, in which all watches of a range get a change.
+ *   3. Results are kept as long as their revision, whose watches have reserved the memory.
  */
 import { hash } from 'node:crypto';
 import type { WatchedRevision } from '@kvstore/cluster-client';
-import { type Before, type Calls, entryOf, eventsOf } from '@kvstore/service';
+import { type Calls, entryOf, eventsOf } from '@kvstore/service';
 import { answeredErrors, resultJson } from '../errors.ts';
 import { argumentsOf, execute, type Executed, type Prepared } from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 import { ValueRoom } from '../value-room.ts';
-
-export interface WatchedChange {
-  readonly watched: WatchedRevision;
-  readonly before: Before | undefined;
-}
 
 export interface Selection extends Prepared {
   /** Equal for subscriptions that get the same result for a change, whatever range they watch. */
@@ -32,25 +27,23 @@ type Shared = MaybePromise<Buffer | undefined>;
 
 export class ChangeEncoder {
   readonly #calls: Calls;
-  readonly #shared = new Map<WatchedRevision, Map<string, Shared>>();
+  readonly #shared = new WeakMap<WatchedRevision, Map<string, Shared>>();
 
   constructor(calls: Calls) {
     this.#calls = calls;
   }
 
   /** The result as JSON. It must not be modified. */
-  encode(change: WatchedChange, selection: Selection): MaybePromise<Buffer> {
+  encode(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(
       this.#sharedResult(change, selection),
       (shared) => shared ?? this.#ownResult(change, selection),
     );
   }
 
-  #sharedResult(change: WatchedChange, selection: Selection): Shared {
-    const results = this.#resultsOf(change.watched);
-    // Each subscriber reads the previous entries, and a compaction may remove some in between.
-    const found = change.before?.map((entry) => (entry === undefined ? 0 : 1)).join('') ?? '';
-    const key = selection.fingerprint + found;
+  #sharedResult(change: WatchedRevision, selection: Selection): Shared {
+    const results = this.#resultsOf(change);
+    const key = selection.fingerprint;
     if (!results.has(key)) {
       const result = andThen(executeChange(change, selection), ({ data, errors }) =>
         errors.length === 0 ? Buffer.from(resultJson([], data)) : undefined,
@@ -60,7 +53,7 @@ export class ChangeEncoder {
     return results.get(key);
   }
 
-  #ownResult(change: WatchedChange, selection: Selection): MaybePromise<Buffer> {
+  #ownResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(executeChange(change, selection), ({ data, errors }) => {
       const answered = answeredErrors(errors, this.#calls, selection.requestId);
       return Buffer.from(resultJson(answered, data));
@@ -68,7 +61,6 @@ export class ChangeEncoder {
   }
 
   #resultsOf(watched: WatchedRevision): Map<string, Shared> {
-    if (this.#shared.size === 0) setImmediate(() => this.#shared.clear());
     let results = this.#shared.get(watched);
     if (results === undefined) {
       results = new Map();
@@ -94,15 +86,15 @@ function outlineOf(shape: Shape, variables: Variables): unknown {
   ]);
 }
 
-function executeChange(change: WatchedChange, selection: Selection): MaybePromise<Executed> {
-  const { revision, snapshot } = change.watched;
+function executeChange(change: WatchedRevision, selection: Selection): MaybePromise<Executed> {
+  const { revision, snapshot } = change;
   const watch = { revision, snapshot, events: () => eventsWithEntries(change) };
   return execute(selection, new ValueRoom(), { watch });
 }
 
 /** The entry of an event is made when its field is requested. */
-function eventsWithEntries({ watched, before }: WatchedChange): readonly object[] {
-  const events = eventsOf(watched, before);
+function eventsWithEntries(watched: WatchedRevision): readonly object[] {
+  const events = eventsOf(watched);
   return watched.changes.map(({ namespace, record }, at) => {
     const event = events[at] ?? {};
     if (record.kind !== 'value') return event;

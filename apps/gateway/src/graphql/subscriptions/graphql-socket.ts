@@ -169,6 +169,7 @@ export class GraphqlSocket implements SocketHandler {
       outbox: this.#outbox,
       next: (results) =>
         this.#socket.sendAll(results.map((result) => Buffer.concat([start, result, MESSAGE_END]))),
+      nextShared: (result) => this.#socket.sendParts(start, result, MESSAGE_END),
       fail: (error) => this.#fail(id, error),
       askToReconnect: (why) => this.#askToReconnect(why),
     };

@@ -49,6 +49,10 @@ export class GraphqlStream implements Subscriber {
     this.#response.write(Buffer.concat(parts));
   }
 
+  nextShared(result: Buffer): void {
+    for (const part of [NEXT, result, EVENT_END]) this.#response.write(part);
+  }
+
   /** Resolves when the client has taken it, or has gone. */
   async complete(lastResult: string): Promise<void> {
     this.next([Buffer.from(lastResult)]);

@@ -4,20 +4,25 @@
  * Invariant: a change is executed only while the connection has room, and one at a time. So a client
  * that does not read holds its buffer, one encoded change, and one `ResultBatch` for each subscription.
  */
+import type { WatchConnection } from '@kvstore/service';
 import { crash } from '@kvstore/std';
 
 export interface Sending {
-  /** Sends one message, and calls `Outbox.add` again if it has more. Never rejects. */
+  /** Sends one message, and calls `Outbox.add` again if it has more. Never throws or rejects. */
   sendNext(): Promise<void> | undefined;
 }
 
+interface Connection extends WatchConnection {
+  readonly isFull: boolean;
+}
+
 export class Outbox {
-  readonly #connection: { readonly isFull: boolean };
+  readonly connection: Connection;
   readonly #waiting = new Set<Sending>();
   #isSending = false;
 
-  constructor(connection: { readonly isFull: boolean }) {
-    this.#connection = connection;
+  constructor(connection: Connection) {
+    this.connection = connection;
   }
 
   add(subscription: Sending): void {
@@ -42,7 +47,7 @@ export class Outbox {
   }
 
   get #isFree(): boolean {
-    return !this.#isSending && !this.#connection.isFull;
+    return !this.#isSending && !this.connection.isFull;
   }
 
   #send(subscription: Sending): void {

@@ -2,17 +2,19 @@
  * One subscription, over any transport: a watch whose changes wait for their turn on the connection.
  *
  * Invariants
- *   1. Changes are sent in order. Above `WAITING_BYTES_MAX` the watch pauses until all are sent.
+ *   1. Changes are sent in order. The watch pauses while one waits here.
  *   2. Nothing is sent after the watch has ended, which it does when its caller loses a permission.
  *      A client that resumes from the last revision it received gets the dropped changes again.
  */
 import { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';
 import {
-  type Before,
   isOutage,
+  type MessageFormat,
   type Sender,
   type Service,
+  SMALL_MESSAGE_BYTES,
+  type WatchConnection,
   type Watching,
   type WatchOutput,
 } from '@kvstore/service';
@@ -21,14 +23,10 @@ import { locatedError } from 'graphql';
 import { argumentsOf, type Prepared } from '../execution/execute.ts';
 import type { Plan, PlannedField } from '../execution/plan.ts';
 import { watchRequestOf } from '../messages.ts';
-import {
-  type ChangeEncoder,
-  fingerprintOf,
-  type Selection,
-  type WatchedChange,
-} from './change-encoder.ts';
+import { type ChangeEncoder, fingerprintOf, type Selection } from './change-encoder.ts';
 import type { Outbox, Sending } from './outbox.ts';
 import { ResultBatch } from './result-batch.ts';
+import { resultFormat } from './result-format.ts';
 import { storeIn, withStore } from './store-extension.ts';
 
 /** What all subscriptions of a gateway share. */
@@ -42,6 +40,8 @@ export interface Subscriber {
   readonly sender: Sender;
   readonly outbox: Outbox;
   next(results: readonly Buffer[]): void;
+  /** Sends a large result without copying it. */
+  nextShared(result: Buffer): void;
   /** The last call. Clients do not subscribe again after an error. */
   fail(error: unknown): void;
   /** The last call, in an outage. */
@@ -50,18 +50,17 @@ export interface Subscriber {
 
 /** History is kept for at least two minutes, so a client can resume from its last revision. */
 const PROGRESS_MS = 30_000;
-const WAITING_BYTES_MAX = 64 * 1024;
-/** Estimated size of an event without its value. */
-const EVENT_BYTES = 256;
 
 export class Subscription implements WatchOutput, Sending {
+  readonly format: MessageFormat;
+  readonly connection: WatchConnection;
   readonly #parts: SubscriptionParts;
   readonly #subscriber: Subscriber;
   readonly #field: PlannedField;
   readonly #selection: Selection;
-  readonly #waiting: WatchedChange[] = [];
-  readonly #batch = new ResultBatch((results) => this.#subscriber.next(results));
-  #waitingBytes = 0;
+  readonly #waiting: WatchedRevision[] = [];
+  readonly #batch = new ResultBatch((results) => this.#write(results));
+  #isPaused = false;
   #watching: Watching | undefined;
   #isClosed = false;
   #asksForStore = false;
@@ -74,6 +73,8 @@ export class Subscription implements WatchOutput, Sending {
     this.#subscriber = subscriber;
     this.#field = rootFieldOf(plan);
     const fingerprint = fingerprintOf(this.#field, variables);
+    this.format = resultFormat(this.#field, variables, fingerprint);
+    this.connection = subscriber.outbox.connection;
     this.#selection = { plan, variables, fingerprint, requestId: subscriber.sender.requestId };
   }
 
@@ -111,12 +112,11 @@ export class Subscription implements WatchOutput, Sending {
     if (this.#waiting.length === 0) this.changes(new WatchedRevision(revision, []));
   }
 
-  changes(watched: WatchedRevision, before?: Before): boolean {
-    const change = { watched, before };
-    this.#waiting.push(change);
-    this.#subscriber.outbox.add(this);
-    if (this.#waiting.length > 0) this.#waitingBytes += bytesOf(change);
-    return this.#waitingBytes <= WAITING_BYTES_MAX;
+  changes(watched: WatchedRevision): boolean {
+    this.#waiting.push(watched);
+    if (this.#waiting.length === 1) this.#subscriber.outbox.add(this);
+    this.#isPaused = this.#waiting.length > 0;
+    return !this.#isPaused;
   }
 
   end(why: Failure): void {
@@ -127,11 +127,18 @@ export class Subscription implements WatchOutput, Sending {
   }
 
   sendNext(): Promise<void> | undefined {
-    const change = this.#waiting.shift();
+    const [change] = this.#waiting;
     if (change === undefined) return undefined;
-    const result = this.#parts.encoder.encode(change, this.#selection);
-    if (result instanceof Promise) return result.then((encoded) => this.#send(encoded));
-    this.#send(result);
+    try {
+      const result = this.#parts.encoder.encode(change, this.#selection);
+      if (result instanceof Promise)
+        return result
+          .then((encoded) => this.#send(encoded))
+          .catch((error: unknown) => this.#threw(error));
+      this.#send(result);
+    } catch (error) {
+      this.#threw(error);
+    }
     return undefined;
   }
 
@@ -139,11 +146,30 @@ export class Subscription implements WatchOutput, Sending {
     if (this.#isClosed) return;
     const store = this.#storeToReport;
     this.#storeToReport = undefined;
-    this.#batch.add(store === undefined ? result : withStore(result, store));
+    const whole = store === undefined ? result : withStore(result, store);
+    if (whole.length <= SMALL_MESSAGE_BYTES) this.#batch.add(whole);
+    else {
+      this.#batch.flush();
+      this.#subscriber.nextShared(whole);
+    }
+    this.#waiting.shift();
     if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
-    const wasPaused = this.#waitingBytes > WAITING_BYTES_MAX;
-    this.#waitingBytes = 0;
-    if (wasPaused) this.#watching?.resume();
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#watching?.resume();
+  }
+
+  #write(results: readonly Buffer[]): void {
+    try {
+      this.#subscriber.next(results);
+    } catch (error) {
+      this.#threw(error);
+    }
+  }
+
+  #threw(error: unknown): void {
+    const why = this.#parts.service.calls.failureOf(error, this.#selection.requestId);
+    this.#watching?.stop(why);
   }
 }
 
@@ -152,13 +178,4 @@ function rootFieldOf({ root }: Plan): PlannedField {
   return (
     root.fields[0] ?? refuse('The subscription skips its only field: there is nothing to watch.')
   );
-}
-
-function bytesOf({ watched, before = [] }: WatchedChange): number {
-  let bytes = 0;
-  for (const { record } of watched.changes) {
-    bytes += EVENT_BYTES + (record.kind === 'value' ? record.value.length : 0);
-  }
-  for (const entry of before) bytes += entry?.value.length ?? 0;
-  return bytes;
 }

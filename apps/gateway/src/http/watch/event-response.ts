@@ -1,6 +1,7 @@
 /** An HTTP response of server-sent events, whatever the events are. The first write sends its head. */
 import type { ServerResponse } from 'node:http';
 import { type HttpReply, type HttpRequest, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import type { WatchConnection } from '@kvstore/service';
 import { EVENT_STREAM } from '../accept.ts';
 
 /** If a client has not read this much, no further events are sent for now. */
@@ -8,7 +9,7 @@ const UNREAD_BYTES_MAX = 256 * 1024;
 /** Time for a client to read the end of the stream. Otherwise its unread data would stay in memory. */
 const LINGER_MS = 30_000;
 
-export class EventResponse {
+export class EventResponse implements WatchConnection {
   readonly #requestId: string;
   readonly #reply: HttpReply;
   readonly #response: ServerResponse;
@@ -25,13 +26,13 @@ export class EventResponse {
     return this.#response.headersSent;
   }
 
-  get unreadBytes(): number {
-    return this.#response.writableLength;
+  get unsentBytes(): number {
+    return this.#response.destroyed ? 0 : this.#response.writableLength;
   }
 
   /** The response emits `drain` when this becomes false. */
   get isFull(): boolean {
-    return this.unreadBytes > UNREAD_BYTES_MAX;
+    return this.unsentBytes > UNREAD_BYTES_MAX;
   }
 
   write(events: string | Buffer): void {
@@ -46,6 +47,10 @@ export class EventResponse {
     this.#response.end();
     const linger = setTimeout(() => this.#response.destroy(), this.#lingerMs).unref();
     this.#response.on('close', () => clearTimeout(linger));
+  }
+
+  cut(): void {
+    this.#response.destroy();
   }
 
   #begin(): void {

@@ -6,11 +6,12 @@
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { type HttpReply, type HttpRequest, problemOf } from '@kvstore/nest-kit';
-import { asJson, type Before, eventsOf, jsonOf, type WatchOutput } from '@kvstore/service';
+import { asJson, JSON_FORMAT, SMALL_MESSAGE_BYTES, type WatchOutput } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { EventResponse } from './event-response.ts';
 
 const RETRY_MS = 1_000;
+const EVENT_END = Buffer.from('\n\n');
 
 interface EventStreamOptions {
   readonly hasStoreInIds?: boolean;
@@ -18,8 +19,9 @@ interface EventStreamOptions {
 }
 
 export class EventStream implements WatchOutput {
+  readonly format = JSON_FORMAT;
+  readonly connection: EventResponse;
   readonly #request: HttpRequest;
-  readonly #response: EventResponse;
   readonly #opened: (why: Failure | undefined) => void;
   readonly #hasStoreInIds: boolean;
   #idSuffix = '';
@@ -32,7 +34,7 @@ export class EventStream implements WatchOutput {
     { hasStoreInIds = false, lingerMs }: EventStreamOptions = {},
   ) {
     this.#request = request;
-    this.#response = new EventResponse(request, reply, lingerMs);
+    this.connection = new EventResponse(request, reply, lingerMs);
     this.#opened = opened;
     this.#hasStoreInIds = hasStoreInIds;
   }
@@ -41,21 +43,23 @@ export class EventStream implements WatchOutput {
     if (this.#hasStoreInIds && store !== undefined) this.#idSuffix = `@${store}`;
     const event = eventOf('open', this.#idOf(revision), JSON.stringify({ revision, store }));
     this.#write(`retry: ${RETRY_MS}\n${event}`);
-    if (this.#request.raw.method === 'HEAD') this.#response.end();
+    if (this.#request.raw.method === 'HEAD') this.connection.end();
     this.#opened(undefined);
   }
 
-  changes(watched: WatchedRevision, before?: Before): boolean {
-    if (before === undefined && this.#idSuffix === '') return this.#write(watched.as(changeEvent));
-    const { revision } = watched;
-    const data =
-      before === undefined ? watched.as(asJson) : jsonOf(revision, eventsOf(watched, before));
-    return this.#write(eventOf('change', this.#idOf(revision), data));
+  changes(watched: WatchedRevision): boolean {
+    const json = watched.as(asJson);
+    if (this.#idSuffix === '' && json.length <= SMALL_MESSAGE_BYTES)
+      return this.#write(watched.as(changeEvent));
+    // Why in parts: all watchers share the JSON, and none copies it.
+    this.#write(headOf('change', this.#idOf(watched.revision)));
+    this.#write(json);
+    return this.#write(EVENT_END);
   }
 
   progress(revision: Revision): void {
     // Waiting data also shows the client that the connection is alive.
-    if (this.#response.unreadBytes > 0) return;
+    if (this.connection.unsentBytes > 0) return;
     this.#write(eventOf('progress', this.#idOf(revision), JSON.stringify({ revision })));
   }
 
@@ -65,14 +69,14 @@ export class EventStream implements WatchOutput {
    */
   end(why: Failure, told: Revision | undefined): void {
     const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;
-    if (!this.#response.hasBegun && oldest === undefined) {
+    if (!this.connection.hasBegun && oldest === undefined) {
       this.#opened(why);
       return;
     }
     const problem = JSON.stringify({ revision: told, ...problemOf(why, this.#request.id) });
     if (oldest !== undefined) this.#write(eventOf('compacted', oldest as Revision, problem));
     else this.#write(`event: failed\ndata: ${problem}\n\n`);
-    this.#response.end();
+    this.connection.end();
     this.#opened(undefined);
   }
 
@@ -87,16 +91,24 @@ export class EventStream implements WatchOutput {
   }
 
   #write(text: string | Buffer): boolean {
-    this.#response.write(text);
-    return !this.#response.isFull;
+    this.connection.write(text);
+    return !this.connection.isFull;
   }
 }
 
 function changeEvent(watched: WatchedRevision): Buffer {
-  return Buffer.from(eventOf('change', watched.revision, watched.as(asJson)));
+  return Buffer.concat([
+    Buffer.from(headOf('change', watched.revision)),
+    watched.as(asJson),
+    EVENT_END,
+  ]);
 }
 
 /** JSON has no line breaks, so the event needs only one `data` line. */
 function eventOf(name: string, id: Revision | string, data: string): string {
-  return `id: ${id}\nevent: ${name}\ndata: ${data}\n\n`;
+  return `${headOf(name, id)}${data}\n\n`;
+}
+
+function headOf(name: string, id: Revision | string): string {
+  return `id: ${id}\nevent: ${name}\ndata: `;
 }

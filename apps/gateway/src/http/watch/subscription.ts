@@ -5,14 +5,7 @@
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
-import {
-  asJson,
-  type Before,
-  eventsOf,
-  jsonOf,
-  type Watching,
-  type WatchOutput,
-} from '@kvstore/service';
+import { asJson, JSON_FORMAT, type Watching, type WatchOutput } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import type { OpenSocket } from '../websocket/open-socket.ts';
 
@@ -25,16 +18,17 @@ interface Owner {
 }
 
 export class Subscription implements WatchOutput {
+  readonly format = JSON_FORMAT;
   readonly id: SubscriptionId;
-  readonly #socket: OpenSocket;
+  readonly connection: OpenSocket;
   readonly #owner: Owner;
   #watching: Watching | undefined;
-  #next: { readonly revision: WatchedRevision; readonly before: Before | undefined } | undefined;
+  #next: WatchedRevision | undefined;
   #given: Revision | undefined;
 
   constructor(id: SubscriptionId, socket: OpenSocket, owner: Owner) {
     this.id = id;
-    this.#socket = socket;
+    this.connection = socket;
     this.#owner = owner;
   }
 
@@ -49,9 +43,9 @@ export class Subscription implements WatchOutput {
 
   /** Returns false if the socket is full again. Then this must be called once more. */
   goOn(): boolean {
-    if (this.#next !== undefined) this.#give(this.#next.revision, this.#next.before);
+    if (this.#next !== undefined) this.#give(this.#next);
     this.#next = undefined;
-    if (this.#socket.isFull) return false;
+    if (this.connection.isFull) return false;
     this.#watching?.resume();
     return true;
   }
@@ -61,42 +55,38 @@ export class Subscription implements WatchOutput {
     this.#say('subscribed', { revision, store });
   }
 
-  changes(revision: WatchedRevision, before?: Before): boolean {
-    if (this.#socket.isFull) this.#next = { revision, before };
-    else this.#give(revision, before);
-    if (!this.#socket.isFull) return true;
+  changes(revision: WatchedRevision): boolean {
+    if (this.connection.isFull) this.#next = revision;
+    else this.#give(revision);
+    if (!this.connection.isFull) return true;
     this.#owner.waits(this);
     return false;
   }
 
   /** Waiting data also shows the client that the connection is alive. */
   progress(revision: Revision): void {
-    if (this.#next === undefined && !this.#socket.isFull) this.#say('progress', { revision });
+    if (this.#next === undefined && !this.connection.isFull) this.#say('progress', { revision });
   }
 
   end(why: Failure, told: Revision | undefined): void {
     this.#owner.ended(this);
     const op = why.code === 'REVISION_COMPACTED' ? 'compacted' : 'error';
     const revision = this.#next === undefined ? told : this.#given;
-    this.#say(op, { revision, ...problemOf(why, this.#socket.requestId) });
+    this.#say(op, { revision, ...problemOf(why, this.connection.requestId) });
   }
 
   #say(op: string, body: object): void {
-    this.#socket.send(JSON.stringify({ op, id: this.id, ...body }));
+    this.connection.send(JSON.stringify({ op, id: this.id, ...body }));
   }
 
-  #give(revision: WatchedRevision, before: Before | undefined): void {
+  #give(revision: WatchedRevision): void {
     this.#given = revision.revision;
     const start = `{"op":"change","id":${JSON.stringify(this.id)},`;
-    this.#socket.sendParts(start, before ? restWith(revision, before) : revision.as(restOfChange));
+    this.connection.sendParts(start, revision.as(restOfChange));
   }
 }
 
 /** The rest of a message, after the members that differ between subscriptions. */
 function restOfChange(watched: WatchedRevision): Buffer {
-  return Buffer.from(watched.as(asJson)).subarray(1);
-}
-
-function restWith(watched: WatchedRevision, before: Before): Buffer {
-  return Buffer.from(jsonOf(watched.revision, eventsOf(watched, before))).subarray(1);
+  return watched.as(asJson).subarray(1);
 }

@@ -6,7 +6,7 @@
  * `silentTicksMax` ticks.
  */
 import type { Duplex } from 'node:stream';
-import type { Sender } from '@kvstore/service';
+import type { Sender, WatchConnection } from '@kvstore/service';
 import type { WebSocket } from 'ws';
 import type { Origin } from '../../tls/client-certificate.ts';
 
@@ -35,7 +35,7 @@ const POLICY = 1008;
 const SILENT_TICKS_MAX = 3;
 const IDLE_TICKS_MAX = 15;
 
-export class OpenSocket {
+export class OpenSocket implements WatchConnection {
   readonly requestId: string;
   readonly connection: Duplex;
   /** That of its request. */
@@ -86,6 +86,10 @@ export class OpenSocket {
     return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
   }
 
+  get unsentBytes(): number {
+    return this.connection.destroyed ? 0 : this.#socket.bufferedAmount;
+  }
+
   send(message: string): void {
     if (this.isOpen) this.#socket.send(message);
   }
@@ -98,11 +102,11 @@ export class OpenSocket {
     this.connection.uncork();
   }
 
-  /** Sends one message in two parts. `end` is shared with other sockets and is not copied. */
-  sendParts(start: string, end: Buffer): void {
+  /** Sends one text message in parts, which may be shared with other sockets and are not copied. */
+  sendParts(...parts: readonly (string | Buffer)[]): void {
     if (!this.isOpen) return;
-    this.#socket.send(start, { fin: false });
-    this.#socket.send(end, { binary: false, fin: true });
+    for (const [at, part] of parts.entries())
+      this.#socket.send(part, { binary: false, fin: at === parts.length - 1 });
   }
 
   close(code: number, reason: string): void {

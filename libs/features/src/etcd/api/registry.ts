@@ -4,7 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { Authenticator, OperationContext, Watches } from '@kvstore/service';
+import type { Authenticator, OperationContext, WatchConnection, Watches } from '@kvstore/service';
 import type { EtcdKeyspace } from './keyspace.ts';
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts';
 import type { SpaceAlarm } from './space-alarm.ts';
@@ -22,6 +22,7 @@ export type EtcdHandler<Request, Response> = (
 export interface EtcdStream<Response> {
   /** The context of the call that opened the stream. */
   readonly context: OperationContext;
+  readonly connection: WatchConnection;
   /** Aborts when either side ends the stream. */
   readonly signal: AbortSignal;
   /** Called after `send` has returned false, when there is room again. */

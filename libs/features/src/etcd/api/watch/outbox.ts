@@ -6,7 +6,9 @@
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
  *   2. An event that should have a previous entry is never sent without it: its watch fails instead.
  *   3. A revision is within one response, unless its watch allows fragments.
- *   4. Revisions from before the creation of a watch share a response if they arrive together, up to the size of a fragment.
+ *   4. Revisions from before the creation of a watch share a response if they arrive together, up to the size of a fragment,
+ *      unless other watches wait for memory.
+ *   5. The memory of a batch is reserved before its values are read, and only while the output has room.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KvEntry } from '@kvstore/cluster-client';
@@ -16,9 +18,12 @@ import {
   failure,
   FailureException,
   isFailure,
+  Limits,
   orThrow,
 } from '@kvstore/contract';
+import { SMALL_MESSAGE_BYTES } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
+import { ResponseMemory } from './response-memory.ts';
 import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './watch-messages.ts';
 import type { WatchSource } from './watch-source.ts';
 
@@ -53,6 +58,7 @@ interface Events<To> {
   readonly revision: number;
   readonly changes: readonly Change[];
   readonly isLast: boolean;
+  /** What leaves the queue with it. The last slice counts for the whole revision. */
   readonly bytes: number;
 }
 
@@ -67,6 +73,7 @@ interface Gathered<To> {
 type Item<To> = Events<To> | { readonly to: To | undefined; readonly response: StreamResponse };
 
 const EVENT_BYTES = 256;
+const DELETION_BYTES = 128;
 const ATTEMPTS_MAX = 10;
 const PAUSE_MS = 200;
 
@@ -75,7 +82,10 @@ export class Outbox<To extends Recipient> {
   readonly #output: StreamOutput;
   readonly #owner: OutboxOwner<To>;
   readonly #limits: OutboxLimits;
+  readonly #memory: ResponseMemory;
   #items: Item<To>[] = [];
+  /** The events of the first item that earlier batches have taken. */
+  #taken = 0;
   #bytes = 0;
   /** Events of a revision whose response is not complete yet. */
   #begun: WatchEvent[] = [];
@@ -97,10 +107,11 @@ export class Outbox<To extends Recipient> {
     this.#output = output;
     this.#owner = owner;
     this.#limits = limits;
+    this.#memory = new ResponseMemory(source.memory, output.connection);
   }
 
   get isFull(): boolean {
-    return this.#bytes >= this.#limits.waitingBytes;
+    return this.#bytes >= (this.#source.memory.revisions.isFull ? 1 : this.#limits.waitingBytes);
   }
 
   /** Whether everything was sent, and the output has room. */
@@ -116,29 +127,37 @@ export class Outbox<To extends Recipient> {
 
   /** If this returns false, add no more events until `hasRoom` is called. */
   addEvents(to: To, revision: number, changes: readonly Change[]): boolean {
-    const { batchEvents, fragmentBytes } = this.#limits;
-    const isComplete = changes.every((change) => !lacksPrevious(to, change) && !hasChunks(change));
+    const bytes = bytesOf(changes);
+    const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
+    const isComplete =
+      isSmall && changes.every((change) => !lacksPrevious(to, change) && !hasChunks(change));
     const isLive = revision > to.createdAt;
-    if (this.isIdle && isLive && isComplete && bytesOf(changes) <= fragmentBytes) {
+    if (this.isIdle && isLive && isComplete) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
       this.#send({ id: to.id, revision, events });
       return true;
     }
-    for (let at = 0; at < changes.length; at += batchEvents) {
-      const slice = changes.slice(at, at + batchEvents);
-      const isLast = at + batchEvents >= changes.length;
-      this.#enqueue({ to, revision, changes: slice, isLast, bytes: bytesOf(slice) });
-    }
+    // A larger revision pauses its watch, which keeps it reserved for all streams together.
+    this.#enqueue({
+      to,
+      revision,
+      changes,
+      isLast: true,
+      bytes: Math.min(bytes, this.#limits.waitingBytes),
+    });
     return !this.isFull;
   }
 
   /** The output has room again. */
   resume(): void {
+    this.#source.memory.backlogs.drained(this.#output.connection);
     this.#room?.resolve();
     this.#room = undefined;
   }
 
   close(): void {
+    this.#count(-this.#bytes);
+    this.#memory.release();
     this.#isClosed = true;
     this.#items = [];
     this.resume();
@@ -147,7 +166,7 @@ export class Outbox<To extends Recipient> {
   #enqueue(item: Item<To>): void {
     if (this.#isClosed) return;
     this.#items.push(item);
-    this.#bytes += 'response' in item ? EVENT_BYTES : item.bytes;
+    this.#count('response' in item ? EVENT_BYTES : item.bytes);
     if (this.#isSending) return;
     this.#isSending = true;
     // Why later: the revisions that arrive in this turn are one batch.
@@ -156,41 +175,70 @@ export class Outbox<To extends Recipient> {
       .catch((error: unknown) => this.#owner.threw(error));
   }
 
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#source.memory.revisions.add(bytes);
+  }
+
   async #sendAll(): Promise<void> {
     while (this.#items.length > 0) {
-      const batch = this.#takeBatch();
-      const previous = await Promise.all(batch.map((item) => this.#readPrevious(item)));
-      for (const [at, item] of batch.entries()) {
-        if (this.#room !== undefined) await this.#room.promise;
-        if (this.#gathered !== undefined && !joins(item, this.#gathered)) await this.#flush();
-        if (this.#isClosed) return;
-        this.#bytes -= 'response' in item ? EVENT_BYTES : item.bytes;
-        if (item.to?.hasFailed === true) continue;
-        if ('response' in item) this.#send(item.response);
-        else await this.#sendEvents(item, previous[at] ?? []);
-      }
-      if (this.#items.length === 0) await this.#flush();
-      if (this.#bytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
+      await this.#room?.promise;
+      if (!this.#isClosed) await this.#sendBatch();
+      if (!this.isFull && this.#bytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
     }
     this.#isSending = false;
   }
 
+  async #sendBatch(): Promise<void> {
+    const { batchEvents, fragmentBytes } = this.#limits;
+    const batch = this.#takeBatch();
+    // The reservation of any other batch may have to last for those after it.
+    const isFinal = this.#items.length === 0;
+    const bytes = isFinal
+      ? worstBytesOf(batch, fragmentBytes)
+      : batchEvents * Limits.inlineBytesMax + fragmentBytes;
+    if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
+    const previous = await Promise.all(batch.map((item) => this.#readPrevious(item)));
+    for (const [at, item] of batch.entries()) {
+      if (this.#room !== undefined) await this.#room.promise;
+      if (this.#gathered !== undefined && !joins(item, this.#gathered)) await this.#flush();
+      if (this.#isClosed) return;
+      this.#count('response' in item ? -EVENT_BYTES : -item.bytes);
+      if (item.to?.hasFailed === true) continue;
+      if ('response' in item) this.#send(item.response);
+      else await this.#sendEvents(item, previous[at] ?? []);
+    }
+    if (isFinal || this.#memory.isWanted) await this.#flush();
+    if (this.#begun.length === 0 && this.#gathered === undefined) this.#memory.release();
+  }
+
+  /** Takes whole items, or one slice of a revision with more events than a batch. */
   #takeBatch(): Item<To>[] {
+    const { batchEvents } = this.#limits;
+    const [first] = this.#items;
+    if (first !== undefined && 'changes' in first && first.changes.length > batchEvents) {
+      const changes = first.changes.slice(this.#taken, (this.#taken += batchEvents));
+      if (this.#taken < first.changes.length && !first.to.hasFailed)
+        return [{ ...first, changes, isLast: false, bytes: 0 }];
+      this.#taken = 0;
+      this.#items.shift();
+      return [{ ...first, changes }];
+    }
     let events = 0;
     const end = this.#items.findIndex((item) => {
       events += 'response' in item ? 1 : item.changes.length;
-      return events > this.#limits.batchEvents;
+      return events > batchEvents;
     });
     return this.#items.splice(0, end < 0 ? this.#items.length : end);
   }
 
   async #readPrevious(item: Item<To>): Promise<(KvEntry | Failure | undefined)[]> {
-    if ('response' in item || item.to.hasFailed) return [];
+    if ('response' in item || item.to.hasFailed || this.#isClosed) return [];
     const read = async (change: Change): Promise<KvEntry | Failure | undefined> => {
       if (!lacksPrevious(item.to, change)) return undefined;
       const found = await this.#retried(() => this.#source.previous(change));
       if (found.kind === 'not-found') return historyGone();
-      return found.kind === 'found' ? found.entry : found;
+      return found.kind === 'found' ? detached(found.entry) : found;
     };
     return Promise.all(item.changes.map(read));
   }
@@ -202,20 +250,24 @@ export class Outbox<To extends Recipient> {
     const { fragmentBytes, responseBytes } = this.#limits;
     try {
       for (const [at, change] of changes.entries()) {
-        const event = await this.#eventOf(change, previous[at]);
-        const bytes = bytesOf([event]) + (event.previous?.value.length ?? 0);
-        const isOver = this.#begun.length > 0 && this.#begunBytes + bytes > fragmentBytes;
-        if (to.allowsFragments && isOver) {
-          await this.#flush();
-          this.#send({ id: to.id, revision, events: this.#takeBegun(), isFragment: true });
-          await this.#room?.promise;
-        }
-        if (this.#isClosed) return;
-        this.#begun.push(event);
+        const before = orThrow(previous[at]);
+        const bytes = eventBytesOf(change, before);
+        if (to.allowsFragments && this.#begunBytes + bytes > fragmentBytes)
+          await this.#sendFragment(to, revision);
         this.#begunBytes += bytes;
-        if (this.#begunBytes > responseBytes) throw new FailureException(tooLarge(responseBytes));
+        // A single event always passes: its values were accepted.
+        if (this.#begun.length > 0 && this.#begunBytes > responseBytes)
+          throw new FailureException(tooLarge(responseBytes));
+        if (this.#begunBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
+        if (this.#isClosed) return;
+        this.#begun.push(await this.#eventOf(change, before));
       }
-      if (!isLast) return;
+      if (!isLast) {
+        const yields =
+          to.allowsFragments && this.#memory.isWanted && this.#begunBytes > SMALL_MESSAGE_BYTES;
+        if (yields) await this.#sendFragment(to, revision);
+        return;
+      }
       if (revision <= to.createdAt) await this.#gather(to, revision);
       else this.#send({ id: to.id, revision, events: this.#takeBegun() });
     } catch (error) {
@@ -225,6 +277,13 @@ export class Outbox<To extends Recipient> {
       const response = this.#owner.failed(to, error.failure, revision);
       if (response !== undefined) this.#send(response);
     }
+  }
+
+  async #sendFragment(to: To, revision: number): Promise<void> {
+    if (this.#begun.length === 0) return;
+    await this.#flush();
+    this.#send({ id: to.id, revision, events: this.#takeBegun(), isFragment: true });
+    await this.#room?.promise;
   }
 
   async #gather(to: To, revision: number): Promise<void> {
@@ -246,8 +305,7 @@ export class Outbox<To extends Recipient> {
   }
 
   /** Throws `FailureException`. */
-  async #eventOf({ key, record }: Change, before?: KvEntry | Failure): Promise<WatchEvent> {
-    if (isFailure(before)) throw new FailureException(before);
+  async #eventOf({ key, record }: Change, before?: KvEntry): Promise<WatchEvent> {
     return {
       key,
       record: record.kind === 'value' && record.chunks ? await this.#whole(record) : record,
@@ -279,7 +337,9 @@ export class Outbox<To extends Recipient> {
   }
 
   #send(response: StreamResponse): void {
-    if (!this.#isClosed && !this.#output.send(response)) this.#room = Promise.withResolvers();
+    if (this.#isClosed || this.#output.send(response)) return;
+    this.#room = Promise.withResolvers();
+    this.#source.memory.backlogs.wrote(this.#output.connection);
   }
 }
 
@@ -303,11 +363,39 @@ function bytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
   return bytes;
 }
 
+/** The size of an event in a response, with values that are stored in chunks. */
+function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): number {
+  const valueBytes = ({ chunks, value }: KvEntry): number => chunks?.bytes ?? value.length;
+  const own =
+    key.length + (record.kind === 'value' ? EVENT_BYTES + valueBytes(record) : DELETION_BYTES);
+  return before === undefined ? own : own + key.length + EVENT_BYTES + valueBytes(before);
+}
+
+/** The most that a batch holds, unless it needs the memory for a large response. */
+function worstBytesOf(batch: readonly Item<Recipient>[], fragmentBytes: number): number {
+  let bytes = 0;
+  for (const item of batch) {
+    if ('response' in item) continue;
+    for (const change of item.changes) {
+      bytes += Math.min(eventBytesOf(change, undefined), fragmentBytes);
+      if (lacksPrevious(item.to, change)) bytes += Limits.inlineBytesMax;
+    }
+  }
+  return bytes;
+}
+
+/** Copies a small value. As a view it would keep a reply alive, which may have large values of other reads. */
+function detached(entry: KvEntry): KvEntry {
+  return entry.value.length > SMALL_MESSAGE_BYTES
+    ? entry
+    : { ...entry, value: new Uint8Array(entry.value) };
+}
+
 function historyGone(): Failure {
   return failure('REVISION_COMPACTED', 'The previous value of a key is not stored any more.');
 }
 
 function tooLarge(bytesMax: number): Failure {
-  const detail = `The events of one revision have more than ${bytesMax} bytes. Watch with fragment, or without prev_kv.`;
+  const detail = `The events of one revision have more than ${bytesMax} bytes. Watch with fragment, or without prev_kv. Below 128 MiB, this limit grows with the node's memory.`;
   return failure('VALUE_TOO_LARGE', detail);
 }

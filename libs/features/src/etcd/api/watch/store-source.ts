@@ -1,7 +1,8 @@
 /** The store as the caller of a watch stream may read it. */
-import { boundsOf, followUp } from '@kvstore/cluster-client';
+import { boundsOf, followUp, type GetResult } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
+import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { historyOf } from '../kv/history.ts';
 import { wholeValue } from '../kv/key-value.ts';
@@ -12,6 +13,9 @@ import type { WatchSource } from './watch-source.ts';
 /** For `progress_notify`. It keeps the position of an idle watch well within the retained history. */
 const PROGRESS_MS = 5_000;
 
+/** Reads of previous entries that are under way. Only a watch that may read the key is given its change. */
+const reading = new WeakMap<Change, Promise<GetResult>>();
+
 export function storeSource(
   { keyspace, watches }: EtcdRegistry,
   context: OperationContext,
@@ -20,6 +24,7 @@ export function storeSource(
   const { client, timeoutMs } = context;
   return {
     namespace,
+    memory: watches.memory,
 
     history: () => historyOf(keyspace, context).catch(failureIn),
     value: (entry) => wholeValue(entry, context).catch(failureIn),
@@ -32,9 +37,19 @@ export function storeSource(
       });
     },
 
-    previous({ key, record: { modRevision: minRevision } }) {
-      const atRevision = (minRevision - 1) as Revision;
-      return client.get({ namespace, key, atRevision, ...followUp(minRevision) }, timeoutMs);
+    async previous(change) {
+      const shared = reading.get(change);
+      const found = shared && (await shared);
+      // A failure may be about the other caller.
+      if (found?.kind === 'found') return found;
+      const { key, record } = change;
+      const atRevision = (record.modRevision - 1) as Revision;
+      const read = client.get(
+        { namespace, key, atRevision, ...followUp(record.modRevision) },
+        timeoutMs,
+      );
+      reading.set(change, read);
+      return read.finally(() => reading.delete(change));
     },
   };
 }

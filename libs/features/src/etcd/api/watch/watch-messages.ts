@@ -1,6 +1,7 @@
 /** What a client and the server say on one of etcd's watch streams, without an encoding. */
 import type { KvEntry } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
+import type { WatchConnection } from '@kvstore/service';
 import type { StoredRecord } from '@kvstore/state-machine';
 
 /** The id of a response that is about no watch: a refusal, or the progress of the whole stream. */
@@ -50,6 +51,7 @@ export interface StreamResponse {
 }
 
 export interface StreamOutput {
+  readonly connection: WatchConnection;
   /** If this returns false, nothing more is sent until the stream's `resume` is called. */
   send(response: StreamResponse): boolean;
   /** Ends the stream. The client continues on a new stream, from the last revision that it got. */

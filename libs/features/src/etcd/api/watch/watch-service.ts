@@ -15,6 +15,7 @@ const NO_ENTRY = blank(m.KeyValue);
 export function serveWatch(registry: EtcdRegistry): void {
   registry.bidiStream('Watch', (stream) => {
     const output: StreamOutput = {
+      connection: stream.connection,
       send: (response) => stream.send(responseOf(registry.keyspace, response)),
       // Clients resume a stream only after UNAVAILABLE, and not after etcd's text "no leader".
       end: (why) =>

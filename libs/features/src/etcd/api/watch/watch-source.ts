@@ -1,7 +1,7 @@
 /** What a watch stream needs of the store. */
 import type { GetResult, KvEntry, Watch, WatchRange } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import type { WatchOutput } from '@kvstore/service';
+import type { WatchMemory, WatchOutput } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 
@@ -15,6 +15,7 @@ export interface History {
 
 export interface WatchSource {
   readonly namespace: string;
+  readonly memory: WatchMemory;
   history(): Promise<History | Failure>;
   /** `output` is not called before this returns. */
   watch(range: WatchRange, after: Revision, output: WatchOutput): Watch | Failure;

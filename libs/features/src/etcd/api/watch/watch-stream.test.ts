@@ -1,8 +1,8 @@
 /** A stream over a store in memory that answers late, and a client that reads slowly, checked against the store's log. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import { type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
-import type { WatchOutput } from '@kvstore/service';
+import { AnswerBudget, WatchMemory, type WatchOutput } from '@kvstore/service';
 import type { Change, StoredRecord } from '@kvstore/state-machine';
 import { crash, type Revision } from '@kvstore/std';
 import { Dice, eventually, forSeeds } from '@kvstore/testing';
@@ -38,6 +38,8 @@ interface Follower {
 /** Revision n is `log[n - 1]`. The value of a put is its revision. */
 class Store implements WatchSource {
   readonly namespace = 'etcd';
+  readonly budget = new AnswerBudget();
+  readonly memory = new WatchMemory(this.budget);
   readonly log: Change[][] = [];
   readonly followers = new Set<Follower>();
   watermark = 0;
@@ -79,10 +81,7 @@ class Store implements WatchSource {
     const revision = (follower.delivered = (follower.delivered + 1) as Revision);
     const changes = this.log[revision - 1]?.filter(({ key }) => follower.covers(text(key))) ?? [];
     if (changes.length === 0) return;
-    follower.isPaused = !follower.output.changes({
-      revision,
-      changes,
-    } as unknown as WatchedRevision);
+    follower.isPaused = !follower.output.changes(new WatchedRevision(revision, changes));
   }
 
   history: WatchSource['history'] = () => {
@@ -141,7 +140,11 @@ function opened(dice = new Dice(1), limits = LIMITS) {
     client.isFull = client.isSlow && dice.oneIn(3);
     return !client.isFull;
   };
-  const output = { send, end: (why: Failure) => void client.ends.push(why) };
+  const output = {
+    connection: { unsentBytes: 0, cut: jest.fn() },
+    send,
+    end: (why: Failure) => void client.ends.push(why),
+  };
   const stream = new WatchStream(
     store,
     output,
@@ -259,6 +262,7 @@ test('every event comes once, in order and complete, and progress never overtake
       client.responses.some(({ id, revision }) => id === NO_WATCH && revision === store.log.length),
     );
     stream.close();
+    expect(store.budget.heldBytes).toBe(0);
     events += check(store, requests, client.responses);
     expect(client.ends).toEqual([]);
   });

@@ -11,7 +11,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
 import { errorRow, type Failure, failure, isFailure, Limits } from '@kvstore/contract';
-import type { WatchOutput } from '@kvstore/service';
+import type { WatchMemory, WatchOutput } from '@kvstore/service';
+import type { Change } from '@kvstore/state-machine';
 import { Backoff, compareBytes, crash, prefixEnd, type Revision } from '@kvstore/std';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
 import {
@@ -33,13 +34,6 @@ interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'>
 }
 
 const MIB = 1024 * 1024;
-/** Fragments are as large as etcd's requests. */
-const LIMITS: OutboxLimits = {
-  batchEvents: 64,
-  waitingBytes: 2 * MIB,
-  fragmentBytes: 1.5 * MIB,
-  responseBytes: 128 * MIB,
-};
 /** The size limit of queued requests. Each counts as its keys plus `REQUEST_BYTES`. */
 const WAITING_BYTES_MAX = 4 * MIB;
 const REQUEST_BYTES = 256;
@@ -72,7 +66,7 @@ export class WatchStream {
     source: WatchSource,
     output: StreamOutput,
     failureOf: (error: unknown) => Failure,
-    limits = LIMITS,
+    limits = limitsOf(source.memory),
   ) {
     this.#source = source;
     this.#output = output;
@@ -181,6 +175,8 @@ export class WatchStream {
     const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
     let isOpen = false;
     const output: WatchOutput = {
+      connection: this.#output.connection,
+      format: undefined,
       open: () => {
         isOpen = true;
         if (this.#isClosed) this.#stop(watch);
@@ -224,11 +220,10 @@ export class WatchStream {
     this.#outbox.add({ id, revision: this.#revision, isCanceled: true });
   }
 
-  #deliver(watch: StreamWatch, { revision, changes }: WatchedRevision): boolean {
+  #deliver(watch: StreamWatch, watched: WatchedRevision): boolean {
+    const { revision } = watched;
     if (revision < watch.startRevision) return true;
-    const wanted = changes.filter(({ record }) =>
-      record.kind === 'value' ? watch.withPuts : watch.withDeletes,
-    );
+    const wanted = wantedOf(watch, watched);
     if (wanted.length === 0) return true;
     watch.resumeAfter = revision;
     this.#revision = Math.max(this.#revision, revision);
@@ -333,6 +328,33 @@ export class WatchStream {
     while (this.#isTaken(this.#nextId)) this.#nextId += 1n;
     return this.#nextId;
   }
+}
+
+/** Fragments are as large as etcd's requests. */
+function limitsOf({ readsMax, messageBytesMax }: WatchMemory): OutboxLimits {
+  return {
+    batchEvents: readsMax,
+    waitingBytes: 2 * MIB,
+    fragmentBytes: 1.5 * MIB,
+    responseBytes: Math.min(128 * MIB, messageBytesMax),
+  };
+}
+
+/** Watches with the same filters share the list. */
+function wantedOf(
+  { withPuts, withDeletes }: StreamWatch,
+  watched: WatchedRevision,
+): readonly Change[] {
+  if (withPuts === withDeletes) return withPuts ? watched.changes : [];
+  return watched.as(withPuts ? putsOf : deletesOf);
+}
+
+function putsOf({ changes }: WatchedRevision): readonly Change[] {
+  return changes.filter(({ record }) => record.kind === 'value');
+}
+
+function deletesOf({ changes }: WatchedRevision): readonly Change[] {
+  return changes.filter(({ record }) => record.kind === 'tombstone');
 }
 
 /** Returns undefined for an empty range. Bounds are cut to one byte more than a key may have, which keeps their order among keys. */

@@ -1,0 +1,80 @@
+/** Bounds the size of a subscription's results by its selection. With aliases, a result may repeat each key and value many times. */
+import { type MessageFormat, pointerOf } from '@kvstore/service';
+import { argumentsOf } from '../execution/execute.ts';
+import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
+
+/** A number, a time or a checksum. */
+const SCALAR_BYTES = 26;
+/** An error with its stack. */
+const ERROR_BYTES = 2_000;
+/** `{"name":"a","value":""}`, the least that a tag adds to `attributeJson`. */
+const TAG_BYTES_MIN = 23;
+const BASE64_GROWTH = 4 / 3;
+/** More copies of a value may exceed `ValueRoom`, and a result with errors is not shared. */
+const SHARED_COPIES_MAX = 2;
+
+/** What a selection writes for one event or entry. */
+class Copies {
+  fixedBytes = 0;
+  names = 0;
+  values = 0;
+  attributes = 0;
+  errors = 0;
+}
+
+export function resultFormat(
+  root: PlannedField,
+  variables: Variables,
+  fingerprint: string,
+): MessageFormat {
+  const event = new Copies();
+  const previous = new Copies();
+  const count = (shape: Shape, copies: Copies): void => {
+    for (const field of fieldsOf(shape)) {
+      const { name } = field.definition;
+      copies.fixedBytes += field.label.length + SCALAR_BYTES;
+      if (name === 'key' || name === 'namespace' || name === 'id' || name === 'entryId')
+        copies.names += 1;
+      else if (name === 'value') copies.values += BASE64_GROWTH;
+      else if (name === 'json' && !hasValidPointer(field, variables)) copies.errors += 1;
+      else if (name === 'text' || name === 'json') copies.values += 1;
+      else if (name === 'contentType') copies.attributes += 1;
+      else if (name === 'tags') copies.attributes += tagCopiesOf(field);
+      else count(field.shape, name === 'previous' ? previous : copies);
+    }
+  };
+  for (const field of fieldsOf(root.shape)) count(field.shape, event);
+  const most = (name: keyof Copies): number => Math.max(event[name], previous[name]);
+  const eventBytes = most('fixedBytes') + most('errors') * ERROR_BYTES;
+  const [names, values, attributes] = [most('names'), most('values'), most('attributes')];
+  return {
+    name: most('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
+    // Why `rawBytes`: previous values are held even if no field selects them.
+    bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
+      Math.ceil(
+        rawBytes +
+          events * eventBytes +
+          names * nameJson +
+          values * valueJson +
+          attributes * attributeJson,
+      ),
+  };
+}
+
+function fieldsOf(shape: Shape): readonly PlannedField[] {
+  if (shape.kind === 'list') return fieldsOf(shape.item);
+  return shape.kind === 'object' ? shape.fields : [];
+}
+
+function tagCopiesOf({ shape }: PlannedField): number {
+  return fieldsOf(shape).reduce((sum, { label }) => sum + 1 + label.length / TAG_BYTES_MIN, 0);
+}
+
+function hasValidPointer(field: PlannedField, variables: Variables): boolean {
+  try {
+    pointerOf((argumentsOf(field, variables)['pointer'] ?? '') as string, 'pointer');
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,22 @@
+import type { Change } from '@kvstore/state-machine';
+import { encodeUtf8, revision } from '@kvstore/std';
+import { Audience } from './audience.ts';
+
+test('watchers of ranges are dismissed if a revision has too many matches, and those of keys hear it', () => {
+  const namespace = 'default';
+  const keys = Array.from({ length: 1_000 }, (_, n) => encodeUtf8(`k${n}`));
+  const audience = new Audience();
+  const ofKey = { hear: jest.fn(), dismiss: jest.fn() };
+  const ofRanges = { hear: jest.fn(), dismiss: jest.fn() };
+  audience.add({ kind: 'key', namespace, key: encodeUtf8('k7') }, ofKey);
+  for (let n = 0; n < 600; n++)
+    audience.add({ kind: 'range', namespace, from: encodeUtf8(`a${n}`), to: undefined }, ofRanges);
+  audience.deliver(
+    revision(1),
+    keys.map((key) => ({ namespace, key }) as Change),
+  );
+  expect(ofKey.hear).toHaveBeenCalledTimes(1);
+  expect(ofRanges.hear).not.toHaveBeenCalled();
+  expect(ofRanges.dismiss).toHaveBeenCalledTimes(600);
+  expect(audience.size).toBe(1);
+});

@@ -1,0 +1,63 @@
+/**
+ * Reads revisions that are larger than one answer, for watchers that catch up. One is put together at a time, and all
+ * watchers of its range that wait for it share it.
+ */
+import { type Failure, isFailure } from '@kvstore/contract';
+import type { Change, ChangePosition, ChangesQuery } from '@kvstore/state-machine';
+import { type Revision, Semaphore } from '@kvstore/std';
+import type { QueryAnswer } from '../kv-client.ts';
+import { changesQuery, rangeName, type WatchRange } from './watch-range.ts';
+import { WatchedRevision } from './watched-revision.ts';
+
+type Read = (query: ChangesQuery) => Promise<QueryAnswer<ChangesQuery>>;
+
+interface Pending {
+  /** Each says whether its watcher still waits. */
+  readonly wanted: (() => boolean)[];
+  readonly result: Promise<WatchedRevision | Failure | undefined>;
+}
+
+export class LargeRevisions {
+  readonly #read: Read;
+  readonly #turns = new Semaphore(1);
+  readonly #pending = new Map<string, Pending>();
+
+  constructor(read: Read) {
+    this.#read = read;
+  }
+
+  /** Undefined: the read was abandoned, because no watcher wanted it any more. */
+  read(range: WatchRange, revision: Revision, isWanted: () => boolean): Pending['result'] {
+    const key = `${revision} ${rangeName(range)}`;
+    const pending = this.#pending.get(key);
+    if (pending !== undefined) {
+      pending.wanted.push(isWanted);
+      return pending.result;
+    }
+    const wanted = [isWanted];
+    const result = this.#turns
+      .run(() => this.#assemble(range, revision, wanted))
+      .finally(() => this.#pending.delete(key));
+    this.#pending.set(key, { wanted, result });
+    return result;
+  }
+
+  async #assemble(
+    range: WatchRange,
+    revision: Revision,
+    wanted: Pending['wanted'],
+  ): Promise<WatchedRevision | Failure | undefined> {
+    const changes: Change[] = [];
+    let at: ChangePosition = { revision, taken: 0 };
+    while (at.revision === revision) {
+      if (!wanted.some((isWanted) => isWanted())) return undefined;
+      const answer = await this.#read(changesQuery(range, at));
+      if (isFailure(answer)) return answer;
+      for (const change of answer.result.changes) {
+        if (change.record.modRevision === revision) changes.push(change);
+      }
+      at = answer.result.next;
+    }
+    return new WatchedRevision(revision, changes);
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * The memory of the responses that one watch stream is building. Each names its watch, so streams share none.
+ *
+ * Invariant: a stream that has memory for a large response waits for no other.
+ */
+import type { Hold, WatchConnection, WatchMemory } from '@kvstore/service';
+
+export class ResponseMemory {
+  readonly #memory: WatchMemory;
+  readonly #connection: WatchConnection;
+  #ordinary: Hold | undefined;
+  #large: Hold | undefined;
+
+  constructor(memory: WatchMemory, connection: WatchConnection) {
+    this.#memory = memory;
+    this.#connection = connection;
+  }
+
+  /** Whether other watches wait for what this stream holds. */
+  get isWanted(): boolean {
+    const { messages, largeMessages } = this.#memory;
+    return (this.#large === undefined ? messages : largeMessages).hasWaiters;
+  }
+
+  /** Has no effect while an earlier reservation is held. */
+  async reserve(bytes: number): Promise<void> {
+    if (this.#large === undefined)
+      await (this.#ordinary ??= this.#memory.messages.hold(bytes)).granted;
+  }
+
+  /** Replaces the reservation by one for the largest response. */
+  async enlarge(): Promise<void> {
+    const { largeMessages, messageBytesMax } = this.#memory;
+    await (this.#large ??= largeMessages.hold(messageBytesMax)).granted;
+    this.#ordinary?.release();
+    this.#ordinary = undefined;
+  }
+
+  /** Keeps only the memory of what is unsent, until the client has read it. */
+  release(): void {
+    for (const hold of [this.#ordinary, this.#large]) {
+      if (hold?.isGranted) {
+        hold.resize(this.#connection.unsentBytes);
+        this.#memory.backlogs.wrote(this.#connection, hold);
+      } else hold?.release();
+    }
+    this.#ordinary = undefined;
+    this.#large = undefined;
+  }
+}

@@ -1,0 +1,258 @@
+/**
+ * Passes the revisions of one watch to its output, within the memory of all watches. A small revision goes straight through.
+ * Any other waits here until its message has memory and the output has room.
+ *
+ * Invariants
+ *   1. Revisions are passed on in order, each once and whole.
+ *   2. Whatever waits here is reserved, except one tiny revision. A revision without memory is declined: the watch keeps
+ *      only its position, and reads it again from history once the memory is granted.
+ *   3. A message is reserved from before it is built until the client has read it.
+ */
+import { type Delivered, type KvClient, rangeName, WatchedRevision } from '@kvstore/cluster-client';
+import type { Change } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { UNSENT_BYTES_FREE } from './memory/backlogs.ts';
+import { LARGEST_ENTRY, type MessageFormat, sizesOf } from './memory/event-sizes.ts';
+import type { Hold } from './memory/memory-pool.ts';
+import type { WatchMemory } from './memory/watch-memory.ts';
+import { previousCountOf, SharedMessage } from './shared-message.ts';
+import type { WatchOutput } from './watch-output.ts';
+import type { WatchTarget } from './watch-target.ts';
+
+export interface QueueOwner {
+  /** The queue takes revisions again. */
+  hasRoom(): void;
+  /** The revision fits no message. It was dropped with all that waited behind it. */
+  tooLarge(watched: WatchedRevision, bytesMax: number): void;
+  threw(error: unknown): void;
+}
+
+interface Waiting {
+  readonly watched: WatchedRevision;
+  readonly hold: Hold | undefined;
+}
+
+const WAITING_MAX = 16;
+/** A message up to this size needs no reservation while its client keeps up. */
+export const SMALL_MESSAGE_BYTES = 16 * 1024;
+/** A revision of this size takes no more memory than its watch does. */
+const TINY_BYTES = 2 * 1024;
+/** A larger revision fills most of the replies that it came in. */
+const COPIED_BYTES_MAX = 1024 * 1024;
+
+export class ChangeQueue {
+  readonly client: KvClient;
+  isClosed = false;
+  /** The last revision that the output was told of. */
+  lastSent: Revision | undefined;
+  readonly #target: WatchTarget;
+  readonly #output: WatchOutput;
+  readonly #memory: WatchMemory;
+  readonly #owner: QueueOwner;
+  readonly #waiting: Waiting[] = [];
+  /** The reservation for the revision that was declined. */
+  #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
+  /** The reservation of the message that is being built. */
+  #building: Hold | undefined;
+  /** Set while the output is full: the reservations of what it took last. */
+  #unsent: readonly (Hold | undefined)[] | undefined;
+  #isPaused = false;
+
+  constructor(
+    client: KvClient,
+    target: WatchTarget,
+    output: WatchOutput,
+    memory: WatchMemory,
+    owner: QueueOwner,
+  ) {
+    this.client = client;
+    this.#target = target;
+    this.#output = output;
+    this.#memory = memory;
+    this.#owner = owner;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
+  }
+
+  add(watched: WatchedRevision): Delivered {
+    if (this.#goesStraight(watched)) {
+      // An output without a format has a queue of its own.
+      this.#write(this.#output.format === undefined ? watched.as(detached) : watched);
+    } else {
+      const waiting = this.#admit(watched);
+      if (waiting === undefined) return 'declined';
+      this.#waiting.push(waiting);
+      this.#sendNext();
+    }
+    // One revision may wait for a full output, so that a short delay does not make the watch read history.
+    const waitingMax = this.#unsent === undefined ? WAITING_MAX : 1;
+    this.#isPaused =
+      watched.snapshot === undefined ? this.#waiting.length >= waitingMax : !this.#isIdle;
+    return !this.#isPaused;
+  }
+
+  /** The output has room again. */
+  resume(): void {
+    this.#releaseUnsent();
+    // Room in the queue of an output says nothing about its client.
+    if (this.#output.format !== undefined) this.#memory.backlogs.drained(this.#output.connection);
+    this.#sendNext();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.#releaseUnsent();
+    this.#dropWaiting();
+  }
+
+  get #isIdle(): boolean {
+    return this.isEmpty && this.#unsent === undefined;
+  }
+
+  #goesStraight(watched: WatchedRevision): boolean {
+    const { format, connection } = this.#output;
+    if (!this.#isIdle || this.#declined !== undefined) return false;
+    if (connection.unsentBytes > UNSENT_BYTES_FREE) return false;
+    if (format !== undefined)
+      return (
+        this.#previousCount(watched) === 0 &&
+        this.#worstBytes(watched, format) <= SMALL_MESSAGE_BYTES
+      );
+    return !this.#memory.revisions.isFull && watched.as(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES;
+  }
+
+  /** Undefined: there is no memory for the revision yet. */
+  #admit(watched: WatchedRevision): Waiting | undefined {
+    const { heapBytes } = watched.as(sizesOf);
+    const declined = this.#declined;
+    this.#declined = undefined;
+    if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
+      return { watched: watched.as(detached), hold: undefined };
+    const key = this.#keyOf(watched);
+    const isRepeated = declined !== undefined && declined.key === key;
+    if (!isRepeated) declined?.hold.release();
+    const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
+    // A page of a snapshot may end elsewhere when it is read again.
+    if (isRepeated) hold.resize(heapBytes);
+    if (hold.isGranted) return { watched: hold.share(() => watched.as(detached)), hold };
+    this.#declined = { key, hold };
+    this.#resumeAfter(hold).catch(this.#threw);
+    return undefined;
+  }
+
+  /** Why not a closure in `#admit`: it would keep the declined revision alive. */
+  readonly #threw = (error: unknown): void => this.#owner.threw(error);
+
+  async #resumeAfter(hold: Hold): Promise<void> {
+    await hold.granted;
+    if (this.#declined?.hold === hold) this.#owner.hasRoom();
+  }
+
+  #sendNext(): void {
+    const { format } = this.#output;
+    while (!this.isClosed && this.#building === undefined && this.#unsent === undefined) {
+      const [next] = this.#waiting;
+      if (next === undefined) return this.#resumeWatch();
+      if (format !== undefined) return void this.#send(next, format).catch(this.#threw);
+      this.#write(next.watched, next.hold);
+      this.#waiting.shift();
+    }
+  }
+
+  #resumeWatch(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#owner.hasRoom();
+  }
+
+  async #send({ watched, hold: revisionHold }: Waiting, format: MessageFormat): Promise<void> {
+    const { messageBytesMax, readsMax } = this.#memory;
+    const { previous: withPrevious } = this.#target;
+    const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
+    const reservedBytes = Math.min(this.#worstBytes(watched, format), bytesMax);
+    const key = this.#keyOf(watched);
+    const hold = this.#memory.holdMessage(
+      reservedBytes,
+      key && format.name && `${format.name} ${withPrevious} ${key}`,
+    );
+    this.#building = hold;
+    await hold.granted;
+    if (this.isClosed) return;
+    const bytes = format.bytesOf(watched.as(sizesOf));
+    const shared = hold.share(
+      () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
+    );
+    const message = bytes > bytesMax ? undefined : await shared.read(this);
+    if (this.isClosed) return;
+    if (message === undefined) {
+      this.#dropWaiting();
+      return this.#owner.tooLarge(watched, bytesMax);
+    }
+    const previous = shared.previousSizes;
+    hold.resize(previous.heapBytes + bytes + format.bytesOf(previous));
+    this.#write(message, revisionHold, hold);
+    this.#waiting.shift();
+    this.#building = undefined;
+    this.#sendNext();
+  }
+
+  #write(watched: WatchedRevision, revisionHold?: Hold, messageHold?: Hold): void {
+    const { connection } = this.#output;
+    const { backlogs } = this.#memory;
+    const hasRoom = this.#output.changes(watched);
+    this.lastSent = watched.revision;
+    if (hasRoom) {
+      backlogs.wrote(connection, revisionHold);
+      if (messageHold !== undefined) backlogs.wrote(connection, messageHold);
+    } else {
+      this.#unsent = [revisionHold, messageHold];
+      backlogs.wrote(connection);
+    }
+  }
+
+  #releaseUnsent(): void {
+    for (const hold of this.#unsent ?? [])
+      this.#memory.backlogs.wrote(this.#output.connection, hold);
+    this.#unsent = undefined;
+  }
+
+  #dropWaiting(): void {
+    this.#declined?.hold.release();
+    this.#declined = undefined;
+    this.#building?.release();
+    this.#building = undefined;
+    for (const { hold } of this.#waiting.splice(0)) hold?.release();
+  }
+
+  /** The size of the message if each previous entry is as large as it can be. */
+  #worstBytes(watched: WatchedRevision, format: MessageFormat): number {
+    const bytes = format.bytesOf(watched.as(sizesOf));
+    const reads = this.#previousCount(watched);
+    if (reads === 0) return bytes;
+    return bytes + reads * (LARGEST_ENTRY.heapBytes + format.bytesOf(LARGEST_ENTRY));
+  }
+
+  #previousCount(watched: WatchedRevision): number {
+    return this.#target.previous ? watched.as(previousCountOf) : 0;
+  }
+
+  /** Equal for watches that get the same changes. Pages of a snapshot are not shared. */
+  #keyOf({ revision, snapshot }: WatchedRevision): string | undefined {
+    const { store, range } = this.#target;
+    return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(range)}` : undefined;
+  }
+}
+
+/** Copies keys and values. They are views of a reply, and a small one that waits would keep all of it alive. */
+function detached(watched: WatchedRevision): WatchedRevision {
+  if (watched.as(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;
+  return new WatchedRevision(watched.revision, watched.changes.map(copyOf), watched.snapshot);
+}
+
+function copyOf({ namespace, key, record }: Change): Change {
+  const copy =
+    record.kind === 'value' ? { ...record, value: new Uint8Array(record.value) } : record;
+  return { namespace, key: new Uint8Array(key), record: copy };
+}

@@ -1,0 +1,101 @@
+/**
+ * Tracks the connections whose clients have not read what their watches wrote. A message keeps its memory until it is
+ * read, even after its watch has ended.
+ *
+ * Invariant: while anything waits for memory, a connection that stays backed up is closed: after `STALLED_MS_MAX`, and
+ * as long again for each `BACKLOG_STEP_BYTES` that it has to read.
+ *
+ * Many stalled clients would take the memory one after another, each for that long. So each round of disconnects halves
+ * the time, until nothing waits.
+ */
+import type { WatchConnection } from '../watch-output.ts';
+import type { Hold } from './memory-pool.ts';
+
+/** A connection may have this much unsent without holding a reservation. */
+export const UNSENT_BYTES_FREE = 64 * 1024;
+/** A connection with less than this never pauses a watch. */
+const BACKED_UP_BYTES = 16 * 1024;
+/** Below the default timeout of a request, which may be waiting for this memory. */
+const STALLED_MS_MAX = 3_000;
+const STALLED_MS_MIN = 200;
+/** A socket does not show how much of one write was read, so a large message gets more time. */
+const BACKLOG_STEP_BYTES = 4 * 1024 * 1024;
+/** Where progress is visible, a client that reads 100 KB/s is not stalled. */
+const READ_BYTES_PER_MS = 100;
+const SWEEP_MS = 25;
+
+interface Backlog {
+  readonly holds: Hold[];
+  /** Counted in sweeps, so that a busy gateway does not blame its clients. */
+  stalledMs: number;
+  /** At the last sweep. */
+  unsentBytes: number;
+}
+
+export class Backlogs {
+  readonly #bytesMax: number;
+  readonly #isContended: () => boolean;
+  readonly #all = new Map<WatchConnection, Backlog>();
+  #sweeper: NodeJS.Timeout | undefined;
+  #allowedMs = STALLED_MS_MAX;
+  disconnects = 0;
+
+  /** `bytesMax` limits the sum of what is unsent without a reservation. */
+  constructor(bytesMax: number, isContended: () => boolean) {
+    this.#bytesMax = bytesMax;
+    this.#isContended = isContended;
+  }
+
+  /** Must be called after a write. Releases `hold` when the client has read the message. */
+  wrote(connection: WatchConnection, hold?: Hold): void {
+    const { unsentBytes } = connection;
+    if (unsentBytes < BACKED_UP_BYTES) return hold?.release();
+    const backlog = this.#all.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };
+    this.#all.set(connection, backlog);
+    this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref();
+    if (unsentBytes <= UNSENT_BYTES_FREE) hold?.release();
+    else if (hold !== undefined) backlog.holds.push(hold);
+  }
+
+  /** The client has read enough for its watches to continue. */
+  drained(connection: WatchConnection): void {
+    const backlog = this.#all.get(connection);
+    if (backlog === undefined) return;
+    backlog.stalledMs = 0;
+    if (connection.unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
+  }
+
+  #sweep(): void {
+    let bytes = 0;
+    for (const [connection, backlog] of this.#all) {
+      const { unsentBytes } = connection;
+      if (unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
+      if (unsentBytes < BACKED_UP_BYTES) this.#all.delete(connection);
+      bytes += Math.min(unsentBytes, UNSENT_BYTES_FREE);
+      const earnedMs = Math.max(0, backlog.unsentBytes - unsentBytes) / READ_BYTES_PER_MS;
+      backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - earnedMs);
+      backlog.unsentBytes = unsentBytes;
+    }
+    if (bytes > this.#bytesMax || this.#isContended()) this.#disconnectStalled();
+    else this.#allowedMs = STALLED_MS_MAX;
+    if (this.#all.size > 0 || this.#allowedMs < STALLED_MS_MAX) return;
+    clearInterval(this.#sweeper);
+    this.#sweeper = undefined;
+  }
+
+  #disconnectStalled(): void {
+    const allowedMs = this.#allowedMs;
+    for (const [connection, backlog] of this.#all) {
+      if (backlog.stalledMs < allowedMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES)) continue;
+      this.#allowedMs = Math.max(STALLED_MS_MIN, allowedMs / 2);
+      this.#all.delete(connection);
+      this.disconnects += 1;
+      connection.cut();
+      release(backlog);
+    }
+  }
+}
+
+function release({ holds }: Backlog): void {
+  for (const hold of holds.splice(0)) hold.release();
+}

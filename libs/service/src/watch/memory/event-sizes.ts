@@ -1,0 +1,102 @@
+/** Measures events before they are encoded, so that their memory can be reserved first. */
+import { isUtf8 } from 'node:buffer';
+import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import { Limits } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
+
+/** Sums over some events. A previous entry counts as an event of its own. */
+export class EventSizes {
+  events = 0;
+  /** Events that have a value. */
+  entries = 0;
+  /** Bytes of names, values and attributes. */
+  rawBytes = 0;
+  /** Bytes of namespaces and keys in JSON. */
+  nameJson = 0;
+  valueJson = 0;
+  /** Bytes of tags and content types in JSON. */
+  attributeJson = 0;
+
+  add({ namespace, key }: Change, entry: KvEntry | undefined): this {
+    this.events += 1;
+    this.rawBytes += namespace.length + key.length;
+    this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES);
+    if (entry === undefined) return this;
+    const { value, tags, contentType } = entry;
+    const attributes =
+      2 * contentType.length + (tags.length === 0 ? 0 : Buffer.byteLength(JSON.stringify(tags)));
+    this.entries += 1;
+    this.rawBytes += value.length + attributes;
+    this.valueJson += isUtf8(value) ? escapedLength(value, 1) : 4 * Math.ceil(value.length / 3);
+    this.attributeJson += attributes;
+    return this;
+  }
+
+  /** The memory of the events before they are encoded. */
+  get heapBytes(): number {
+    return this.rawBytes + OBJECT_BYTES * (this.events + this.entries);
+  }
+}
+
+/** How a protocol encodes events. */
+export interface MessageFormat {
+  /** Watches of one range and one format name share their messages. Undefined: this watch shares none. */
+  readonly name: string | undefined;
+  /** The protocol's own limit on a message. */
+  readonly bytesMax?: number;
+  /** An upper bound of the encoded events. */
+  bytesOf(sizes: EventSizes): number;
+}
+
+const OBJECT_BYTES = 224;
+/** The length of `\u0000`. */
+const ESCAPE_BYTES = 6;
+/** An invalid byte of a key becomes U+FFFD. */
+const REPLACEMENT_BYTES = 3;
+const ATTRIBUTE_JSON_MAX = 32 * 1024;
+/** Field names, numbers and times. */
+const OVERHEAD = { json: { event: 80, entry: 340 }, protobuf: { event: 28, entry: 96 } } as const;
+
+export const LARGEST_ENTRY: EventSizes = Object.assign(new EventSizes(), {
+  events: 1,
+  entries: 1,
+  rawBytes: Limits.keyBytesMax + Limits.inlineBytesMax + ATTRIBUTE_JSON_MAX,
+  nameJson: ESCAPE_BYTES * Limits.keyBytesMax,
+  valueJson: ESCAPE_BYTES * Limits.inlineBytesMax,
+  attributeJson: ATTRIBUTE_JSON_MAX,
+});
+
+export const JSON_FORMAT: MessageFormat = {
+  name: 'json',
+  bytesOf: ({ events, entries, nameJson, valueJson, attributeJson }) =>
+    events * OVERHEAD.json.event +
+    entries * OVERHEAD.json.entry +
+    nameJson +
+    valueJson +
+    attributeJson,
+};
+
+export const PROTOBUF_FORMAT: MessageFormat = {
+  name: 'protobuf',
+  bytesMax: Limits.valueBytesMax,
+  bytesOf: ({ events, entries, rawBytes }) =>
+    events * OVERHEAD.protobuf.event + entries * OVERHEAD.protobuf.entry + rawBytes,
+};
+
+export function sizesOf({ changes }: WatchedRevision): EventSizes {
+  const sizes = new EventSizes();
+  for (const change of changes)
+    sizes.add(change, change.record.kind === 'value' ? change.record : undefined);
+  return sizes;
+}
+
+function escapedLength(bytes: Uint8Array, nonAsciiBytes: number): number {
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] as number;
+    if (byte < 0x20) length += byte === 0x0a ? 2 : ESCAPE_BYTES;
+    else if (byte >= 0x80) length += nonAsciiBytes;
+    else length += byte === 0x22 || byte === 0x5c ? 2 : 1;
+  }
+  return length;
+}

@@ -1,0 +1,113 @@
+/**
+ * A part of the `AnswerBudget` for changes on their way to clients. Holds with the same key share one reservation.
+ *
+ * Invariants
+ *   1. Reservations are granted in the order of their requests.
+ *   2. A grant fits both the pool and the budget, unless the pool is empty. So anything is granted in the end.
+ */
+import type { AnswerBudget } from '../../answers/answer-budget.ts';
+import { AnswerMemory } from '../../answers/answer-memory.ts';
+
+export interface Hold<Value = unknown> {
+  readonly isGranted: boolean;
+  /** Resolves at the grant, or when all holders have released it. */
+  readonly granted: Promise<void>;
+  /** What the memory is for. Only the first holder that calls this makes it. */
+  share(make: () => Value): Value;
+  /** Sets the size, whether or not that fits. */
+  resize(bytes: number): void;
+  /** May be called more than once. */
+  release(): void;
+}
+
+interface Reservation<Value> {
+  readonly key: string | undefined;
+  readonly grant: PromiseWithResolvers<void>;
+  bytes: number;
+  holders: number;
+  isGranted: boolean;
+  value: Value | undefined;
+}
+
+export class MemoryPool<Value = unknown> {
+  readonly #bytesMax: number;
+  readonly #memory: AnswerMemory;
+  readonly #byKey = new Map<string, Reservation<Value>>();
+  readonly #waiting = new Set<Reservation<Value>>();
+
+  constructor(budget: AnswerBudget, bytesMax: number) {
+    this.#memory = new AnswerMemory(budget);
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Whether the pool is overdrawn, or a reservation waits. */
+  get isFull(): boolean {
+    return this.hasWaiters || this.#memory.bytes > this.#bytesMax;
+  }
+
+  get hasWaiters(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  hold(bytes: number, key?: string): Hold<Value> {
+    const found = key === undefined ? undefined : this.#byKey.get(key);
+    const reservation = found ?? this.#reserve(bytes, key);
+    reservation.holders += 1;
+    let isReleased = false;
+    return {
+      get isGranted() {
+        return reservation.isGranted;
+      },
+      granted: reservation.grant.promise,
+      share: (make) => (reservation.value ??= make()),
+      resize: (bytes) => this.#resize(reservation, bytes),
+      release: () => {
+        if (!isReleased && --reservation.holders === 0) this.#remove(reservation);
+        isReleased = true;
+      },
+    };
+  }
+
+  /** Counts memory that exists already. A negative number gives it back. */
+  add(bytes: number): void {
+    this.#memory.add(bytes);
+    if (bytes <= 0) this.#grant();
+  }
+
+  #reserve(bytes: number, key: string | undefined): Reservation<Value> {
+    const grant = Promise.withResolvers<void>();
+    const reservation = { key, grant, bytes, holders: 0, isGranted: false, value: undefined };
+    if (key !== undefined) this.#byKey.set(key, reservation);
+    this.#waiting.add(reservation);
+    this.#grant();
+    return reservation;
+  }
+
+  #resize(reservation: Reservation<Value>, bytes: number): void {
+    const growth = bytes - reservation.bytes;
+    reservation.bytes = bytes;
+    if (reservation.isGranted) this.add(growth);
+  }
+
+  #remove(reservation: Reservation<Value>): void {
+    const { key, bytes, isGranted } = reservation;
+    if (key !== undefined) this.#byKey.delete(key);
+    this.#waiting.delete(reservation);
+    reservation.isGranted = false;
+    reservation.value = undefined;
+    reservation.grant.resolve();
+    this.add(isGranted ? -bytes : 0);
+  }
+
+  #grant(): void {
+    for (const reservation of this.#waiting) {
+      const { budget, bytes: heldBytes } = this.#memory;
+      const freeBytes = Math.min(this.#bytesMax - heldBytes, budget.bytesMax - budget.heldBytes);
+      if (heldBytes > 0 && reservation.bytes > freeBytes) return;
+      this.#waiting.delete(reservation);
+      this.#memory.add(reservation.bytes);
+      reservation.isGranted = true;
+      reservation.grant.resolve();
+    }
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * The memory of all watches of a gateway, as shares of its `AnswerBudget`.
+ *
+ * Invariant: a watch takes memory in the order `revisions`, `messages`, `largeMessages`. The holder of a message never waits
+ * for an earlier pool, so there is no deadlock.
+ */
+import type { WatchedRevision } from '@kvstore/cluster-client';
+import { Limits } from '@kvstore/contract';
+import { Semaphore } from '@kvstore/std';
+import type { AnswerBudget } from '../../answers/answer-budget.ts';
+import type { SharedMessage } from '../shared-message.ts';
+import { Backlogs } from './backlogs.ts';
+import { type Hold, MemoryPool } from './memory-pool.ts';
+
+const MIB = 1024 ** 2;
+/** Enough for one value whose every byte is escaped in JSON. */
+const ORDINARY_BYTES_MAX = 2.5 * MIB;
+/** From a change of one key with its previous value, to the longest string of a JavaScript client. */
+const MESSAGE_BYTES = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
+const READS = { min: 4, max: 64 } as const;
+
+export class WatchMemory {
+  /** Revisions that wait for their turn. */
+  readonly revisions: MemoryPool<WatchedRevision>;
+  readonly messages: MemoryPool<SharedMessage>;
+  /** A pool of its own, so that ordinary messages do not queue behind a large one. */
+  readonly largeMessages: MemoryPool<SharedMessage>;
+  readonly backlogs: Backlogs;
+  readonly messageBytesMax: number;
+  /** How many previous entries of one message are read at a time. */
+  readonly readsMax: number;
+  readonly snapshotReads: Semaphore;
+
+  constructor(budget: AnswerBudget) {
+    const eighth = Math.floor(budget.bytesMax / 8);
+    this.revisions = new MemoryPool(budget, eighth);
+    this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
+    this.largeMessages = new MemoryPool(budget, 4 * eighth);
+    this.messageBytesMax = within(MESSAGE_BYTES, 4 * eighth);
+    this.readsMax = within(READS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
+    this.snapshotReads = new Semaphore(this.readsMax);
+    const pools = [this.revisions, this.messages, this.largeMessages];
+    const isContended = (): boolean => budget.waiting > 0 || pools.some((pool) => pool.hasWaiters);
+    this.backlogs = new Backlogs(2 * eighth, isContended);
+  }
+
+  holdMessage(bytes: number, key: string | undefined): Hold<SharedMessage> {
+    return (bytes > ORDINARY_BYTES_MAX ? this.largeMessages : this.messages).hold(bytes, key);
+  }
+}
+
+function within(
+  { min, max }: { readonly min: number; readonly max: number },
+  value: number,
+): number {
+  return Math.min(max, Math.max(min, value));
+}

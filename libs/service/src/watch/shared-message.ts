@@ -1,0 +1,129 @@
+/**
+ * One revision as a message for all watches of one range and format. The previous entries are read once for all of them,
+ * a few at a time. Previous values that do not fit are left out, like values above 320 KiB: the entry has their size.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import { errorRow, FailureException } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
+import { crc32c, type Revision } from '@kvstore/std';
+import { EventSizes, type MessageFormat, sizesOf } from './memory/event-sizes.ts';
+
+export interface MessageOptions {
+  readonly format: MessageFormat;
+  readonly withPrevious: boolean;
+  readonly bytesMax: number;
+  readonly readsMax: number;
+}
+
+/** A watch that waits for the message. Each has the permission to read the whole range. */
+interface Reader {
+  readonly client: KvClient;
+  readonly isClosed: boolean;
+}
+
+const TIMEOUT_MS = 5_000;
+const RETRY_MS = 200;
+/** The share of a message's free room that previous values may take. The rest is for tags, whose size is not known before. */
+const VALUES_SHARE = 0.75;
+const NO_VALUE = new Uint8Array(0);
+
+export class SharedMessage {
+  /** The previous entries that have been read. */
+  readonly previousSizes = new EventSizes();
+  readonly #watched: WatchedRevision;
+  readonly #options: MessageOptions;
+  readonly #readers: Reader[] = [];
+  #result: Promise<WatchedRevision | undefined> | undefined;
+
+  constructor(watched: WatchedRevision, options: MessageOptions) {
+    this.#watched = watched;
+    this.#options = options;
+  }
+
+  /** Undefined: the message is too large even without previous values. Throws `FailureException`. */
+  read(reader: Reader): Promise<WatchedRevision | undefined> {
+    this.#readers.push(reader);
+    return (this.#result ??= this.#build());
+  }
+
+  /** Returns a new object, so that the encodings that it caches are freed with this message. */
+  async #build(): Promise<WatchedRevision | undefined> {
+    const { revision, changes, snapshot } = this.#watched;
+    if (!this.#options.withPrevious || snapshot !== undefined)
+      return new WatchedRevision(revision, changes, snapshot);
+    const previous = await this.#readAllPrevious();
+    return previous && new WatchedRevision(revision, changes, undefined, previous);
+  }
+
+  async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
+    const { format, bytesMax, readsMax } = this.#options;
+    const { changes } = this.#watched;
+    const room = bytesMax - format.bytesOf(this.#watched.as(sizesOf));
+    let valueRoom = (room - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
+    if (valueRoom < 0) return undefined;
+    const previous: (KvEntry | undefined)[] = [];
+    for (let from = 0; from < changes.length; from += readsMax) {
+      const step = changes.slice(from, from + readsMax);
+      const entries = await Promise.all(step.map((change) => this.#readPrevious(change)));
+      for (const [at, change] of step.entries()) {
+        let entry = entries[at];
+        if (entry !== undefined) {
+          const bytes =
+            format.bytesOf(new EventSizes().add(change, entry)) -
+            format.bytesOf(bareSizesOf([change]));
+          const fits = bytes <= valueRoom;
+          if (fits) valueRoom -= bytes;
+          // Why a copy: the value is a view of a reply, which may have large values of other reads.
+          entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
+          this.previousSizes.add(change, entry);
+        }
+        previous.push(entry);
+      }
+      if (format.bytesOf(this.previousSizes) > room) return undefined;
+    }
+    return previous;
+  }
+
+  /** Undefined if the key did not exist before, if that revision has been compacted, or if all readers have gone. */
+  async #readPrevious(change: Change): Promise<KvEntry | undefined> {
+    if (!hasPrevious(change)) return undefined;
+    const { namespace, key, record } = change;
+    const atRevision = (record.modRevision - 1) as Revision;
+    const request = { namespace, key, atRevision, ...followUp(record.modRevision) };
+    for (;;) {
+      const reader = this.#readers.find(({ isClosed }) => !isClosed);
+      if (reader === undefined) return undefined;
+      const found = await reader.client.get(request, TIMEOUT_MS);
+      if (found.kind === 'found') return found.entry;
+      if (found.kind === 'not-found' || found.code === 'REVISION_COMPACTED') return undefined;
+      // A reader that has lost its permission is closed, and the next one takes over.
+      if (!errorRow(found.code).retryable && !reader.isClosed) throw new FailureException(found);
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
+/** How many previous entries there are to read. The keys of a snapshot are not changes, and have none. */
+export function previousCountOf({ changes, snapshot }: WatchedRevision): number {
+  return snapshot === undefined ? changes.filter(hasPrevious).length : 0;
+}
+
+function hasPrevious({ record }: Change): boolean {
+  return record.modRevision > 1 && (record.kind === 'tombstone' || record.version > 1);
+}
+
+/** The previous entries of these changes without values and attributes. */
+function bareSizesOf(changes: readonly Change[]): EventSizes {
+  const sizes = new EventSizes();
+  for (const change of changes) if (hasPrevious(change)) sizes.add(change, undefined);
+  sizes.entries = sizes.events;
+  return sizes;
+}
+
+function withoutValue(entry: KvEntry): KvEntry {
+  const { value } = entry;
+  if (value.length === 0) return { ...entry, value: NO_VALUE };
+  const chunks = { upload: 0, count: 0, bytes: value.length };
+  return { ...entry, value: NO_VALUE, chunks, checksum: crc32c(value) };
+}
