@@ -5,6 +5,7 @@ import type { Instances } from '@kvstore/std';
 import type { KeyMonitor } from './access/key-monitor.ts';
 import type { Stores } from './access/stores.ts';
 import type { WriteGate } from './access/write-gate.ts';
+import type { AnswerBudget } from './answers/answer-budget.ts';
 import type { coreHandlers } from './operations/handlers.ts';
 import type {
   Call,
@@ -63,6 +64,7 @@ export interface FeatureWorker {
 }
 
 export interface WorkerHost {
+  readonly answers: AnswerBudget;
   readonly stores: Stores;
   readonly featureState: Instances;
 }

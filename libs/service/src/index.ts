@@ -158,7 +158,12 @@ export {
   sizeOf,
 } from './values/value-parts.ts';
 export { SMALL_MESSAGE_BYTES } from './watch/change-queue.ts';
-export { JSON_FORMAT, type MessageFormat, PROTOBUF_FORMAT } from './watch/memory/event-sizes.ts';
+export {
+  JSON_FORMAT,
+  jsonLengthOf,
+  type MessageFormat,
+  PROTOBUF_FORMAT,
+} from './watch/memory/event-sizes.ts';
 export { type Hold, MemoryPool } from './watch/memory/memory-pool.ts';
 export { WatchMemory } from './watch/memory/watch-memory.ts';
 export { isOutage } from './watch/outage.ts';

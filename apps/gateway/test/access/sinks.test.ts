@@ -8,7 +8,7 @@ import { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { refusalOfOwner, SinkWorker } from '@kvstore/features/sinks/api';
 import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
-import { eventOf } from '@kvstore/service';
+import { AnswerBudget, eventOf } from '@kvstore/service';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -84,6 +84,7 @@ beforeAll(async () => {
     ['hook'],
     ({ stores }) =>
       new Dispatcher({
+        answers: new AnswerBudget(),
         gateway: 'gateway-1',
         cluster: 'dev',
         client,

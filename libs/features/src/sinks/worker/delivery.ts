@@ -11,6 +11,7 @@
  *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a receiver
  *      that drops duplicates for a limited time could take a repeated `reset`, and drop the keys after it.
  *   4. At most `AHEAD_MAX` and one page wait to be sent, however long the receiver is down.
+ *   5. Pages that wait are reserved. A failing sink drops those that do not fit, and ends its turn after a pause.
  */
 import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -19,6 +20,7 @@ import type { DefinitionChangedOutcome } from '@kvstore/state-machine';
 import { SINK_CLAIM_MS } from '../apply/sink-body.ts';
 import type { Cursor } from './cursor.ts';
 import type { Feed, Page } from './feed.ts';
+import { PageMemory, type SinkPools } from './page-memory.ts';
 import { Sender, type SenderParts } from './sender.ts';
 import { encodeSink, type Problem, type Sink, sinkId } from './sink.ts';
 import { sleep } from './sleep.ts';
@@ -28,6 +30,7 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
   readonly gateway: string;
   readonly definitions: Definitions;
   readonly feed: Feed;
+  readonly pools: SinkPools;
   readonly counts: { events: number; failures: number };
   readonly log: EventLog;
 }
@@ -39,11 +42,16 @@ const STORE_MS = 1_000;
  * read, within these bounds. Each read and each batch costs more than what is in it.
  */
 const GATHER_MS = { min: 10, max: 50 } as const;
+/** A new turn forgets the backoff, so it does not begin sooner than this after pages were dropped. */
+const DROPPED_PAUSE_MS_MIN = 5_000;
 const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 
 export class Delivery {
   readonly #parts: DeliveryParts;
   readonly #stop = new AbortController();
+  /** Aborts at the stop, or before it when the pages are dropped. */
+  readonly #dropped = new AbortController();
+  readonly #memory: PageMemory;
   readonly #ahead: Page[] = [];
   #changed = Promise.withResolvers<void>();
   #stored: Sink;
@@ -56,6 +64,7 @@ export class Delivery {
   /** `version`: of the sink after the claim. */
   constructor(parts: DeliveryParts, sink: Sink, version: number) {
     this.#parts = parts;
+    this.#memory = new PageMemory(parts.pools);
     this.#stored = sink;
     this.#version = version;
     this.#cursor = sink.cursor;
@@ -79,39 +88,63 @@ export class Delivery {
 
   stop(): void {
     this.#stop.abort();
+    this.#dropPages();
+  }
+
+  #dropPages(): void {
+    this.#dropped.abort();
+    this.#ahead.length = 0;
+    this.#memory.close();
     this.#notify();
   }
 
   async #read(): Promise<void> {
-    const { feed, timers } = this.#parts;
     const { signal } = this.#stop;
     for (let cursor = this.#cursor; !signal.aborted;) {
-      const waiting = this.#ahead.reduce((sum, { events }) => sum + events.length, 0);
-      if (waiting >= AHEAD_MAX.events || this.#ahead.length >= AHEAD_MAX.pages) {
+      if (!this.#mayReadAhead) {
         await this.#changed.promise;
         continue;
       }
-      const page = await feed.read(cursor);
-      if (signal.aborted) return;
-      if (isFailure(page)) {
-        if (page.code === 'REVISION_COMPACTED') return;
-        if (page.code === 'PERMISSION_DENIED')
-          this.#report({ state: 'denied', detail: page.detail });
-        await sleep(timers, STORE_MS, signal);
-        continue;
-      }
-      this.#ahead.push(page);
-      this.#notify();
-      const revisions = page.next.revision - cursor.revision;
-      cursor = page.next;
-      if (page.hasMore === true) continue;
-      await sleep(timers, Math.min(Math.max(revisions, GATHER_MS.min), GATHER_MS.max), signal);
+      const read = await this.#readPage(cursor);
+      if (read === undefined) return;
+      cursor = read.next;
+      if (read.pauseMs > 0) await sleep(this.#parts.timers, read.pauseMs, signal);
+      await this.#memory.waitForRoom();
     }
   }
 
+  get #mayReadAhead(): boolean {
+    if (this.#dropped.signal.aborted || (this.isFailing && !this.#memory.isEmpty)) return false;
+    const waiting = this.#ahead.reduce((sum, { events }) => sum + events.length, 0);
+    return waiting < AHEAD_MAX.events && this.#ahead.length < AHEAD_MAX.pages;
+  }
+
+  /** Undefined: history lacks the page. */
+  async #readPage(
+    cursor: Cursor,
+  ): Promise<{ readonly next: Cursor; readonly pauseMs: number } | undefined> {
+    const found = await this.#parts.feed.read(cursor);
+    if (this.#dropped.signal.aborted) return { next: cursor, pauseMs: 0 };
+    if (isFailure(found)) {
+      if (found.code === 'REVISION_COMPACTED') return undefined;
+      if (found.code === 'PERMISSION_DENIED')
+        this.#report({ state: 'denied', detail: found.detail });
+      this.#memory.cancelWait();
+      return { next: cursor, pauseMs: STORE_MS };
+    }
+    const page = this.#memory.keep(found, this.isFailing);
+    if (page === undefined) return { next: cursor, pauseMs: 0 };
+    this.#ahead.push(page);
+    this.#notify();
+    const revisions = page.next.revision - cursor.revision;
+    const gatherMs = Math.min(Math.max(revisions, GATHER_MS.min), GATHER_MS.max);
+    return { next: page.next, pauseMs: page.hasMore === true ? 0 : gatherMs };
+  }
+
   async #send(): Promise<void> {
-    const { name, feed, counts } = this.#parts;
-    const { signal } = this.#stop;
+    const { name, feed, counts, timers } = this.#parts;
+    const { signal } = this.#dropped;
+    let lastPauseMs = 0;
     const sender = new Sender({
       ...this.#parts,
       sink: name,
@@ -121,26 +154,30 @@ export class Delivery {
         counts.events += events;
         this.#report(undefined);
       },
-      onProblem: (problem) => {
+      onProblem: (problem, pauseMs) => {
         counts.failures += 1;
         this.#report(problem);
+        lastPauseMs = pauseMs;
+        if (!this.#memory.keepAfterFailure()) this.#dropPages();
       },
     });
-    while (!signal.aborted) {
-      const isReset = this.#ahead[0]?.events[0]?.type === 'reset';
-      const pages = this.#ahead.splice(0, isReset ? 1 : Infinity);
-      const last = pages.at(-1);
-      if (last === undefined) {
-        await this.#changed.promise;
-        continue;
-      }
-      this.#notify();
-      if (!(await sender.send(pages.flatMap(({ events }) => events)))) break;
-      this.#cursor = last.next;
-      if (this.#problem?.state === 'denied') this.#report(undefined);
-      if (isReset) await this.#store();
-    }
+    while (!signal.aborted) await this.#sendPages(sender);
     await sender.close();
+    await sleep(timers, Math.max(lastPauseMs, DROPPED_PAUSE_MS_MIN), this.#stop.signal);
+  }
+
+  async #sendPages(sender: Sender): Promise<void> {
+    const isReset = this.#ahead[0]?.events[0]?.type === 'reset';
+    const pages = this.#ahead.splice(0, isReset ? 1 : Infinity);
+    const last = pages.at(-1);
+    if (last === undefined) return this.#changed.promise;
+    this.#notify();
+    if (!(await sender.send(pages.flatMap(({ events }) => events)))) return;
+    for (const page of pages) this.#memory.release(page);
+    this.#cursor = last.next;
+    if (this.#problem?.state === 'denied') this.#report(undefined);
+    this.#notify();
+    if (isReset) await this.#store();
   }
 
   async #keep(): Promise<void> {

@@ -7,11 +7,14 @@ import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
+import type { AnswerBudget } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import { crashIfInvariant } from '@kvstore/std';
 import { SINK_CLAIM_MS, SINK_KIND } from '../apply/sink-body.ts';
 import { Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
 import type { Destination } from './destinations/destination.ts';
 import { Feed, type FeedParts, type Refusal } from './feed.ts';
+import { type SinkPools, sinkPoolsOf } from './page-memory.ts';
 import { decodeSink, encodeSink, hasGap, resynced, type Sink } from './sink.ts';
 import { sleep } from './sleep.ts';
 
@@ -22,6 +25,7 @@ export interface DispatcherParts extends FeedParts {
   readonly destinations: ReadonlyMap<string, Destination>;
   /** Checks the permissions of a sink's owner. */
   readonly refusalOf: (sink: Sink) => Refusal;
+  readonly answers: AnswerBudget;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
 }
@@ -44,6 +48,7 @@ const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision:
 export class Dispatcher {
   readonly #parts: DispatcherParts;
   readonly #definitions: Definitions;
+  readonly #pools: SinkPools;
   readonly #known = new Map<string, Known>();
   readonly #stop = new AbortController();
   readonly #polling: Promise<void>;
@@ -51,6 +56,7 @@ export class Dispatcher {
   /** It begins at once. */
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
+    this.#pools = sinkPoolsOf(parts.answers);
     this.#definitions = new Definitions(parts.client, 'sinks');
     const observe = (name: string, help: string, read: (known: Known) => number): void => {
       const kind = name.endsWith('_total') ? 'counter' : 'gauge';
@@ -135,6 +141,7 @@ export class Dispatcher {
         definitions: this.#definitions,
         destination,
         feed,
+        pools: this.#pools,
         counts: known.counts,
       },
       sink,
@@ -161,6 +168,7 @@ export class Dispatcher {
 
   /** Why the process goes on: requests do not depend on sinks, and the next turn begins at the stored cursor. */
   #logBug(error: unknown): void {
+    crashIfInvariant(error);
     this.#parts.log.event('error', 'the delivery of a sink has failed', { err: error });
   }
 }

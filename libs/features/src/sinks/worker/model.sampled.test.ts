@@ -6,6 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { SinkTable } from '@kvstore/features/sinks/apply';
 import { MetricRegistry } from '@kvstore/metrics';
 import { RefusedError } from '@kvstore/outbound';
+import { AnswerBudget } from '@kvstore/service';
 import { type Change, putOperation } from '@kvstore/state-machine';
 import { assert, crash, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
@@ -128,6 +129,8 @@ class World {
       clock: { monotonicMs: () => store.time.nowMs, wallMs: () => store.wallMs },
       destinations: new Map([['d', this.#destination(life)]]),
       refusalOf: () => async () => undefined,
+      // The sinks of a gateway with little memory take turns.
+      answers: new AnswerBudget(this.#dice.pick([100_000, undefined])),
       metrics: new MetricRegistry(),
       log: {
         event: (_level, _message, fields) =>

@@ -32,6 +32,7 @@ export async function openSinks(
         timers,
         log,
         destinations,
+        answers: host.answers,
         show: eventOf,
         refusalOf: (sink) => refusalOfOwner(host.stores, sink),
         expiryLimit: expiryLimitOfSinks(regionOf(host)),

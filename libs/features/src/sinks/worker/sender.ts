@@ -20,7 +20,7 @@ export interface SenderParts {
   readonly timers: Timers;
   readonly signal: AbortSignal;
   readonly onSent: (events: number) => void;
-  readonly onProblem: (problem: Problem) => void;
+  readonly onProblem: (problem: Problem, pauseMs: number) => void;
 }
 
 const BATCH_MAX = { events: 1_000, bytes: 1024 * 1024 } as const;
@@ -83,7 +83,7 @@ export class Sender {
   async #pause(problem: Problem, ms: number): Promise<void> {
     const { timers, signal, onProblem } = this.#parts;
     if (signal.aborted) return;
-    onProblem(problem);
+    onProblem(problem, ms);
     await sleep(timers, ms, signal);
   }
 

@@ -27,7 +27,7 @@ export class EventSizes {
       2 * contentType.length + (tags.length === 0 ? 0 : Buffer.byteLength(JSON.stringify(tags)));
     this.entries += 1;
     this.rawBytes += value.length + attributes;
-    this.valueJson += isUtf8(value) ? escapedLength(value, 1) : 4 * Math.ceil(value.length / 3);
+    this.valueJson += jsonLengthOf(value);
     this.attributeJson += attributes;
     return this;
   }
@@ -88,6 +88,11 @@ export function sizesOf({ changes }: WatchedRevision): EventSizes {
   for (const change of changes)
     sizes.add(change, change.record.kind === 'value' ? change.record : undefined);
   return sizes;
+}
+
+/** An upper bound of a value in JSON, as text or in base64. */
+export function jsonLengthOf(value: Uint8Array): number {
+  return isUtf8(value) ? escapedLength(value, 1) : 4 * Math.ceil(value.length / 3);
 }
 
 function escapedLength(bytes: Uint8Array, nonAsciiBytes: number): number {

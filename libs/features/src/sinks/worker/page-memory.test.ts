@@ -1,0 +1,25 @@
+import { AnswerBudget } from '@kvstore/service';
+import { revision } from '@kvstore/std';
+import { cursorAfter } from './cursor.ts';
+import type { Page } from './feed.ts';
+import { PageMemory, sinkPoolsOf } from './page-memory.ts';
+
+const PAGE: Page = {
+  events: [{ id: '1', type: 'put', namespace: 'default', key: 'k', value: new Uint8Array(10_000) }],
+  next: cursorAfter(revision(1)),
+};
+
+test('a sink that fails hands its memory to one that waits, and failing sinks are bounded together', async () => {
+  const budget = new AnswerBudget(800_000);
+  const pools = sinkPoolsOf(budget);
+  const [first, second] = [new PageMemory(pools), new PageMemory(pools)];
+  expect(first.keep(PAGE, false)).toBeDefined();
+  expect(second.keep(PAGE, false)).toBeUndefined();
+  expect(first.keepAfterFailure()).toBe(true);
+  await second.waitForRoom();
+  expect(second.keep(PAGE, false)).toBeDefined();
+  expect(second.keepAfterFailure()).toBe(false);
+  first.close();
+  second.close();
+  expect(budget.heldBytes).toBe(0);
+});

@@ -1,0 +1,103 @@
+/**
+ * Reserves the pages of one push sink, from their read until the receiver has acknowledged them. Sinks that fail have a
+ * pool of their own, so that they do not hold up the others.
+ */
+import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
+import type { Page } from './feed.ts';
+
+export interface SinkPools {
+  readonly working: MemoryPool;
+  readonly failing: MemoryPool;
+}
+
+/** A page of a few small events needs no reservation. */
+const FREE_BYTES = 4 * 1024;
+/** The object of an event, and its envelope. */
+const EVENT_BYTES = 1024;
+/** An event is encoded as a string, and then as bytes. */
+const JSON_COPIES = 2;
+
+export function sinkPoolsOf(budget: AnswerBudget): SinkPools {
+  return {
+    working: new MemoryPool(budget, budget.bytesMax / 4),
+    failing: new MemoryPool(budget, budget.bytesMax / 16),
+  };
+}
+
+export class PageMemory {
+  readonly #pools: SinkPools;
+  readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
+  /** For the page that `keep` has refused. */
+  #next: Hold | undefined;
+
+  constructor(pools: SinkPools) {
+    this.#pools = pools;
+  }
+
+  get isEmpty(): boolean {
+    return this.#held.size === 0;
+  }
+
+  /** Returns the page to send. Undefined: drop it, and read it again after `waitForRoom`. */
+  keep(page: Page, isFailing: boolean): Page | undefined {
+    const bytes = bytesOf(page);
+    if (bytes <= FREE_BYTES && this.#next === undefined) return detached(page);
+    const hold = (this.#next ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
+    if (!hold.isGranted) return undefined;
+    this.#next = undefined;
+    hold.resize(bytes);
+    const kept = detached(page);
+    this.#held.set(kept, { hold, bytes });
+    return kept;
+  }
+
+  async waitForRoom(): Promise<void> {
+    await this.#next?.granted;
+  }
+
+  release(page: Page): void {
+    this.#held.get(page)?.hold.release();
+    this.#held.delete(page);
+  }
+
+  /** Reserves the pages again after a failure, behind other failing sinks that wait. False: they must be dropped. */
+  keepAfterFailure(): boolean {
+    const pages = [...this.#held];
+    this.close();
+    for (const [page, { bytes }] of pages)
+      this.#held.set(page, { hold: this.#pools.failing.hold(bytes), bytes });
+    return [...this.#held.values()].every(({ hold }) => hold.isGranted);
+  }
+
+  /** Gives up the reservation for a refused page. */
+  cancelWait(): void {
+    this.#next?.release();
+    this.#next = undefined;
+  }
+
+  close(): void {
+    this.cancelWait();
+    for (const page of this.#held.keys()) this.release(page);
+  }
+}
+
+function bytesOf({ events }: Page): number {
+  let bytes = 0;
+  for (const { key, value, tags } of events) {
+    // The key is also the subject of the envelope.
+    const json =
+      2 * JSON.stringify(key).length +
+      (tags ? JSON.stringify(tags).length : 0) +
+      (value ? jsonLengthOf(value) : 0);
+    bytes += EVENT_BYTES + (value?.length ?? 0) + JSON_COPIES * json;
+  }
+  return bytes;
+}
+
+/** Copies the values. They are views of a reply, which also has the changes of all other keys. */
+function detached(page: Page): Page {
+  const events = page.events.map((event) =>
+    event.value ? { ...event, value: new Uint8Array(event.value) } : event,
+  );
+  return { ...page, events };
+}
