@@ -254,6 +254,9 @@ function handleNotice(
         remedy: 'none; when it happens again, look at the disk',
       });
       return;
+    case 'read-failed':
+      log.event('error', 'a read failed with an unexpected error', { err: notice.error });
+      return;
     case 'differing':
       log.event('warn', 'some storage has other data than the others: each compares its own now', {
         consequence: 'the one that differs from a majority says so, and is rebuilt',

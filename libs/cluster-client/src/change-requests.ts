@@ -85,6 +85,8 @@ export class ChangeRequests {
 /** Throws `DecodeError`. */
 function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   if (status === ReadStatus.overloaded) return { kind: 'failed' };
+  // Each watcher then reads by itself, and only those that meet the error end.
+  if (status === ReadStatus.failed) return { kind: 'unreadable' };
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);
   return 'kind' in result ? { kind: 'unreadable' } : { kind: 'changes', result, revision };

@@ -23,6 +23,8 @@ export function getResultOf(answer: ReadAnswer, request: GetRequest, at: Revisio
       return { kind: 'not-found', revision: at };
     case AnswerKind.compacted:
       return compacted(new ByteReader(answer.bytes).u64());
+    case AnswerKind.failed:
+      return readFailed();
     case AnswerKind.future:
       return future(request.atRevision, at);
     default:
@@ -54,4 +56,11 @@ function future(asked: Revision | undefined, present: Revision): Failure {
 
 export function overloaded(): Failure {
   return failure('OVERLOADED', 'too many reads are waiting', { retryAfterMs: RETRY_AFTER_MS });
+}
+
+export function readFailed(): Failure {
+  return failure(
+    'INTERNAL',
+    'A storage met an unexpected error during this read. Its log has the cause.',
+  );
 }

@@ -32,7 +32,7 @@ import {
 } from '@kvstore/std';
 import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
-import { getResultOf, overloaded, queryAnswerOf } from './read-results.ts';
+import { getResultOf, overloaded, queryAnswerOf, readFailed } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
   fail,
@@ -227,6 +227,8 @@ export class StorageReads {
         this.#source.retryLater(reads);
       } else if (answer.status === ReadStatus.overloaded) {
         for (const read of reads) fail(read, overloaded());
+      } else if (answer.status === ReadStatus.failed) {
+        for (const read of reads) fail(read, readFailed());
       } else {
         if (answer.revision > this.#seenRevision) this.#seenRevision = answer.revision;
         exchange.resolve(answer);

@@ -75,6 +75,8 @@ export const ReadStatus = {
   behind: 2,
   /** Too many reads are waiting here. */
   overloaded: 3,
+  /** The query threw an unexpected error. A gateway up to 0.3.0 cannot decode this, and asks another storage. */
+  failed: 4,
 } as const;
 export type ReadStatus = (typeof ReadStatus)[keyof typeof ReadStatus];
 
@@ -86,6 +88,8 @@ export const AnswerKind = {
   compacted: 3,
   /** `at revision` is above the store's revision. */
   future: 4,
+  /** As `ReadStatus.failed`, for one read of a batch. */
+  failed: 5,
 } as const;
 export type AnswerKind = (typeof AnswerKind)[keyof typeof AnswerKind];
 

@@ -41,6 +41,7 @@ class Harness {
       serves: () => this.serves,
       reached: () => ({ index: logIndex(5), revision: revision(5) }),
       need: () => undefined,
+      confine: (error: unknown) => error instanceof RangeError,
       failed: (error) => this.failures.push(error),
       stateMachine: () =>
         ({
@@ -115,4 +116,14 @@ test('what came too late, is fenced or cannot be read is told so, and the bound 
   harness.turns(1);
   expect(harness.failures).toHaveLength(1_024);
   expect(harness.statuses.at(-1)).toBe(ReadStatus.behind);
+});
+
+test('an unexpected error fails its query, and not the replica', () => {
+  const harness = new Harness();
+  harness.run = () => {
+    throw new RangeError('Invalid array length');
+  };
+  harness.ask();
+  harness.turns(1);
+  expect([harness.statuses, harness.failures]).toEqual([[ReadStatus.failed], []]);
 });

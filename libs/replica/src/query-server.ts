@@ -84,6 +84,7 @@ export class QueryServer {
       const page = beginQueryReply(this.#page.clear(), ReadStatus.served, machine.revision);
       body = machine.query(request.query, isTimeUp, page);
     } catch (error) {
+      if (served.confine(error)) return this.#refuse(message, ReadStatus.failed);
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
       this.#refuse(message, ReadStatus.behind);
       served.failed(error);

@@ -100,6 +100,7 @@ class Harness {
       serves: () => true,
       reached: () => ({ index: this.machine.appliedIndex, revision: this.reachedRevision }),
       need: () => undefined,
+      confine: (error: unknown) => error instanceof RangeError,
       failed: (error) => this.failures.push(error),
       stateMachine: () => this.machine,
     },
@@ -289,4 +290,14 @@ test('outcomes that are asked for take turns with reads, and an answer has those
     [1, 2],
   ]);
   expect(new Set(told.map(({ turn }) => turn)).size).toBe(3);
+});
+
+test('an unexpected error fails its read, and not the replica', () => {
+  const harness = new Harness();
+  jest.spyOn(harness.machine, 'get').mockImplementationOnce(() => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  expect(harness.askByValue('missing')?.kind).toBe(AnswerKind.failed);
+  expect(harness.askByValue('missing')?.kind).toBe(AnswerKind.notFound);
+  expect(harness.failures).toEqual([]);
 });

@@ -92,7 +92,7 @@ export class ReadServer {
     let bytes = 0;
     try {
       for (const read of batch.reads) {
-        const answer = this.#read(read);
+        const answer = this.#readOrFail(read);
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);
@@ -106,6 +106,15 @@ export class ReadServer {
     }
     this.#reads += answers.length;
     this.#reply(message, ReadStatus.served, answers);
+  }
+
+  #readOrFail(read: ReadOperation): ReadAnswer {
+    try {
+      return this.#read(read);
+    } catch (error) {
+      if (this.#served.confine(error)) return { kind: AnswerKind.failed, bytes: NOTHING };
+      throw error;
+    }
   }
 
   #read(read: ReadOperation): ReadAnswer {

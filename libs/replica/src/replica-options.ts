@@ -55,5 +55,7 @@ export type ReplicaNotice =
     }
   /** The data has reached a feature level that older builds cannot read. `isEmpty`: nothing was written yet. */
   | { readonly kind: 'level-raised'; readonly level: number; readonly isEmpty: boolean }
+  /** One read or query has failed with an unexpected error. */
+  | { readonly kind: 'read-failed'; readonly error: unknown }
   /** The storage serves again after a fence. */
   | { readonly kind: 'rebuilt'; readonly index: LogIndex };

@@ -52,6 +52,7 @@ import { EntryPace } from './entry-pace.ts';
 import type { Fence } from './fence.ts';
 import { homeOutcomes } from './home-outcomes.ts';
 import { PulledOutcomes } from './pulled-outcomes.ts';
+import { concernsOneRead } from './read-error.ts';
 import { ReadServer } from './read-server.ts';
 import { Readers } from './readers.ts';
 import { Recovery } from './recovery.ts';
@@ -637,6 +638,12 @@ export class Replica {
       stateMachine: () => this.#stateMachine,
       reached: () => this.#reached(),
       need: (index: LogIndex) => this.#catchUp.need(index),
+      confine: (error: unknown) => {
+        const { store, onNotice } = this.#options;
+        if (!concernsOneRead(error) || store.isDamage(error)) return false;
+        onNotice?.({ kind: 'read-failed', error });
+        return true;
+      },
       failed: (error: unknown) => this.#readFailed(error),
     };
   }

@@ -11,6 +11,8 @@ export interface Served {
   reached(): Awaited;
   /** The replica has to apply everything up to `index`. */
   need(index: LogIndex): void;
+  /** Reports an exception that fails only the read that threw it. False: it is not of that kind, and `failed` must follow. */
+  confine(error: unknown): boolean;
   failed(error: unknown): void;
 }
 

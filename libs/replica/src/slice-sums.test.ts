@@ -27,6 +27,7 @@ beforeEach(() => {
     stateMachine: () => machine,
     reached: () => ({ index: machine.appliedIndex, revision: machine.revision }),
     need: () => undefined,
+    confine: (error: unknown) => error instanceof RangeError,
     failed: (error: unknown) => failures.push(error),
   };
   sums = new SliceSums({ store, served, waiters, clock: realClock, timers: realTimers });

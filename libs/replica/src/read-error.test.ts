@@ -1,0 +1,11 @@
+import { DecodeError, InvariantError } from '@kvstore/std';
+import { concernsOneRead } from './read-error.ts';
+
+test('an error of the language ends one read, and a violated invariant or damaged data does not', () => {
+  const errors = [
+    new RangeError('too long'),
+    new InvariantError('wrong'),
+    new DecodeError('truncated'),
+  ];
+  expect(errors.map(concernsOneRead)).toEqual([true, false, false]);
+});
