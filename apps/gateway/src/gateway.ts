@@ -7,6 +7,7 @@ import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
+import { crashIfInvariant } from '@kvstore/std';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import type { GatewayOptions } from './gateway-options.ts';
 import { GatewayModule } from './gateway.module.ts';
@@ -61,7 +62,10 @@ export class Gateway {
     this.#openGateways = openGateways;
     const graphql = http.get(GraphqlController);
     graphql.observe(options.metrics);
-    const restRoutes = withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls);
+    const restRoutes = withJsonRoutes(
+      hotKeyRoutes(http.get(KeyRoutes), service.calls),
+      service.calls,
+    );
     const hotRoutes = withGraphqlRoute(restRoutes, service, graphql);
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
     this.#sockets = serveSockets(http, service, log);
@@ -177,7 +181,11 @@ function serveBehind(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
 }
 
 function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSockets {
-  const sockets = new WebSockets();
+  const onError = (error: unknown): void => {
+    crashIfInvariant(error);
+    log.event('error', 'a WebSocket failed', { err: error });
+  };
+  const sockets = new WebSockets(onError);
   const serve = (
     target: string,
     handlerFactory: (
@@ -185,12 +193,13 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
     ) => SocketHandlerFactory | Promise<SocketHandlerFactory>,
   ): void =>
     http.serveWebSocket(target, (request, socket, head) => {
-      const refusal = storeRefusalOfSocket(request, service.storeIdentity);
-      const factory: ReturnType<typeof handlerFactory> =
-        refusal === undefined ? handlerFactory(request) : (opened) => refuseSocket(opened, refusal);
-      sockets.take(request, socket, head, factory).catch((error: unknown) => {
-        log.event('error', 'a WebSocket could not be opened', { err: error });
-      });
+      const factoryOf = async (): Promise<SocketHandlerFactory> => {
+        const refusal = storeRefusalOfSocket(request, service.storeIdentity);
+        return refusal === undefined
+          ? handlerFactory(request)
+          : (opened) => refuseSocket(opened, refusal);
+      };
+      sockets.take(request, socket, head, factoryOf()).catch(onError);
     });
   serve('/api/v1/watch', async (request) => {
     const caller = await service.calls.authenticateWatcher(originOfSocket(request).credentials);

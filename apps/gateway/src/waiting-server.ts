@@ -12,7 +12,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { REQUEST_ID_HEADER, requestIdOf, writeProblem } from '@kvstore/nest-kit';
 import { HealthRegistry, type ServiceStart } from '@kvstore/process';
 import { readTokens, TokenAuthenticator } from '@kvstore/service';
-import { crash } from '@kvstore/std';
+import { crashIfInvariant } from '@kvstore/std';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
 export interface Waiting {
@@ -63,9 +63,13 @@ export class WaitingServer {
   async #listen({ config, log }: ServiceStart): Promise<void> {
     const unused = { metrics: new MetricRegistry(), health: new HealthRegistry() };
     const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#parts });
-    const http = createServer(
-      (request, response) => void this.#answer(request, response).catch(crash),
-    );
+    const http = createServer((request, response) => {
+      this.#answer(request, response).catch((error: unknown) => {
+        crashIfInvariant(error);
+        log.event('error', 'request failed', { err: error });
+        response.destroy();
+      });
+    });
     const serve = (socket: Socket): void => void http.emit('connection', socket);
     const secure = tls?.listener(['http/1.1'], serve);
     this.#port.maxConnections = CONNECTIONS_MAX;

@@ -8,7 +8,7 @@
  */
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { crash } from '@kvstore/std';
+import { crashIfInvariant } from '@kvstore/std';
 import type { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
 import { listenError } from '@kvstore/lifecycle';
 import type { MetricFamily, Series } from './metric-registry.ts';
@@ -47,11 +47,16 @@ export class MetricsServer {
   async listen(host: string, port: number): Promise<number> {
     const server = createServer((request, response) => {
       const [path = '', query] = request.url?.split('?') ?? [];
+      const fail = (error: unknown): void => {
+        crashIfInvariant(error);
+        if (response.headersSent) response.destroy();
+        else answerHealth(response, String(error));
+      };
       if (!PATHS.includes(path)) response.writeHead(404).end();
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
-      else if (path === '/readyz') this.#answerReadiness(response, query).catch(crash);
-      else answerMetrics(response, this.#source).catch(crash);
+      else if (path === '/readyz') this.#answerReadiness(response, query).catch(fail);
+      else answerMetrics(response, this.#source).catch(fail);
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -84,13 +89,14 @@ function answerHealth(response: ServerResponse, why: string | undefined): void {
   response.writeHead(status, { 'content-type': 'text/plain' }).end(`${why ?? 'ok'}\n`);
 }
 
-/** A value that cannot be read is a bug, which must not end the process. */
+/** A value that cannot be read is a bug, which fails only this request. */
 export async function answerMetrics(response: ServerResponse, source: MetricSource): Promise<void> {
   let status = 200;
   let text: string;
   try {
     text = await serialize(await source.families());
   } catch (error) {
+    crashIfInvariant(error);
     status = 500;
     text = `${String(error)}\n`;
   }

@@ -15,7 +15,7 @@ import { FieldError, operationOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
-import type { Instances } from '@kvstore/std';
+import { crashIfInvariant, type Instances } from '@kvstore/std';
 import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
@@ -202,10 +202,19 @@ export class Calls {
     return isFailure(store) ? store : undefined;
   }
 
+  /** Runs a call that nothing awaits. If even its error cannot be sent, its connection is closed. */
+  serve<C extends Call>(endpoint: (call: C) => Promise<unknown>, call: C): void {
+    endpoint(call).catch((error: unknown) => {
+      this.failureOf(error, call.requestId);
+      call.socket?.destroy();
+    });
+  }
+
   /** Converts an exception for the client. Anything but a refusal is a bug, and is logged. */
   failureOf(error: unknown, requestId: string, operation?: string): Failure {
     if (error instanceof FailureException) return error.failure;
     if (error instanceof FieldError) return failure('INVALID_ARGUMENT', error.message);
+    crashIfInvariant(error);
     const fields = { operation, request_id: requestId, err: error };
     this.#parts.log.event('error', 'request failed', fields);
     return failure('INTERNAL', 'An unexpected error; the request id finds it in the log.');

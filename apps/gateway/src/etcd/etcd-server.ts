@@ -88,7 +88,7 @@ export class EtcdServer {
       return isFailure(answer) ? answer.detail : undefined;
     };
     const pages = { metrics: new EtcdMetrics(etcd.leadership, alarm), notReady, notReadable };
-    const json = new JsonEdge(routes, pages, bufferedBytesMax);
+    const json = new JsonEdge(routes, pages, bufferedBytesMax, log);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // Why no `requestTimeout`: the request of a stream has no end.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };

@@ -2,8 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus, Limits } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
-import { crash } from '@kvstore/std';
+import type { EventLog } from '@kvstore/lifecycle/logs';
 import { BodyRoom } from '@kvstore/nest-kit';
+import { crashIfInvariant } from '@kvstore/std';
 import type { Inbox } from './exchange.ts';
 import type { EtcdRoutes, Route } from './routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
@@ -21,11 +22,13 @@ const FROM_A_PAGE = failure('PERMISSION_DENIED', 'The etcd port takes no request
 
 export class JsonEdge {
   readonly #routes = new Map<string, Route>();
+  readonly #log: EventLog;
   readonly #pages: PageSources;
   /** For bodies that are arriving or not answered yet. */
   readonly #room: BodyRoom;
 
-  constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number) {
+  constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number, log: EventLog) {
+    this.#log = log;
     for (const [name, route] of routes.all)
       for (const path of methods[name].routes) this.#routes.set(path, route);
     this.#pages = pages;
@@ -37,10 +40,17 @@ export class JsonEdge {
   }
 
   serve(request: IncomingMessage, response: ServerResponse): void {
+    this.#route(request, response).catch((error: unknown) => {
+      crashIfInvariant(error);
+      this.#log.event('error', 'call failed', { err: error });
+      response.destroy();
+    });
+  }
+
+  async #route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path = ''] = (request.url ?? '').split('?');
     const method = API_PATH.exec(path)?.[1];
-    if (method === undefined)
-      return void servePage(request.url ?? '', response, this.#pages).catch(crash);
+    if (method === undefined) return servePage(request.url ?? '', response, this.#pages);
     const route = this.#routes.get(method);
     if (route === undefined || request.method !== 'POST') {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';
@@ -50,14 +60,15 @@ export class JsonEdge {
     const exchange = new JsonExchange(request, response, callKindOf(method, route));
     if (request.headers.origin !== undefined) return exchange.fail(FROM_A_PAGE);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
-    this.#room.take(request, response, (hasRoom) => {
-      if (!hasRoom) return exchange.fail(EtcdErrors.tooManyRequests);
-      this.#readBody(request, response, (body) => {
-        if (typeof body !== 'string') return exchange.fail(body);
-        exchange.body = body;
-        route.serve(exchange);
+    const body = await new Promise<string | Failure>((resolve) => {
+      this.#room.take(request, response, (hasRoom) => {
+        if (hasRoom) this.#readBody(request, response, resolve);
+        else resolve(EtcdErrors.tooManyRequests);
       });
     });
+    if (typeof body !== 'string') return exchange.fail(body);
+    exchange.body = body;
+    route.serve(exchange);
   }
 
   /** `then` is called once, unless the client leaves. */

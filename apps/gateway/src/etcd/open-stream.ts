@@ -5,7 +5,7 @@
  *   1. Its receiver gets the requests in order, one at a time, and none after the end.
  *   2. Requests that wait for their turn are bounded. A client that sends more is cut off.
  */
-import { type Failure, FailureException } from '@kvstore/contract';
+import type { Failure } from '@kvstore/contract';
 import {
   EtcdErrors,
   type EtcdStream,
@@ -14,7 +14,7 @@ import {
   type StreamReceiver,
 } from '@kvstore/features/etcd/api';
 import type { OperationContext, WatchConnection } from '@kvstore/service';
-import { assert, crash } from '@kvstore/std';
+import { assert } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
@@ -77,7 +77,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
 
   deliverTo(receiver: StreamReceiver<object>): void {
     this.#receiver = receiver;
-    this.#deliver().catch(crash);
+    this.#deliver().catch((error: unknown) => this.#abandon(error));
   }
 
   send(response: object): boolean {
@@ -109,8 +109,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     try {
       this.#add({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
     } catch (error) {
-      if (!(error instanceof FailureException)) throw error;
-      this.end(error.failure);
+      this.end(this.failureOf(error));
     }
   }
 
@@ -118,12 +117,18 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.#add({ request: undefined, bytes: 0 });
   }
 
+  /** For an exception while the stream is being ended. */
+  #abandon(error: unknown): void {
+    this.failureOf(error);
+    this.exchange.cut();
+  }
+
   #add(waiting: Waiting): void {
     if (this.signal.aborted) return;
     this.#waitingBytes += waiting.bytes;
     if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
     this.#waiting.push(waiting);
-    this.#deliver().catch(crash);
+    this.#deliver().catch((error: unknown) => this.#abandon(error));
   }
 
   async #deliver(): Promise<void> {

@@ -30,7 +30,6 @@ import type {
   OperationContext,
   Service,
 } from '@kvstore/service';
-import { crash } from '@kvstore/std';
 import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
 import { OpenStream } from './open-stream.ts';
@@ -104,7 +103,7 @@ export class EtcdRoutes implements EtcdRegistry {
     });
     const serve = (exchange: UnaryExchange): void => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
-      run(exchange).catch(crash);
+      this.#calls.serve(run, exchange);
     };
     this.all.set(name, { kind: 'unary', serve });
   }
@@ -140,7 +139,9 @@ export class EtcdRoutes implements EtcdRegistry {
         .begin(call);
       audited?.decoded(request, client);
       await open(request as RequestOf<Name>, stream);
-      stream.failed.then((why) => audited?.interrupted(why)).catch(crash);
+      stream.failed
+        .then((why) => audited?.interrupted(why))
+        .catch((error: unknown) => stream.failureOf(error));
       return NOTHING;
     });
     this.all.set(name, { kind: 'server-stream', serve });
@@ -209,7 +210,7 @@ export class EtcdRoutes implements EtcdRegistry {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
       const stream = new OpenStream(exchange, parts);
       opened.set(exchange, stream);
-      run(exchange).catch(crash);
+      this.#calls.serve(run, exchange);
       return stream;
     };
   }

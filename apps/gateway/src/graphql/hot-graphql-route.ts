@@ -5,7 +5,6 @@
 import { isFailure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
-import { crash } from '@kvstore/std';
 import { wantsEvents, wantsPage } from '../http/accept.ts';
 import { HotExchange } from '../http/keys/key-exchange.ts';
 import { answerProblem } from '../http/keys/key-replies.ts';
@@ -46,7 +45,7 @@ export function withGraphqlRoute(
       return !wantsPage(accept) && !wantsEvents(accept);
     },
     handler: (request) => {
-      if (isGraphql(request.target)) answer(new HotExchange(request)).catch(crash);
+      if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request));
       else others.handler(request);
     },
   };

@@ -61,7 +61,7 @@ export class GrpcServer {
     for (const name of operationNames) {
       const serve = unaryMethod(service.calls, name);
       this.#server.unary(operationOf(name).path, (message, call) =>
-        serve(new GrpcCall(message, call)),
+        service.calls.serve(serve, new GrpcCall(message, call)),
       );
     }
     this.#server.serverStream(streamOf('Watch').path, watchMethod(service));

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { assert, ByteSemaphore } from '@kvstore/std';
+import { assert, ByteSemaphore, crashIfInvariant } from '@kvstore/std';
 import type { HeaderField } from '../hpack/static-table.ts';
 import type { RequestHandler } from '../http2/connection.ts';
 import { Http2Server } from '../http2/http2-server.ts';
@@ -61,12 +61,11 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   #closing = false;
 
   constructor(options: RpcServerOptions) {
-    const {
-      messageBytesMax,
-      responseBytesMax = messageBytesMax,
-      bufferedBytesMax,
-      onError,
-    } = options;
+    const { messageBytesMax, responseBytesMax = messageBytesMax, bufferedBytesMax } = options;
+    const onError = (error: unknown): void => {
+      crashIfInvariant(error);
+      options.onError(error);
+    };
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
     // The rest of the budget is for the first windows of waiting calls, and for small messages.
@@ -83,7 +82,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
       largeMessages,
       onError,
     };
-    this.#http2 = new Http2Server(this, options.limits, options.onTick, options.onDrop);
+    this.#http2 = new Http2Server(this, options.limits, options.onTick, options.onDrop, onError);
   }
 
   unary(path: string, handler: UnaryHandler): void {

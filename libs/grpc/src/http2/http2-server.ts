@@ -5,6 +5,7 @@
  */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { crash } from '@kvstore/std';
 import type { RequestHandler } from './connection.ts';
 import { HTTP2_LIMITS, type Http2Limits } from './limits.ts';
 import { Http2Session, type SessionOwner } from './session.ts';
@@ -12,6 +13,7 @@ import { Http2Session, type SessionOwner } from './session.ts';
 const TICK_MS = 500;
 
 export class Http2Server implements SessionOwner {
+  readonly threw: (error: unknown) => void;
   readonly #handler: RequestHandler<unknown>;
   readonly #limits: Http2Limits;
   readonly #onTick: () => void;
@@ -35,7 +37,9 @@ export class Http2Server implements SessionOwner {
     limits: Partial<Http2Limits> = {},
     onTick: () => void = () => undefined,
     onDrop: () => void = () => undefined,
+    threw: (error: unknown) => void = crash,
   ) {
+    this.threw = threw;
     this.#handler = handler;
     this.#onTick = onTick;
     this.#onDrop = onDrop;

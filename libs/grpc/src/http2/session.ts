@@ -29,6 +29,8 @@ import { encodeSettings } from './settings.ts';
 export interface SessionOwner {
   /** The owner must call `flush` at the end of the turn. */
   scheduleFlush(session: Http2Session): void;
+  /** An unexpected exception, after which the session ends. */
+  threw(error: unknown): void;
   closed(session: Http2Session): void;
 }
 
@@ -155,7 +157,10 @@ export class Http2Session {
     } catch (error) {
       if (error instanceof ConnectionError) this.#fail(error.code, error.message);
       else if (error instanceof HpackError) this.#fail(ErrorCode.compressionError, error.message);
-      else throw error;
+      else {
+        this.#owner.threw(error);
+        this.#fail(ErrorCode.internalError, 'an unexpected error');
+      }
     }
   }
 

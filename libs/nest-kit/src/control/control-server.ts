@@ -17,7 +17,7 @@ import {
   type Subjects,
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { assert, term } from '@kvstore/std';
+import { assert, crashIfInvariant, term } from '@kvstore/std';
 
 export interface ControlServerOptions {
   readonly bus: Bus;
@@ -51,6 +51,7 @@ export class ControlServer {
     this.#subscriptions.push(
       bus.subscribe(subject, (message) => {
         answer(message, service.frames, handler).catch((err: unknown) => {
+          crashIfInvariant(err);
           log.event('error', 'control request failed', { operation: `${role}.${operation}`, err });
         });
       }),

@@ -93,7 +93,7 @@ function echoEdge(
       handler(request);
     },
   };
-  return serveHotRoutes(server, routes, limits);
+  return serveHotRoutes(server, routes, { event: () => undefined }, limits);
 }
 
 export function answerHot(request: Http1Request): void {

@@ -6,6 +6,8 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Http1Edge, type Http1Options } from '@kvstore/http1';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { crashIfInvariant } from '@kvstore/std';
 import { answerClientError } from './client-error.ts';
 import { CrossOrigin, isOfOtherOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
@@ -17,13 +19,24 @@ export type HotRoutes = Pick<Http1Options, 'methods' | 'prefix' | 'fields' | 'se
 export function serveHotRoutes(
   server: Server,
   routes: HotRoutes,
+  log: EventLog,
   limits: HttpLimits,
   crossOrigin = new CrossOrigin([]),
 ): Http1Edge {
   const accept = server.listeners('connection');
   const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
+  const served = crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin);
   const edge = new Http1Edge({
-    ...(crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin)),
+    ...served,
+    handler: (request) => {
+      try {
+        served.handler(request);
+      } catch (error) {
+        crashIfInvariant(error);
+        log.event('error', 'request failed', { err: error });
+        request.socket.destroy();
+      }
+    },
     limits: {
       firstByteMsMax: limits.headersTimeoutMs,
       idleMsMax: limits.keepAliveTimeoutMs,

@@ -65,6 +65,7 @@ export interface FrontListener {
 type RootModule = Parameters<typeof NestFactory.create>[0];
 
 export class HttpApp {
+  readonly #log: KvLogger;
   readonly #app: NestFastifyApplication;
   readonly #server: Server;
   readonly #limits: HttpLimits;
@@ -78,7 +79,9 @@ export class HttpApp {
     limits: HttpLimits,
     crossOrigin: CrossOrigin,
     sockets: WebSocketRoutes,
+    log: KvLogger,
   ) {
+    this.#log = log;
     this.#app = app;
     this.#crossOrigin = crossOrigin;
     this.#sockets = sockets;
@@ -119,7 +122,7 @@ export class HttpApp {
         options.log.event('error', full, { remedy });
       }),
     );
-    return new HttpApp(app, limits, crossOrigin, sockets);
+    return new HttpApp(app, limits, crossOrigin, sockets, options.log);
   }
 
   /** A provider of the application. */
@@ -130,7 +133,7 @@ export class HttpApp {
   /** Has these routes served before Nest and Fastify, by the same port. Call it before `listen`. */
   serveHot(routes: HotRoutes): void {
     assert(this.#edge === undefined, 'an application has one set of hot routes');
-    this.#edge = serveHotRoutes(this.#server, routes, this.#limits, this.#crossOrigin);
+    this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
   }
 
   /** `listener` sees each connection before its first request. Call it after `serveHot`, and before `putBehind`. */

@@ -3,6 +3,7 @@
  * as a problem document. What is not known here is INTERNAL: logged with the request id, and the
  * client learns the id only.
  */
+import { crashIfInvariant } from '@kvstore/std';
 import { Catch, HttpException, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -36,6 +37,7 @@ export class ProblemFilter implements ExceptionFilter {
     }
     const found = this.#failureOf(exception, request);
     if (found.failure.code === 'INTERNAL') {
+      crashIfInvariant(exception);
       this.#log.event('error', 'request failed', {
         request_id: request.id,
         err: exception,

@@ -40,7 +40,7 @@ import {
   type ResultOf,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { crash, type Revision } from '@kvstore/std';
+import { crashIfInvariant, type Revision } from '@kvstore/std';
 import type { Caller } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
@@ -232,7 +232,14 @@ export class GuardedClient implements KvClient {
       .then(() => {
         if (!isClosed) watch = this.#watch(request, sink);
       })
-      .catch(crash);
+      .catch((error: unknown) => {
+        crashIfInvariant(error);
+        if (!isClosed)
+          sink.end(
+            failure('INTERNAL', `The watch could not be opened: ${String(error)}`),
+            undefined,
+          );
+      });
     return {
       get delivered() {
         return watch?.delivered;

@@ -24,7 +24,7 @@ import {
   type UploadOutcome,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { crash, crc32c } from '@kvstore/std';
+import { crashIfInvariant, crc32c } from '@kvstore/std';
 import { valueTooLarge } from '../kv/kv-input.ts';
 import type { Slots } from './slots.ts';
 
@@ -124,7 +124,9 @@ export async function stage(
   const { upload: id } = begun;
   const discard = (): void => {
     // Best effort: if this fails, the chunks expire after an hour.
-    steps.stage({ kind: 'upload-discard', ...write, upload: id }, timeoutMs).catch(crash);
+    steps
+      .stage({ kind: 'upload-discard', ...write, upload: id }, timeoutMs)
+      .catch(crashIfInvariant);
   };
 
   /** The results of the chunks in flight, oldest first. None of these promises rejects. */

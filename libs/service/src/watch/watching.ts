@@ -63,7 +63,7 @@ export class Watching implements WatchSink {
 
   /** The connection has room again. */
   resume(): void {
-    this.#guarded(() => this.#queue.resume());
+    this.guarded(() => this.#queue.resume());
   }
 
   /** The client has gone. */
@@ -85,8 +85,8 @@ export class Watching implements WatchSink {
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
     this.#queue.lastSent = revision;
-    this.#ticker = setInterval(() => this.#guarded(() => this.#tick()), progressMs).unref();
-    this.#guarded(() => this.#output.open(revision, this.#storeId));
+    this.#ticker = setInterval(() => this.guarded(() => this.#tick()), progressMs).unref();
+    this.guarded(() => this.#output.open(revision, this.#storeId));
   }
 
   deliver(revision: WatchedRevision): Delivered {
@@ -128,7 +128,8 @@ export class Watching implements WatchSink {
     return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
   }
 
-  #guarded(work: () => void): void {
+  /** Runs code of the output. An exception ends this watch. */
+  guarded(work: () => void): void {
     try {
       work();
     } catch (error) {

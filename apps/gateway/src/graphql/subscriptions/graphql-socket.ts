@@ -7,6 +7,7 @@
  */
 import { type Failure, refuse } from '@kvstore/contract';
 import { isOutage, type Sender } from '@kvstore/service';
+import { crashIfInvariant } from '@kvstore/std';
 import { OperationTypeNode } from 'graphql';
 import {
   CloseCode,
@@ -67,7 +68,10 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   receive(bytes: Buffer): void {
-    this.#handle(bytes).catch(() => this.#refuseMessage());
+    this.#handle(bytes).catch((error: unknown) => {
+      crashIfInvariant(error);
+      this.#refuseMessage();
+    });
   }
 
   drained(): void {

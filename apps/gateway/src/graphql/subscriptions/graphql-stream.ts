@@ -5,7 +5,6 @@
 import { finished } from 'node:stream/promises';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage } from '@kvstore/service';
-import { crash } from '@kvstore/std';
 import type { HttpCall } from '../../http/http-call.ts';
 import { EventResponse } from '../../http/watch/event-response.ts';
 import { refusalErrors, resultJson } from '../errors.ts';
@@ -64,7 +63,10 @@ export class GraphqlStream implements Subscriber {
   fail(cause: unknown): void {
     this.complete(
       resultJson(refusalErrors(cause, this.#parts.service.calls, this.sender.requestId)),
-    ).catch(crash);
+    ).catch((error: unknown) => {
+      this.#parts.service.calls.failureOf(error, this.sender.requestId);
+      this.#response.cut();
+    });
   }
 
   askToReconnect({ code }: Failure): void {

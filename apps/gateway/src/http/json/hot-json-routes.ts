@@ -5,7 +5,6 @@
 import { operationOf, type Route } from '@kvstore/api';
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Calls, Endpoint, InputOf } from '@kvstore/service';
-import { crash } from '@kvstore/std';
 import { requireJson } from '../accept.ts';
 import { HotExchange } from '../keys/key-exchange.ts';
 import { answerProblem } from '../keys/key-replies.ts';
@@ -42,9 +41,10 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
     },
     handler: (request) => {
       const { method, target } = request;
-      if (method === 'POST') posted.get(pathOf(target))?.(new HotExchange(request)).catch(crash);
+      const post = method === 'POST' ? posted.get(pathOf(target)) : undefined;
+      if (post !== undefined) calls.serve(post, new HotExchange(request));
       else if (target.startsWith(others.prefix)) others.handler(request);
-      else (INDEX_TARGET.test(target) ? index : list)(new HotExchange(request)).catch(crash);
+      else calls.serve(INDEX_TARGET.test(target) ? index : list, new HotExchange(request));
     },
   };
 }

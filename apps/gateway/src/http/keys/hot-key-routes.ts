@@ -3,11 +3,12 @@
  * that Fastify's router would refuse are left to it.
  */
 import type { HotRoutes } from '@kvstore/nest-kit';
-import { crash } from '@kvstore/std';
+import type { Calls } from '@kvstore/service';
 import { HotExchange, KEY_FIELDS } from './key-exchange.ts';
 import type { KeyRoutes } from './key-routes.ts';
 
-export function hotKeyRoutes(routes: KeyRoutes): HotRoutes {
+export function hotKeyRoutes(routes: KeyRoutes, calls: Calls): HotRoutes {
+  const get = routes.get.bind(routes);
   return {
     methods: {
       GET: { body: false },
@@ -20,9 +21,9 @@ export function hotKeyRoutes(routes: KeyRoutes): HotRoutes {
     serves: isRoutable,
     handler: (request) => {
       const exchange = new HotExchange(request);
-      if (request.method === 'PUT') routes.put(exchange).catch(crash);
-      else if (request.method === 'DELETE') routes.delete(exchange).catch(crash);
-      else routes.get(exchange).catch(crash);
+      if (request.method === 'PUT') calls.serve(routes.put, exchange);
+      else if (request.method === 'DELETE') calls.serve(routes.delete, exchange);
+      else calls.serve(get, exchange);
     },
   };
 }

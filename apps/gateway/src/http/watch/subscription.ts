@@ -43,7 +43,8 @@ export class Subscription implements WatchOutput {
 
   /** Returns false if the socket is full again. Then this must be called once more. */
   goOn(): boolean {
-    if (this.#next !== undefined) this.#give(this.#next);
+    const next = this.#next;
+    if (next !== undefined) this.#watching?.guarded(() => this.#give(next));
     this.#next = undefined;
     if (this.connection.isFull) return false;
     this.#watching?.resume();
@@ -80,9 +81,9 @@ export class Subscription implements WatchOutput {
   }
 
   #give(revision: WatchedRevision): void {
-    this.#given = revision.revision;
     const start = `{"op":"change","id":${JSON.stringify(this.id)},`;
     this.connection.sendParts(start, revision.as(restOfChange));
+    this.#given = revision.revision;
   }
 }
 

@@ -31,6 +31,7 @@ const UNREAD_BYTES_MAX = 256 * 1024;
 const OPEN = 1;
 /** RFC 6455, 7.4.1: the peer has violated a policy. */
 const POLICY = 1008;
+const INTERNAL_ERROR = 1011;
 
 const SILENT_TICKS_MAX = 3;
 const IDLE_TICKS_MAX = 15;
@@ -41,11 +42,19 @@ export class OpenSocket implements WatchConnection {
   /** That of its request. */
   readonly #origin: Origin;
   readonly #socket: WebSocket;
+  readonly #onError: (error: unknown) => void;
   #handler: SocketHandler | undefined;
   #silentTicks = 0;
   #idleTicks = 0;
 
-  constructor(socket: WebSocket, connection: Duplex, requestId: string, origin: Origin) {
+  constructor(
+    socket: WebSocket,
+    connection: Duplex,
+    requestId: string,
+    origin: Origin,
+    onError: (error: unknown) => void,
+  ) {
+    this.#onError = onError;
     this.#socket = socket;
     this.#origin = origin;
     this.connection = connection;
@@ -56,12 +65,12 @@ export class OpenSocket implements WatchConnection {
       // An invalid frame. The library closes the socket with the right code.
       .on('error', () => undefined)
       .on('close', (code: number, reason: Buffer) =>
-        this.#handler?.closed(code, reason.toString()),
+        this.#callHandler((handler) => handler.closed(code, reason.toString())),
       );
     connection.on('drain', () => {
       this.#silentTicks = 0;
       socket.resume();
-      if (this.isOpen) this.#handler?.drained();
+      if (this.isOpen) this.#callHandler((handler) => handler.drained());
     });
   }
 
@@ -130,10 +139,19 @@ export class OpenSocket implements WatchConnection {
     else if (this.isOpen) this.#socket.ping();
   }
 
+  #callHandler(call: (handler: SocketHandler) => void): void {
+    try {
+      if (this.#handler !== undefined) call(this.#handler);
+    } catch (error) {
+      this.#onError(error);
+      this.close(INTERNAL_ERROR, 'an unexpected error; the log of the gateway has the cause');
+    }
+  }
+
   #receive(message: Buffer): void {
     this.#silentTicks = 0;
     if (!this.isOpen) return;
-    this.#handler?.receive(message);
+    this.#callHandler((handler) => handler.receive(message));
     if (this.isFull) this.#socket.pause();
   }
 }

@@ -93,7 +93,7 @@ describe('with a short tick', () => {
   let isIdle: boolean;
 
   beforeEach(async () => {
-    sockets = new WebSockets(20);
+    sockets = new WebSockets(crash, 20);
     isIdle = false;
     const handler = {
       receive: () => undefined,

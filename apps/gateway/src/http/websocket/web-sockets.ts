@@ -21,12 +21,15 @@ export type SocketHandlerFactory = (socket: OpenSocket) => SocketHandler;
 
 export class WebSockets {
   readonly #open = new Set<OpenSocket>();
+  readonly #onError: (error: unknown) => void;
   readonly #tickMs: number;
   #server: Promise<WebSocketServer> | undefined;
   #ticker: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(tickMs = TICK_MS) {
+  /** `onError` gets the exception of a handler, whose socket is then closed. */
+  constructor(onError: (error: unknown) => void, tickMs = TICK_MS) {
+    this.#onError = onError;
     this.#tickMs = tickMs;
   }
 
@@ -47,7 +50,7 @@ export class WebSockets {
       server.handleUpgrade(request, connection, head, (socket) => {
         const given = request.headers[REQUEST_ID_HEADER];
         const id = requestIdOf(typeof given === 'string' ? given : undefined);
-        const open = new OpenSocket(socket, connection, id, originOfSocket(request));
+        const open = new OpenSocket(socket, connection, id, originOfSocket(request), this.#onError);
         this.#add(open);
         connection.on('close', () => this.#remove(open));
         open.setHandler(create(open));

@@ -144,7 +144,7 @@ export class ValidatedWrites {
     return new Promise((resolve, reject) => {
       const send = (judged: Judged): Promise<void> | void => {
         if (request.kind === 'patch' && judged.deferred !== undefined) {
-          return this.#patch(request, judged.deferred, endMs, allowedBy).then(resolve);
+          return this.#patch(request, judged.deferred, endMs, allowedBy).then(resolve, reject);
         }
         return resolve(this.#send(request, judged, endMs, allowedBy));
       };
