@@ -8,6 +8,7 @@ import { holdName, isHoldName } from '../../sinks/apply/hold-name.ts';
 import { addActive, removeActive } from '../worker/active/admin.ts';
 import { activeDocument } from '../worker/active/document.ts';
 import { readActivePage } from '../worker/active/source.ts';
+import { PageRoom } from '../worker/source/page-room.ts';
 import { linkOf } from './mirror-handlers.ts';
 import { regionOf } from './region-worker.ts';
 
@@ -43,7 +44,8 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   const range = { namespace: knownNamespace(request), prefix: '' };
   await new SinkRequest(context).present(range);
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
-  const page = await readActivePage(context.gateway.client, { ...request, ...range });
+  const room = new PageRoom(context.memory, context.timeoutMs);
+  const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);
   // The page may have waited, and the rules may have changed meanwhile.
   orThrow(await context.client.refusalOfQuery(presentQuery(range)));
   return page;

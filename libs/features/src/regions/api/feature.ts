@@ -15,8 +15,12 @@ export const regionsApi = {
       after: 'Cluster',
     },
   },
-  // Every gateway of the other region asks for it once a second.
-  traits: { FailoverStatus: { audit: { isRoutine: true } } },
+  traits: {
+    // Every gateway of the other region asks for it once a second.
+    FailoverStatus: { audit: { isRoutine: true } },
+    MirrorRead: { reservesMemory: true },
+    ActiveRead: { reservesMemory: true },
+  },
   readStatus: regionStatus,
   open({ workers }): ApiHooks {
     const region = workers.find(RegionWorker);

@@ -22,6 +22,7 @@ import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts'
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
 import { caught } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
+import { PageRoom } from '../worker/source/page-room.ts';
 import { readPage } from '../worker/source/read-page.ts';
 import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
@@ -109,7 +110,8 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   const fence = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (fence && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return fence;
-  const page = await readPage(gateway.client, request, range, ownerOf(client));
+  const room = new PageRoom(context.memory, timeoutMs);
+  const page = await readPage(gateway.client, request, range, ownerOf(client), room);
   orThrow(await refusal());
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
 };

@@ -1,7 +1,7 @@
 /** `ActiveRead`: what a region answers its peer. It records how far it has sent, and the caller checks permissions. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
-import { failure, FailureException } from '@kvstore/contract';
+import { failure, FailureException, Limits } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/service';
 import {
   type ActivePosition,
@@ -14,6 +14,7 @@ import {
 import { isCount, type Revision } from '@kvstore/std';
 import { encodeActiveParts } from '../../apply/active/parts.ts';
 import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
+import { inlineBytesOf, type PageRoom } from '../source/page-room.ts';
 import { change } from './change.ts';
 import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';
 
@@ -29,6 +30,7 @@ const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 export async function readActivePage(
   client: MirrorClient,
   { namespace, cluster: asker, if_cluster: meant, position }: RequestOf<'ActiveRead'>,
+  room: PageRoom,
 ): Promise<Page> {
   const cluster = clusterOf(client);
   if (asker === cluster)
@@ -51,7 +53,7 @@ export async function readActivePage(
       has_keys: await hasKeysForNewPeer(client, namespace, asker),
     };
   const endMs = performance.now() + PAGE.ms;
-  const parts: Uint8Array[] = [];
+  const parts: string[] = [];
   const from = parsePosition(position);
   for (let after = from, bytes = 0; ;) {
     const result = await ask(client, { kind: 'active', namespace, after });
@@ -63,22 +65,26 @@ export async function readActivePage(
       await delay(POLL_MS);
       continue;
     }
-    const chunks = await chunksOf(client, writes.at(-1)?.record);
+    const last = writes.at(-1)?.record;
+    const largeBytes = last?.kind === 'value' ? (last.chunks?.bytes ?? 0) : 0;
+    const pageBytes = bytes + inlineBytesOf(writes) + largeBytes;
+    if (!room.fits(pageBytes)) await room.waitHolding(pageBytes);
+    const chunks = await chunksOf(client, last);
     for (const part of encodeActiveParts(after, result, chunks)) {
-      parts.push(part);
+      parts.push(Buffer.from(part.buffer, part.byteOffset, part.length).toString('base64'));
       bytes += part.length;
     }
     after = next;
-    if (more && !isLate && bytes < PAGE.bytes) continue;
+    if (more && !isLate && bytes < PAGE.bytes && room.fits(bytes + Limits.entryBytesMax)) continue;
+    room.finish(bytes);
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
     if (needsOffer) await change(client, namespace, { kind: 'offer' });
-    const texts = parts.map((part) => Buffer.from(part).toString('base64'));
     return {
       cluster,
       has_keys: false,
-      parts: texts,
+      parts,
       next: positionText(next),
       more,
       time_ms: Date.now(),

@@ -11,6 +11,7 @@ import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
 import { Parts } from '../mirror/parts.ts';
 import { END, type Position } from '../mirror/position.ts';
 import { ask, type MirrorClient, NOTHING } from '../mirror/store.ts';
+import { inlineBytesOf, type PageRoom } from './page-room.ts';
 
 export interface Range {
   /** Empty: all, and then the prefix is empty, too. */
@@ -20,6 +21,8 @@ export interface Range {
 
 /** An edge has little memory, and a standby has to keep up over a long round trip. */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
+/** What one read adds to a page. */
+const STEP_BYTES = Limits.entryBytesMax;
 const PAGE_MS = 1_000;
 /** How long a read waits for a change if there is none. The mirror's age depends on it. */
 const WAIT_MS = 500;
@@ -30,6 +33,7 @@ const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 export class PageReader {
   readonly parts = new Parts();
   readonly #client: MirrorClient;
+  readonly #room: PageRoom;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
   readonly #endMs = performance.now() + PAGE_MS;
@@ -38,7 +42,8 @@ export class PageReader {
   /** Changes may have been sent since then. */
   #isOpen = true;
 
-  constructor(client: MirrorClient, { namespace, prefix }: Range) {
+  constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
+    this.#room = room;
     this.#client = client;
     this.#namespace = namespace;
     this.#prefix = encodeUtf8(prefix);
@@ -57,18 +62,25 @@ export class PageReader {
     const isCopy = from.place !== '';
     const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
     if (at.place === END) return at;
+    // A mirror that has caught up waits for a change without any memory.
+    if (!isDone()) await this.#room.waitFor(2 * STEP_BYTES);
     do at = await (isCopy ? this.#keys(at) : this.#changes(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
+    this.#room.finish(this.parts.bytes);
     return at;
   }
 
   get #isFull(): boolean {
-    return this.parts.bytes >= (this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge);
+    const { bytes } = this.parts;
+    const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
+    return bytes >= bytesMax || !this.#room.fits(bytes + STEP_BYTES);
   }
 
   async #changes(from: Position): Promise<Position> {
     const result = await this.#nextChanges(from);
     if (result === undefined) return from;
+    const bytes = Math.min(STEP_BYTES, inlineBytesOf(result.changes));
+    if (!this.#room.fits(this.parts.bytes + bytes)) return from;
     let [revision, { taken, chunk }] = [from.revision + 1, from];
     for (const change of result.changes) {
       const { modRevision } = change.record;

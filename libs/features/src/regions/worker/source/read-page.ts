@@ -28,6 +28,7 @@ import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from '.
 import { fingerprintAt, isForeign } from './fingerprint.ts';
 import { hold } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
+import type { PageRoom } from './page-room.ts';
 import { recordRollback } from './rollback.ts';
 import { phaseOf, settingItems } from './settings.ts';
 
@@ -45,6 +46,7 @@ export async function readPage(
   request: Request,
   range: Range,
   owner: Sink['owner'],
+  room: PageRoom,
 ): Promise<Page> {
   const { result: state, revision: present } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
@@ -61,7 +63,7 @@ export async function readPage(
     return { ...source, ...(await greeting(client, request, state, isStandby)) };
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
-  const reader = new PageReader(client, range);
+  const reader = new PageReader(client, range, room);
   const isNew = request.position === START;
   const from = isNew
     ? reader.begin(await startOfCopy(client, state, present))

@@ -1,0 +1,17 @@
+import { AnswerBudget, AnswerMemory } from '@kvstore/service';
+import { PageRoom } from './page-room.ts';
+
+test('a page above the limit of an answer is not refused, and no other page grows beside it', async () => {
+  const budget = new AnswerBudget(3_000);
+  const memory = new AnswerMemory(budget);
+  const [large, other] = [
+    new PageRoom(memory, 1_000),
+    new PageRoom(new AnswerMemory(budget), 1_000),
+  ];
+  expect(large.fits(5_000)).toBe(false);
+  await large.waitFor(5_000);
+  large.finish(5_000);
+  expect(other.fits(100)).toBe(false);
+  memory.close();
+  expect(other.fits(100)).toBe(true);
+});

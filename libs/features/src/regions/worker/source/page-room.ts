@@ -1,0 +1,70 @@
+/**
+ * The memory of one page for another region. A page ends early when the budget for answers has no more. It is never
+ * refused as too large, because the other region has to get whatever this one has accepted.
+ */
+import { failure, FailureException, orThrow } from '@kvstore/contract';
+import type { AnswerMemory } from '@kvstore/service';
+import type { StoredRecord } from '@kvstore/state-machine';
+
+/** The parts of a page, and their text in base64. */
+const COPIES = 2.5;
+/** The attributes of a change besides its tags. */
+const CHANGE_BYTES = 64;
+
+/** A page that holds the reply of a read does not queue behind more answers than this. */
+const WAITING_MAX = 16;
+
+export class PageRoom {
+  readonly #memory: AnswerMemory;
+  readonly #timeoutMs: number;
+
+  constructor(memory: AnswerMemory, timeoutMs: number) {
+    this.#memory = memory;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Reserves memory for a page of this size, if that is possible without waiting. */
+  fits(pageBytes: number): boolean {
+    const missing = this.#missing(pageBytes);
+    return missing <= 0 || this.#memory.tryReserve(missing);
+  }
+
+  /** Waits until a page of this size fits, or has all the memory that an answer may have. Throws `FailureException`. */
+  async waitFor(pageBytes: number): Promise<void> {
+    const { budget, bytes } = this.#memory;
+    const missing = Math.min(this.#missing(pageBytes), budget.answerBytesMax - bytes);
+    if (missing > 0) orThrow(await this.#memory.reserve(missing, this.#timeoutMs));
+  }
+
+  /** As `waitFor`, for a caller that holds the reply of a read meanwhile. */
+  async waitHolding(pageBytes: number): Promise<void> {
+    if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);
+    const detail =
+      'Too many answers wait for memory on this node. Try again, or raise its memory limit.';
+    throw new FailureException(failure('OVERLOADED', detail, { retryAfterMs: 1_000 }));
+  }
+
+  /** Sets the final size. */
+  finish(pageBytes: number): void {
+    this.#memory.add(this.#missing(pageBytes));
+    this.#memory.settle();
+  }
+
+  #missing(pageBytes: number): number {
+    return Math.ceil(pageBytes * COPIES) - this.#memory.bytes;
+  }
+}
+
+/** The size of changes in a page, without the chunks of large values. */
+export function inlineBytesOf(
+  changes: readonly { readonly key: Uint8Array; readonly record?: StoredRecord | undefined }[],
+): number {
+  let bytes = 0;
+  for (const { key, record } of changes) {
+    bytes += CHANGE_BYTES + key.length;
+    if (record?.kind !== 'value') continue;
+    bytes += record.value.length;
+    for (const { name, value } of record.tags) bytes += name.length + value.length;
+  }
+  return bytes;
+}
