@@ -25,7 +25,7 @@ const READ_BYTES_PER_MS = 100;
 const SWEEP_MS = 25;
 
 interface Backlog {
-  readonly holds: Hold[];
+  readonly holds: Pick<Hold, 'release'>[];
   /** Counted in sweeps, so that a busy gateway does not blame its clients. */
   stalledMs: number;
   /** At the last sweep. */
@@ -47,7 +47,7 @@ export class Backlogs {
   }
 
   /** Must be called after a write. Releases `hold` when the client has read the message. */
-  wrote(connection: WatchConnection, hold?: Hold): void {
+  wrote(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
     const { unsentBytes } = connection;
     if (unsentBytes < BACKED_UP_BYTES) return hold?.release();
     const backlog = this.#all.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };

@@ -9,6 +9,7 @@ import { Limits } from '@kvstore/contract';
 import { Semaphore } from '@kvstore/std';
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import type { SharedMessage } from '../shared-message.ts';
+import type { WatchConnection } from '../watch-output.ts';
 import { Backlogs } from './backlogs.ts';
 import { type Hold, MemoryPool } from './memory-pool.ts';
 
@@ -42,6 +43,13 @@ export class WatchMemory {
     const pools = [this.revisions, this.messages, this.largeMessages];
     const isContended = (): boolean => budget.waiting > 0 || pools.some((pool) => pool.hasWaiters);
     this.backlogs = new Backlogs(2 * eighth, isContended);
+  }
+
+  /** Counts a message that was written without a reservation, until its client has read it. */
+  countUnsent(connection: WatchConnection): void {
+    const bytes = connection.unsentBytes;
+    this.largeMessages.add(bytes);
+    this.backlogs.wrote(connection, { release: () => this.largeMessages.add(-bytes) });
   }
 
   holdMessage(bytes: number, key: string | undefined): Hold<SharedMessage> {

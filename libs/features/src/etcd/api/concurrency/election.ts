@@ -1,6 +1,6 @@
 /** etcd's service Election. */
 import { GrpcStatus } from '@kvstore/contract';
-import type { OperationContext } from '@kvstore/service';
+import type { OperationContext, WatchMemory } from '@kvstore/service';
 import { etcdError, EtcdErrors } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import type { EtcdRegistry, EtcdStream } from '../registry.ts';
@@ -12,6 +12,14 @@ const { unknown } = GrpcStatus;
 const NO_LEADER = etcdError('KEY_NOT_FOUND', 'election: no leader', unknown);
 const NOT_LEADER = etcdError('CONDITION_FAILED', 'election: not leader', unknown);
 const NO_LEADER_KEY = etcdError('INVALID_ARGUMENT', '"leader" field must be provided', unknown);
+
+/** What an observer was told last. The value is not kept, because it may have 16 MiB. */
+interface Announced {
+  readonly revision: number;
+  readonly key: Uint8Array | undefined;
+  /** Set if the stream is full. */
+  readonly drained: Promise<void> | undefined;
+}
 
 export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   const queueOf = (name: Uint8Array, context: OperationContext): Queue =>
@@ -40,8 +48,9 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   });
   registry.serverStream('Observe', async ({ name }, stream) => {
     const queue = queueOf(name, stream.context);
-    observe(queue, await queue.holder(), stream).catch((error: unknown) =>
-      stream.end(stream.failureOf(error)),
+    const { memory } = registry.watches;
+    observe(queue, announce(await queue.holder(), stream, memory), stream, memory).catch(
+      (error: unknown) => stream.end(stream.failureOf(error)),
     );
   });
 }
@@ -59,19 +68,33 @@ function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnReque
 /** Sends each leader and each of its values. It ends by an exception, also when the stream ends. */
 async function observe(
   queue: Queue,
-  first: Holder,
+  first: Announced,
   stream: EtcdStream<m.LeaderResponse>,
+  memory: WatchMemory,
 ): Promise<void> {
-  let revision = first.header?.revision ?? 0;
-  for (let holder = first; ; holder = await queue.holder(revision)) {
-    const { kv } = holder;
-    if (kv !== undefined && !stream.send(holder)) {
-      await new Promise<void>((resolve) => (stream.onDrain = resolve));
-    }
+  let { revision, key, drained } = first;
+  for (;;) {
+    await drained;
     revision = await queue.nextChange(
       revision,
-      (change) => kv === undefined || hasKey(change, kv.key),
+      (change) => key === undefined || hasKey(change, key),
       stream.signal,
     );
+    ({ key, drained } = await queue
+      .holder(revision)
+      .then((holder) => announce(holder, stream, memory)));
   }
+}
+
+/** Sends the leader, if there is one. What the client does not take at once counts as a message of a watch. */
+function announce(
+  holder: Holder,
+  stream: EtcdStream<m.LeaderResponse>,
+  memory: WatchMemory,
+): Announced {
+  const { header, kv } = holder;
+  const told = { revision: header?.revision ?? 0, key: kv && Uint8Array.from(kv.key) };
+  if (kv === undefined || stream.send(holder)) return { ...told, drained: undefined };
+  memory.countUnsent(stream.connection);
+  return { ...told, drained: new Promise((resolve) => (stream.onDrain = resolve)) };
 }
