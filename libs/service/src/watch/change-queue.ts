@@ -52,8 +52,8 @@ export class ChangeQueue {
   readonly #waiting: Waiting[] = [];
   /** The reservation for the revision that was declined. */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
-  /** The reservation of the message that is being built. */
-  #building: Hold | undefined;
+  /** The reservations of the message that is being built. */
+  #building: Hold[] | undefined;
   /** Set while the output is full: the reservations of what it took last. */
   #unsent: readonly (Hold | undefined)[] | undefined;
   #isPaused = false;
@@ -177,7 +177,7 @@ export class ChangeQueue {
       reservedBytes,
       key && format.name && `${format.name} ${withPrevious} ${key}`,
     );
-    this.#building = hold;
+    const holds: Hold[] = (this.#building = [hold]);
     await hold.granted;
     if (this.isClosed) return;
     const bytes = format.bytesOf(watched.as(sizesOf));
@@ -190,26 +190,26 @@ export class ChangeQueue {
       this.#dropWaiting();
       return this.#owner.tooLarge(watched, bytesMax);
     }
-    const previous = shared.previousSizes;
-    hold.resize(previous.heapBytes + bytes + format.bytesOf(previous));
-    this.#write(message, revisionHold, hold);
+    const messageBytes = bytes + format.bytesOf(shared.previousSizes);
+    hold.resize(shared.previousSizes.heapBytes + messageBytes);
+    if (messageBytes > SMALL_MESSAGE_BYTES && this.#output.connection.copiesMessages === true) {
+      const copy = this.#memory.copies.hold(messageBytes);
+      holds.push(copy);
+      await copy.granted;
+      if (this.isClosed) return;
+    }
+    this.#write(message, revisionHold, ...holds);
     this.#waiting.shift();
     this.#building = undefined;
     this.#sendNext();
   }
 
-  #write(watched: WatchedRevision, revisionHold?: Hold, messageHold?: Hold): void {
-    const { connection } = this.#output;
-    const { backlogs } = this.#memory;
+  #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
-    if (hasRoom) {
-      backlogs.wrote(connection, revisionHold);
-      if (messageHold !== undefined) backlogs.wrote(connection, messageHold);
-    } else {
-      this.#unsent = [revisionHold, messageHold];
-      backlogs.wrote(connection);
-    }
+    this.#memory.backlogs.wrote(this.#output.connection);
+    this.#unsent = holds;
+    if (hasRoom) this.#releaseUnsent();
   }
 
   #releaseUnsent(): void {
@@ -221,7 +221,7 @@ export class ChangeQueue {
   #dropWaiting(): void {
     this.#declined?.hold.release();
     this.#declined = undefined;
-    this.#building?.release();
+    for (const hold of this.#building ?? []) hold.release();
     this.#building = undefined;
     for (const { hold } of this.#waiting.splice(0)) hold?.release();
   }

@@ -8,6 +8,8 @@ import type { MessageFormat } from './memory/event-sizes.ts';
 export interface WatchConnection {
   /** Bytes that wait for the client. 0 once the connection is gone. */
   readonly unsentBytes: number;
+  /** True if it copies a whole message when that is written, as a TLS socket does to encrypt it. */
+  readonly copiesMessages?: boolean;
   /** Closes the connection and drops what is unsent. Clients reconnect, and resume their watches. */
   cut(): void;
 }

@@ -77,6 +77,7 @@ class Client implements WatchOutput {
   });
   unsentBytes = 0;
   isStalled = false;
+  copiesMessages = false;
 
   constructor(previous = false) {
     const client = { watch: () => this.watch, get } as unknown as KvClient;
@@ -162,6 +163,21 @@ test('a stalled client is disconnected only when another watch waits for its mem
   expect(waiting.watching.deliver(revisionOf(3, 10, text))).toBe(true);
   await settled();
   expect([waiting.messages.length, budget.heldBytes]).toEqual([1, 0]);
+});
+
+test('connections that copy a shared message take turns', async () => {
+  const [first, second] = [new Client(), new Client()];
+  for (const client of [first, second]) {
+    client.copiesMessages = true;
+    client.isStalled = true;
+    client.watching.deliver(revisionOf(2, 3, ZEROS));
+  }
+  await settled();
+  expect([first.messages.length, second.messages.length]).toEqual([1, 0]);
+  first.unsentBytes = 0;
+  first.watching.resume();
+  await settled();
+  expect(second.messages).toHaveLength(1);
 });
 
 test('an unread message keeps its memory after its watch has ended', async () => {

@@ -26,6 +26,10 @@ export class EventResponse implements WatchConnection {
     return this.#response.headersSent;
   }
 
+  get copiesMessages(): boolean {
+    return 'encrypted' in this.#response.req.socket;
+  }
+
   get unsentBytes(): number {
     return this.#response.destroyed ? 0 : this.#response.writableLength;
   }

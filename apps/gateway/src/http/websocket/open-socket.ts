@@ -95,6 +95,10 @@ export class OpenSocket implements WatchConnection {
     return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
   }
 
+  get copiesMessages(): boolean {
+    return 'encrypted' in this.connection;
+  }
+
   get unsentBytes(): number {
     return this.connection.destroyed ? 0 : this.#socket.bufferedAmount;
   }

@@ -1,7 +1,7 @@
 /**
  * The memory of all watches of a gateway, as shares of its `AnswerBudget`.
  *
- * Invariant: a watch takes memory in the order `revisions`, `messages`, `largeMessages`. The holder of a message never waits
+ * Invariant: a watch takes memory in the order `revisions`, `messages`, `largeMessages`, `copies`. A message never waits
  * for an earlier pool, so there is no deadlock.
  */
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -26,6 +26,8 @@ export class WatchMemory {
   readonly messages: MemoryPool<SharedMessage>;
   /** A pool of its own, so that ordinary messages do not queue behind a large one. */
   readonly largeMessages: MemoryPool<SharedMessage>;
+  /** What connections copy of shared messages. */
+  readonly copies: MemoryPool;
   readonly backlogs: Backlogs;
   readonly messageBytesMax: number;
   /** How many previous entries of one message are read at a time. */
@@ -37,10 +39,11 @@ export class WatchMemory {
     this.revisions = new MemoryPool(budget, eighth);
     this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
+    this.copies = new MemoryPool(budget, 2 * eighth);
     this.messageBytesMax = within(MESSAGE_BYTES, 4 * eighth);
     this.readsMax = within(READS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
     this.snapshotReads = new Semaphore(this.readsMax);
-    const pools = [this.revisions, this.messages, this.largeMessages];
+    const pools = [this.revisions, this.messages, this.largeMessages, this.copies];
     const isContended = (): boolean => budget.waiting > 0 || pools.some((pool) => pool.hasWaiters);
     this.backlogs = new Backlogs(2 * eighth, isContended);
   }
