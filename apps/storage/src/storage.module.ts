@@ -137,6 +137,7 @@ async function openReplica(
         levelSizeMultiplier: config.levelSizeMultiplier,
         compactors: memory.compactors,
         compression: Compression[config.compression],
+        segmentBytes: memory.segmentBytes,
         valueThreshold: Math.max(1, config.valueThreshold),
         // Why: the file is built in memory, as that of a flush is.
         valueFileBytes: Math.min(config.valueLogFileSize, memory.memtableBytes),

@@ -1,11 +1,13 @@
 /**
  * Says when flushed memtables are worth a garbage collection. V8 does not count shared memory, so the
  * last memtables of a load would stay in memory until the next load. While flushes follow each other
- * closely, the load causes collections by itself.
+ * closely, the load causes collections by itself, unless small requests write much, as with index rows.
  */
 import type { Timer, Timers } from '@kvstore/std';
 
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
+/** Requests leave garbage in proportion to their size in the log. */
+const MEMTABLE_PER_LOG_BYTES_MAX = 8;
 const QUIET_MS = 10_000;
 
 export class FlushGarbage {
@@ -20,9 +22,10 @@ export class FlushGarbage {
     this.#onGarbage = onGarbage;
   }
 
-  flushed(memtableBytes: number): void {
+  flushed(memtableBytes: number, logBytes: number): void {
     this.#bytes += memtableBytes;
     if (this.#bytes < GARBAGE_BYTES_MIN) return;
+    if (memtableBytes > MEMTABLE_PER_LOG_BYTES_MAX * logBytes) return this.reportNow();
     this.#timer?.cancel();
     this.#timer = this.#timers.after(QUIET_MS, () => this.reportNow());
   }

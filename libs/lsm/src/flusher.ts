@@ -25,6 +25,8 @@ export interface SealedMemtable {
   readonly memtable: Memtable;
   /** The last entry whose writes are in it. */
   readonly position: LogPosition;
+  /** Size of its entries in the log. */
+  readonly logBytes: number;
   /** The state of the owner after that entry. */
   readonly owner: OwnerState;
 }

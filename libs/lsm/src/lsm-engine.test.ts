@@ -78,7 +78,7 @@ describe('sealing', () => {
     const bench = new Bench();
     const engine = await bench.open();
     const writeLarge = (from: number, to: number): void => {
-      for (let n = from; n < to; n++) writeEntry(engine, `large-${n}`, 256 * 1024);
+      for (let n = from; n < to; n++) writeEntry(engine, `large-${n}`, 256 * 1024, 256 * 1024);
     };
     writeLarge(0, 63);
     expect(bench.timers.pending).toEqual([5 * MINUTE_MS]);
@@ -103,7 +103,7 @@ describe('sealing', () => {
     const bench = new Bench();
     const engine = await bench.open();
     const flushNineMib = async (): Promise<void> => {
-      for (let n = 0; n < 144; n++) writeEntry(engine, 'key', 64 * 1024);
+      for (let n = 0; n < 144; n++) writeEntry(engine, 'key', 64 * 1024, 64 * 1024);
       await engine.flush();
     };
     await flushNineMib();
@@ -479,5 +479,22 @@ test('a memtable that one entry has made several times too large stalls writes u
   expect([engine.statistics.sealedMemtables, engine.stalled]).toEqual([1, true]);
   bench.releaseFlushes();
   await engine.whenWritable();
+  await engine.close();
+});
+
+test('a flushed memtable that small entries have filled is reported as garbage at once', async () => {
+  const bench = new Bench();
+  const engine = await bench.open();
+  for (let n = 0; n < 256; n++) writeEntry(engine, 'key', 64 * 1024, 1_024);
+  await engine.flush();
+  expect(bench.garbageReports).toBe(1);
+  await engine.close();
+});
+
+test('blocks grow with long keys, so that the block index stays small', async () => {
+  const engine = await new Bench().open();
+  for (let n = 0; n < 640; n++) writeEntry(engine, String(n).padEnd(2_048));
+  await engine.flush();
+  expect(engine.files.map(({ blocks }) => blocks)).toEqual([10]);
   await engine.close();
 });

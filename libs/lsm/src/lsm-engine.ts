@@ -384,12 +384,13 @@ export class LsmEngine {
   #seal(): void {
     const memtable = this.#version.active;
     const owner = this.#ownerState();
+    const logBytes = this.#logBytes;
     this.#ageTimer?.cancel();
     this.#ageTimer = undefined;
     this.#logBytes = 0;
     this.#lastSealed = this.#applied;
     this.#version = this.#version.seal(this.#freshMemtable());
-    this.#flusher.enqueue({ memtable, position: this.#applied, owner });
+    this.#flusher.enqueue({ memtable, position: this.#applied, logBytes, owner });
     if (this.stalled) this.#flusher.hurry();
     this.#resizeCache();
   }
@@ -420,7 +421,7 @@ export class LsmEngine {
     this.#heed(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
-    if (this.#ended === undefined) this.#garbage.flushed(sealed.memtable.bytes);
+    if (this.#ended === undefined) this.#garbage.flushed(sealed.memtable.bytes, sealed.logBytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settle();

@@ -36,6 +36,10 @@ import { unreferred } from './value-wear.ts';
 /** Writers may have to wait for such a compaction soon, so it makes no pauses. */
 const URGENT = 2;
 
+/** An index that does not stay in its cache is read again for every lookup. */
+const CACHED_INDEXES_MIN = 16;
+const INDEX_BYTES_MIN = 256 * 1024;
+
 export interface CompactorOptions {
   readonly segments: SegmentStore;
   readonly manifest: Manifest;
@@ -266,7 +270,8 @@ export class Compactor {
           mayEncrypt: mayEncrypt(),
         };
         const { segmentBytes, valueFileBytes } = config;
-        const limits = { from: next, until, part, segmentBytes, valueFileBytes };
+        const indexBytes = Math.max(INDEX_BYTES_MIN, config.indexCacheBytes / CACHED_INDEXES_MIN);
+        const limits = { from: next, until, part, segmentBytes, indexBytes, valueFileBytes };
         const task = { runs, worn, ...limits, keys, watermark, isLowest, options };
         if (urgency >= URGENT) segments.hurry();
         const result = await segments.merge(task);

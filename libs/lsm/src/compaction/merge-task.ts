@@ -25,6 +25,8 @@ export interface MergeTask {
    * can leave segments of changes alone, and drop them unread.
    */
   readonly segmentBytes: number;
+  /** The segment also ends when its block index and filter have this size, however well its blocks compress. */
+  readonly indexBytes?: number;
   /** The segment is also closed when its value file has this many bytes. */
   readonly valueFileBytes: number;
   /** Value files of which little is still needed. Their values are written to the new one. */

@@ -285,14 +285,14 @@ class Case {
   }
 
   /** Merges everything, one task after the other. */
-  merge(segmentBytes: number, valueFileBytes = Infinity): File[] {
+  merge(segmentBytes: number, valueFileBytes = Infinity, indexBytes = Infinity): File[] {
     const merged: File[] = [];
     let from: Uint8Array | undefined;
     do {
       const file = new File();
       const options = { ...this.task.options, id: this.#id--, values: this.#valueOptions() };
       const result = mergeRuns(
-        { ...this.task, from, segmentBytes, valueFileBytes, options },
+        { ...this.task, from, segmentBytes, valueFileBytes, indexBytes, options },
         { runs: this.files, worn: this.worn },
         file.sinks,
       );
@@ -371,6 +371,11 @@ test('segments with a limit have the same entries, each from where the one befor
       expect(size - sizes.at(-1)!).toBeLessThan(Math.max(1, segmentBytes));
     }
   }
+});
+
+test('a segment ends when its block index is full', () => {
+  const merged = seeds.flatMap((seed) => new Case(seed).merge(Infinity, Infinity, 1));
+  expect(new Set(merged.map(({ metadata }) => metadata!.blocks))).toEqual(new Set([1]));
 });
 
 test('a segment ends when its value file is full', () => {

@@ -54,7 +54,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   const finish = (next: Uint8Array | undefined): MergedRuns => {
     return { properties: [writer.finish(), ...separator.finish()], next };
   };
-  const { until } = task;
+  const { until, indexBytes = Infinity } = task;
   let isEmpty = true;
   let isFull = false;
   let hasChanges = false;
@@ -81,7 +81,8 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       const isOlder = writer.isOlderVersion(top, shared);
       const entry = separator.separate(worn.restored(top), isOlder);
       const blockEnded = writer.append(entry, shared, filterPrefixLength(key, keyLength));
-      if (blockEnded) isFull = writer.storedBytes >= task.segmentBytes;
+      if (blockEnded)
+        isFull = writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytes;
       if (separator.storedBytes >= task.valueFileBytes) isFull = true;
       if (separator.values >= VALUES_MAX) isFull = true;
       isEmpty = false;

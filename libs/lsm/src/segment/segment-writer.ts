@@ -39,7 +39,7 @@ export interface SegmentOptions {
   readonly label: string;
   readonly level: number;
   readonly position: LogPosition;
-  /** A block is closed when it has this many bytes. A large entry can make it larger. */
+  /** A block is closed when it has this many bytes. A large entry or long keys make it larger. */
   readonly blockBytes: number;
   /** For the properties of format 2. A merge takes them from the rules of its task. */
   readonly history?: HistoryRules | undefined;
@@ -57,6 +57,9 @@ export interface SegmentSink {
   part(part: SegmentPart, bytes: Uint8Array, checksum: number): void;
 }
 
+/** The block index has two keys of each block. Blocks of longer keys grow with them, so that it stays small. */
+const SHORT_KEY_BYTES = 256;
+
 export class SegmentWriter {
   readonly #options: SegmentOptions;
   readonly #history: HistoryRules | undefined;
@@ -65,6 +68,7 @@ export class SegmentWriter {
   readonly #filter = new BloomFilterBuilder();
   readonly #blocks: IndexedBlock[] = [];
   #blockBytes = 0;
+  #indexedKeyBytes = 0;
   #entries = 0;
   #tombstones = 0;
   #historyBytes = 0;
@@ -85,6 +89,11 @@ export class SegmentWriter {
   /** Size of the finished blocks as they are stored. */
   get storedBytes(): number {
     return this.#sink.storedBytes ?? this.#blockBytes;
+  }
+
+  /** About the size of the block index and the filter so far. The filter takes about a byte for each entry. */
+  get indexBytes(): number {
+    return this.#indexedKeyBytes + this.#entries;
   }
 
   /** Length of the whole prefix that the key has in common with the last one. */
@@ -122,7 +131,8 @@ export class SegmentWriter {
     }
     this.#addToFilter(entry.key, shared, filterPrefix);
     this.#lastKeyLength = entry.keyLength;
-    if (writer.byteLength < this.#options.blockBytes) return false;
+    const growth = Math.max(1, entry.keyLength / SHORT_KEY_BYTES);
+    if (writer.byteLength < growth * this.#options.blockBytes) return false;
     this.#closeBlock();
     return true;
   }
@@ -194,6 +204,7 @@ export class SegmentWriter {
     const number = this.#blocks.length;
     this.#blocks.push({ bytes: bytes.length, entries, firstKey, lastKey });
     this.#blockBytes += bytes.length;
+    this.#indexedKeyBytes += firstKey.length + lastKey.length;
     this.#sink.block(number, bytes, segmentChecksum(this.#options.id, number, bytes));
   }
 

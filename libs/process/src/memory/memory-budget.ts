@@ -35,6 +35,8 @@ export interface MemoryBudget extends MemorySettings {
   readonly memtableLogBytes: number;
   /** Memory of the segment files that are open at a time; any number of them may exist. */
   readonly openSegmentBytes: number;
+  /** Size of the segments that compactions build in memory. */
+  readonly segmentBytes: number;
   /** Committed entries that wait for the storage. */
   readonly aheadBytes: number;
   /**
@@ -79,6 +81,7 @@ const DEFAULTS = {
   indexCacheBytes: 128 * MIB,
   compactors: 4,
   openSegmentBytes: 150 * MIB,
+  segmentBytes: 32 * MIB,
   aheadBytes: 16 * MIB,
   bodyBytes: 1024 * MIB,
   requestBytes: 64 * MIB,
@@ -115,6 +118,7 @@ const PASSING_BYTES_MIN = MIB;
 const ANSWER_BYTES_MIN = 12 * MIB;
 /** The share of the limit that a storage needs to apply one log entry, beyond a full memtable. */
 const ENTRY_SHARE = 1 / 16;
+const SEGMENT_SHARE = 1 / 32;
 
 /** For each of these a storage has one compactor. The other cores are left to the requests. */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
@@ -186,6 +190,7 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
       set.indexCacheBytes ?? within(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
     compactors: set.compactors ?? compactorsOf(options),
     openSegmentBytes: within(4 * MIB, shares.segments, DEFAULTS.openSegmentBytes),
+    segmentBytes: within(4 * MIB, limitBytes * SEGMENT_SHARE, DEFAULTS.segmentBytes),
     aheadBytes: within(MIB, shares.ahead, DEFAULTS.aheadBytes),
     bodyBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
     requestBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
