@@ -115,7 +115,6 @@ export type {
   Handlers,
   InputOf,
   OperationContext,
-  OutputOf,
   PutInput,
   WholeListing,
 } from './operations/operation.ts';

@@ -4,11 +4,11 @@
  * Aliases and escaping multiply what was read, so the text is counted while it is written. Most values are
  * not copied into it: a placeholder stands for each, and is expanded piece by piece while the answer is sent.
  */
-import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { SLICE_BYTES, stringParts } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
+import { ownTurn } from '../http/own-turn.ts';
 import { RawJson, type TextMeter } from './execution/execute.ts';
 
 interface DeferredValue {
@@ -25,9 +25,6 @@ const SHORT_BYTES_MAX = 256;
 const CHARACTER_BYTES = 3;
 /** Text is reserved in steps of this size. */
 const STEP_BYTES = 96 * 1024;
-
-/** All answers together do one long step in each turn of the event loop. */
-const turns = new Semaphore(1);
 
 export class AnswerText implements TextMeter {
   isFull = false;
@@ -77,7 +74,8 @@ export class AnswerText implements TextMeter {
       if (this.isFull) await this.waitForRoom();
       await this.#reserve(bytes);
       try {
-        return await turns.run(() => yieldToEventLoop().then(work));
+        await ownTurn();
+        return work();
       } finally {
         this.#memory.release(bytes);
       }

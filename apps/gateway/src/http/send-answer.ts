@@ -10,6 +10,7 @@ import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
 import type { KeyExchange } from './keys/key-exchange.ts';
+import { ownTurn } from './own-turn.ts';
 
 interface Head {
   readonly status: number;
@@ -67,7 +68,7 @@ export function sendJson(
   if (answer.isWrite) memory.add(PIECE_BYTES_MAX);
   else if (!memory.tryReserve(PIECE_BYTES_MAX))
     return sendWhenReserved(exchange, answer, resources);
-  return sendInPieces(exchange, answer, memory, measure(pieces, memory, [first]));
+  return sendInPieces(exchange, answer, memory, measure(exchange, pieces, memory, [first]));
 }
 
 async function sendWhenReserved(
@@ -77,7 +78,7 @@ async function sendWhenReserved(
 ): Promise<void> {
   const leftMs = exchange.arrivedMs + timeoutMs - performance.now();
   orThrow(await memory.reserve(PIECE_BYTES_MAX, leftMs));
-  await sendInPieces(exchange, answer, memory, measure(answer.pieces(), memory, []));
+  await sendInPieces(exchange, answer, memory, measure(exchange, answer.pieces(), memory, []));
 }
 
 interface Measured {
@@ -88,6 +89,7 @@ interface Measured {
 
 /** `kept` has the pieces before `rest`. */
 async function measure(
+  { socket }: KeyExchange,
   rest: Iterable<Buffer>,
   memory: AnswerMemory,
   kept: Buffer[],
@@ -106,7 +108,9 @@ async function measure(
       memory.release(memory.bytes - bytesBefore);
       memory.settle();
     }
-    if (piece.length >= PIECE_BYTES_MIN) await yieldToEventLoop();
+    if (piece.length >= PIECE_BYTES_MIN) await (isKeeping ? yieldToEventLoop() : ownTurn());
+    // Nobody will read the length.
+    if (socket.destroyed) break;
   }
   return { bytes, kept: isKeeping ? kept : undefined };
 }
@@ -139,6 +143,6 @@ async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Ar
 async function* inTurns(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield piece;
-    await yieldToEventLoop();
+    await ownTurn();
   }
 }

@@ -146,7 +146,7 @@ describe('the etcd port, with more data than the budget', () => {
       sort_order: 2,
       limit: 5,
     });
-    expect([kvs.map(rowOf), more]).toEqual([
+    expect([(kvs as EtcdAnswer[]).map(rowOf), more]).toEqual([
       ROWS.toSorted((a, b) => b.end - a.end).slice(0, 5),
       true,
     ]);
@@ -156,7 +156,9 @@ describe('the etcd port, with more data than the budget', () => {
     const compare = [{ ...ALL, target: 3, result: 1, value: btoa(VALUE) }];
     const success = ROWS.map(({ key }) => ({ request_range: { key } }));
     const { responses } = await etcd.call('Txn', { compare, success });
-    expect(responses.map((each: EtcdAnswer) => rowOf(each['response_range'].kvs[0]))).toEqual(ROWS);
+    expect((responses as EtcdAnswer[]).map((each) => rowOf(each['response_range'].kvs[0]))).toEqual(
+      ROWS,
+    );
   });
 
   test('returns the previous values of puts, in gRPC and JSON', async () => {
@@ -165,7 +167,7 @@ describe('the etcd port, with more data than the budget', () => {
       await etcd.call('Txn', { success: success.slice(0, 20) }),
       await port.post('kv/txn', { success: success.slice(20) }),
     ];
-    const responses: EtcdAnswer[] = answers.flatMap((answer) => answer['responses']);
+    const responses = answers.flatMap((answer) => answer['responses'] as EtcdAnswer[]);
     expect(responses.map((each) => rowOf(each['response_put'].prev_kv))).toEqual(ROWS);
   });
 });

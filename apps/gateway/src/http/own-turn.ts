@@ -1,0 +1,11 @@
+/** Spreads the long steps of all answers over turns of the event loop, so that small requests run between any two. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Semaphore } from '@kvstore/std';
+
+/** Each answer waits here at most once at a time. */
+const turns = new Semaphore(1);
+
+/** Resolves for one caller in each turn, in order of arrival. */
+export function ownTurn(): Promise<void> {
+  return turns.run(() => nextTurn());
+}
