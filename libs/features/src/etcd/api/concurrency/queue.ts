@@ -47,9 +47,13 @@ export class Queue {
 
   /** Reads the oldest candidate at a revision, by default the current one. */
   async holder(revision = 0): Promise<Holder> {
-    const request = { ...this.#oldestFirst, limit: 1, revision };
+    const request = { ...this.#oldestFirst, limit: 1, revision, keys_only: true };
     const { header, kvs } = await this.#kv.range(request, this.#context);
-    return { header, kv: kvs?.[0] };
+    const key = kvs?.[0]?.key;
+    if (key === undefined) return { header, kv: undefined };
+    // A sort with values would hold those of all candidates.
+    const read = { ...blank(m.RangeRequest), key, revision: revision || (header?.revision ?? 0) };
+    return { header, kv: (await this.#kv.range(read, this.#context)).kvs?.[0] };
   }
 
   /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
