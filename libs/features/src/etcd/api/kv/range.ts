@@ -140,7 +140,7 @@ export async function rangeResponse(
   const response = selection(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
-  if (!reads.fitsOnePiece(kvs))
+  if (!reads.admitWhole(kvs))
     return { ...response, kvs: undefined, paged: await reads.paged(() => [kvs]) };
   return hasChunks ? { ...response, kvs: await reads.whole(kvs) } : response;
 }

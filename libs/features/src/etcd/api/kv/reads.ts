@@ -84,6 +84,8 @@ export class Reads {
   readonly #delivery: Delivery;
   #options: QueryOptions;
   #pagedBytes = 0;
+  /** Counted apart, because these values may still wait for their memory. */
+  #admittedChunkedBytes = 0;
   /** In a large request the timeout applies to each read, and only the client limits the total time. */
   #isLarge = false;
   #isClosed = false;
@@ -151,9 +153,12 @@ export class Reads {
     return joined(pages);
   }
 
-  /** Whether a response with these rows can be encoded at once. */
-  fitsOnePiece(rows: readonly Row[]): boolean {
-    return this.#memory.bytes + chunkedBytesOf(rows) <= this.#smallBytesMax;
+  /** Whether these rows can join the part of the response that is encoded at once. If so, they count for it. */
+  admitWhole(rows: readonly Row[]): boolean {
+    const chunkedBytes = this.#admittedChunkedBytes + chunkedBytesOf(rows);
+    if (this.#memory.bytes + chunkedBytes > this.#smallBytesMax) return false;
+    this.#admittedChunkedBytes = chunkedBytes;
+    return true;
   }
 
   /** Runs the work for the large ranges of a request one at a time. */
