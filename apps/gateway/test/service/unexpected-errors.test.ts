@@ -1,0 +1,43 @@
+/** What an exception ends that no handler expects. */
+import 'reflect-metadata';
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import type { Call } from '@kvstore/service';
+import { InvariantError } from '@kvstore/std';
+import { WebSocket } from 'ws';
+import { WatchSocket } from '../../src/http/watch/watch-socket.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+
+const harness = new GatewayHarness();
+beforeAll(() => harness.start());
+afterEach(() => void jest.restoreAllMocks());
+afterAll(() => harness.close());
+
+function fail(): never {
+  throw new RangeError('Invalid string length');
+}
+
+test('a call that cannot send its error loses its connection', async () => {
+  const socket = new PassThrough();
+  const call = { requestId: 'id', socket } as unknown as Call;
+  harness.gateway.service.calls.serve(async () => fail(), call);
+  await once(socket, 'close');
+  expect(socket.destroyed).toBe(true);
+});
+
+test('an exception in the handler of a WebSocket closes that socket', async () => {
+  jest.spyOn(WatchSocket.prototype, 'receive').mockImplementation(fail);
+  const socket = new WebSocket(`ws://127.0.0.1:${harness.gateway.httpPort}/api/v1/watch`);
+  await once(socket, 'open');
+  socket.send('{}');
+  expect((await once(socket, 'close'))[0]).toBe(1011);
+});
+
+test('only a violated invariant in a request becomes an unhandled rejection', () => {
+  const reject = jest.spyOn(Promise, 'reject').mockResolvedValue(undefined);
+  const violation = new InvariantError('wrong');
+  for (const error of [new RangeError('too long'), violation]) {
+    harness.gateway.service.calls.failureOf(error, 'id');
+  }
+  expect(reject.mock.calls).toEqual([[violation]]);
+});
