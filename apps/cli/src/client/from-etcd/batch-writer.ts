@@ -1,4 +1,5 @@
 /** Writes changes to the store in their order, in transactions that are within its limits. */
+import { RequestTooLargeError } from './connection.ts';
 import { type Change, isContender, keyBytes } from './keys.ts';
 import type { LeaseCopies } from './leases.ts';
 import { beyondLimits, limitProblem } from './limits.ts';
@@ -38,7 +39,19 @@ export class BatchWriter {
     this.#batch.clear();
     this.#bytes = 0;
     await this.#leases.hold(changes.map(({ entry }) => entry?.lease ?? 0n));
-    await this.#marker.commit(changes.map(operationOf));
+    await this.#commit(changes);
+  }
+
+  /** Index rows can take a batch above the work limit of the store. Then it is written in halves. */
+  async #commit(changes: readonly Change[]): Promise<void> {
+    try {
+      await this.#marker.commit(changes.map(operationOf));
+    } catch (error) {
+      if (changes.length === 1 || !(error instanceof RequestTooLargeError)) throw error;
+      const half = changes.length >> 1;
+      await this.#commit(changes.slice(0, half));
+      await this.#commit(changes.slice(half));
+    }
   }
 }
 

@@ -44,6 +44,9 @@ export class CompactedError extends CommandError {}
 /** The response to `page` would exceed `PAGE_BYTES_MAX`. */
 export class PageTooLargeError extends CommandError {}
 
+/** The request exceeds a limit of the server, and has changed nothing. */
+export class RequestTooLargeError extends CommandError {}
+
 const PAGE_BYTES_MAX = 32 * 1024 * 1024;
 const UNLIMITED = -1;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 1_000 };
@@ -202,6 +205,9 @@ export class Connection {
     const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
     if (details.startsWith('Received message larger than max')) {
       return new PageTooLargeError(message, exitCode, status[code]);
+    }
+    if (details.startsWith('etcdserver: request is too large')) {
+      return new RequestTooLargeError(message, exitCode, status[code]);
     }
     return new CommandError(message, exitCode, status[code]);
   }

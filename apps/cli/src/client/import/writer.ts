@@ -11,6 +11,8 @@ const PART_KEYS = 4_000;
 const PART_BYTES = 8_388_608;
 const NAMED_MAX = 10;
 
+type Written = PromiseSettledResult<void>;
+
 export class ImportWriter {
   readonly #kv: KvClient;
   readonly #ifAbsent: boolean;
@@ -40,7 +42,7 @@ export class ImportWriter {
     const part = [...this.#part.values()];
     this.#part = new Map();
     this.#bytes = 0;
-    const results = await Promise.allSettled(part.map((record) => this.#write(record)));
+    const results = await this.#writeAll(part);
     const first = results.find((result) => result.status === 'rejected');
     if (first === undefined) return;
     const [failed, ...others] = part.filter((_, i) => results[i]?.status === 'rejected');
@@ -53,6 +55,16 @@ export class ImportWriter {
       .some(({ status }) => status === 'fulfilled');
     if (hasLaterSuccess) sentences.push(`The other keys up to ${last.place} were imported`);
     throw new CommandError(sentences.join('. '), exitCode, code);
+  }
+
+  /** Keys with many index rows take longer than one time limit. Late ones are sent again as long as others succeed. */
+  async #writeAll(records: readonly Imported[]): Promise<readonly Written[]> {
+    const results = await Promise.allSettled(records.map((record) => this.#write(record)));
+    const late = records.filter((_, n) => isLate(results[n] as Written));
+    if (late.length === 0 || results.every(({ status }) => status === 'rejected')) return results;
+    const again = await this.#writeAll(late);
+    let next = 0;
+    return results.map((result) => (isLate(result) ? (again[next++] as Written) : result));
   }
 
   async #write(record: Imported): Promise<void> {
@@ -87,6 +99,12 @@ export class ImportWriter {
       throw error;
     }
   }
+}
+
+function isLate(result: Written): boolean {
+  return (
+    result.status === 'rejected' && KvError.is(result.reason, 'DEADLINE_EXCEEDED', 'COMMIT_UNKNOWN')
+  );
 }
 
 function listOf(records: readonly Imported[]): string {
