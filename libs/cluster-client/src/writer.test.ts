@@ -27,7 +27,14 @@ import {
   term,
   type Timers,
 } from '@kvstore/std';
-import { commandBytesMax, type Batch, encodeOutcomes, type Outcome } from '@kvstore/state-machine';
+import {
+  commandBytesMax,
+  type Batch,
+  encodeOutcomes,
+  type Outcome,
+  RejectCode,
+  rejected,
+} from '@kvstore/state-machine';
 import { eventually, realClock, realTimers, VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
 import type { PutRequest } from './kv-client.ts';
@@ -73,6 +80,8 @@ class ScriptedNode {
   /** What to do with the next batches; then everything commits and is applied. */
   readonly script: ((batch: Batch) => ProposeReply | 'silence')[] = [];
   sendsOutcomes = true;
+  /** The batch whose commands apply defers. */
+  deferred: Batch | undefined;
   /** That this node leads. */
   term = 1;
   clusterTag = 1;
@@ -100,7 +109,7 @@ class ScriptedNode {
       if (reply.kind !== 'committed' || !this.sendsOutcomes) return;
       this.bus.publish(
         this.#subjects.gatewayOutcomes('gateway-1'),
-        outcomesFrame(this.#storages[0], batch),
+        outcomesFrame(this.#storages[0], batch, batch === this.deferred),
       );
     });
     this.bus.subscribe(this.#subjects.storage(other, 'outcomes'), ({ respond }) => {
@@ -149,8 +158,10 @@ class ScriptedNode {
   }
 }
 
-function outcomesFrame(storage: FrameCodec, batch: Batch): Uint8Array {
-  const bytes = encodeOutcomes({ kind: 'applied', outcomes: outcomeOf(batch) });
+function outcomesFrame(storage: FrameCodec, batch: Batch, isDeferred = false): Uint8Array {
+  const deferral = rejected(RejectCode.deferred, revision(0), '');
+  const outcomes = isDeferred ? batch.commands.map(() => deferral) : outcomeOf(batch);
+  const bytes = encodeOutcomes({ kind: 'applied', outcomes });
   const { session, batchNo } = batch;
   const batches = [{ batchNo, status: OutcomeStatus.decided, bytes }];
   return storage.seal(FrameKind.outcomes, term(0), encodeOutcomesFrame({ session, batches }));
@@ -374,6 +385,32 @@ describe('a writer', () => {
     });
     await pass(1_000);
     expect(keysProposed().slice(before)).toEqual(['keep-alive']);
+  });
+
+  test('sends no keep-alive while a deferred write waits for a later batch, which could then overtake it', async () => {
+    const pass = await startInVirtualTime();
+    await pass(100);
+    const before = keysProposed().length;
+    const defer = (batch: Batch): ProposeReply => {
+      scripted.deferred = batch;
+      return { kind: 'committed', index: logIndex(1) };
+    };
+    scripted.script.push(defer, ...Array.from({ length: 20 }, () => () => 'silence' as const));
+    const value = new Uint8Array(Limits.batchBytesMax);
+    const answers = ['a', 'b'].map((key) => client.write({ ...put(key), value }, 60_000));
+    const passUntil = (what: string, holds: () => boolean) =>
+      eventually(what, () => pass(1).then(holds));
+    await passUntil('a is deferred', () => client.deferredWrites === 1);
+    scripted.term = 2;
+    await passUntil('the term is known', () => client.leadership.term === 2);
+    await pass(100);
+    expect(
+      keysProposed()
+        .slice(before + 1)
+        .filter((key) => key !== 'b'),
+    ).toEqual([]);
+    client.stop();
+    await Promise.all(answers);
   });
 
   test('writes under a new session when its machine slept for about as long as the old one lives', async () => {

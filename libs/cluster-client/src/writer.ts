@@ -549,6 +549,9 @@ export class Writer {
   #keepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.full || leader === undefined || home === undefined) return;
+    // Why not now: as a later batch, it would let writes overtake those that wait.
+    const isWaiting = this.#deferrals.isDraining || this.#refusedBatches.size > 0;
+    if (isWaiting && this.#outstanding.size > 0) return;
     this.#owesKeepAlive = false;
     const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
     const settle = (): void => undefined;

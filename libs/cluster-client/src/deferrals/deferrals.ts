@@ -46,14 +46,19 @@ export class Deferrals {
     return deferred;
   }
 
+  /** Whether deferred writes wait for the outstanding batches to end. */
+  get isDraining(): boolean {
+    return this.#batchOf.size > 0;
+  }
+
   /** Whether another batch may be sent beside so many. */
   allowsBatch(outstanding: number): boolean {
-    return this.#batchOf.size === 0 && outstanding < this.#window;
+    return !this.isDraining && outstanding < this.#window;
   }
 
   /** Called while no batch is outstanding. Returns the queue in the order in which it is to be sent. */
   resume(queue: PendingWrite[]): PendingWrite[] {
-    if (this.#batchOf.size === 0) return queue;
+    if (!this.isDraining) return queue;
     const batchOf = (write: PendingWrite) => this.#batchOf.get(write) ?? Number.MAX_SAFE_INTEGER;
     const ordered = queue.toSorted((a, b) => batchOf(a) - batchOf(b));
     this.#batchOf.clear();
