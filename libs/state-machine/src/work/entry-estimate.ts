@@ -2,6 +2,7 @@
  * Estimates the work of an entry without applying it, one key at a time. A member that cannot finish an entry uses this
  * to say how much memory it needs. The estimate decides nothing, and takes both branches of a transaction.
  */
+import { xxh32 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { RANGE_KEYS_MAX } from '../commands/delete-range.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
@@ -15,6 +16,7 @@ import { decodeIdentity, type UserKey } from '../ordered-keys.ts';
 import type { Operation } from '../transactions/operation.ts';
 import { isRejected, UploadedValues } from '../uploaded-values.ts';
 import { changeWork, copyWork } from './change-work.ts';
+import { STEP_WORK } from './work-meter.ts';
 
 /** No entry removes more items, at any feature level. */
 const DUE_MAX = 1_000;
@@ -22,9 +24,15 @@ const DUE_MAX = 1_000;
 export class EntryEstimate {
   work = 0;
   readonly #keyspace: Keyspace;
+  readonly #workMax: number;
+  /** Ranges may overlap, so they share one bound, and each key counts once. */
+  #looksLeft: number = NestedLimits.looksMax;
+  readonly #deletedHashes = new Set<number>();
 
   constructor(keyspace: Keyspace) {
+    const { isEnforced, limit } = keyspace.work;
     this.#keyspace = keyspace;
+    this.#workMax = isEnforced ? limit.bytes + STEP_WORK : Infinity;
   }
 
   addExpiries(expiry: ExpiryIndex, logTime: number): void {
@@ -82,23 +90,33 @@ export class EntryEstimate {
   #addRange({ namespace, key: from }: UserKey, to: Uint8Array | undefined, keysMax: number): void {
     let left = keysMax;
     for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
-      if (!isLive) continue;
-      if (left-- === 0) return;
+      if (this.#looksLeft-- <= 0 || left === 0) return;
+      const hash = xxh32(key, 0);
+      if (!isLive || this.#deletedHashes.has(hash)) continue;
+      this.#deletedHashes.add(hash);
+      left -= 1;
       this.#addChange({ namespace, key });
     }
   }
 
+  /** A lease from before the work limit may exceed it. */
   #addLease(lease: Lease | undefined): void {
-    if (lease === undefined) return;
-    for (const identity of this.#keyspace.leases.membersOf(lease))
-      this.#addChange(decodeIdentity(identity));
+    const keyspace = this.#keyspace;
+    if (lease === undefined || this.work > this.#workMax) return;
+    for (const identity of keyspace.leases.membersOf(lease)) {
+      if (this.#looksLeft-- <= 0) return;
+      const { namespace, key } = decodeIdentity(identity);
+      this.work += changeWork(keyspace, keyspace.peek(namespace, key), undefined);
+    }
   }
 
   #addChange({ namespace, key }: UserKey, content?: NewValue): void {
+    if (this.work > this.#workMax) return;
     this.work += changeWork(this.#keyspace, this.#keyspace.peek(namespace, key), content);
   }
 
   #addCopy({ namespace, key }: UserKey): void {
+    if (this.work > this.#workMax) return;
     this.work += copyWork(this.#keyspace, this.#keyspace.peek(namespace, key));
   }
 }
