@@ -36,6 +36,8 @@ import {
 import { SpanReader } from './span-reader.ts';
 
 const CONTENT_TYPE = 'application/octet-stream';
+/** The checks need only the name of a deleted key. The records of 100,000 would not fit in memory. */
+const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
 interface PutStep {
   readonly at: KeyAtHand;
@@ -214,7 +216,10 @@ export class NestedRun {
   #derivedChanges(): KeyChanges {
     const writes: KeyChange[] = this.#puts.filter(changesDerivedData);
     for (const key of this.#deletes.flat()) {
-      writes.push({ at: this.#keyspace.touch(this.#namespace, key), content: undefined });
+      writes.push({
+        at: { ...NOT_LOOKED_UP, namespace: this.#namespace, key },
+        content: undefined,
+      });
     }
     return writes;
   }

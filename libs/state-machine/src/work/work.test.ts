@@ -194,7 +194,7 @@ describe('a lease', () => {
 test.each<[string, (lease: number) => Command]>([
   ['a transaction', () => transaction(heavyPuts(4).slice(2))],
   ['a range delete', () => deleteAll()],
-  ['a nested delete', () => nested([deleteOf('h', '')])],
+  ['overlapping deletes', () => nested([deleteOf('h', ''), deleteOf('g', '')])],
   ['a revoked lease', (lease) => ({ kind: 'lease-revoke', ...write, lease })],
 ])('the estimate for %s is its work', (_name, commandOf) => {
   const machine = new MeasuredMachine(WORK_LIMIT_LEVEL - 1);
@@ -207,6 +207,18 @@ test.each<[string, (lease: number) => Command]>([
   expect(machine.store.writes).toBe(writes);
   machine.entry(batches);
   expect(estimate / machine.machine.lastWork).toBeCloseTo(1, 1);
+});
+
+test('the prediction for a delete counts the indexes that scan its value and find no term', () => {
+  const indexes = ['a', 'b', 'c', 'd'].map((name) => addIndex(name, [`/${name}`]));
+  const machine = new MeasuredMachine();
+  machine.run([...indexes, put('key', JSON.stringify({ text: 'x'.repeat(2_000) }))]);
+  const batches = [
+    { session: machine.register(), batchNo: 1, doneBelow: 1, commands: [del('key')] },
+  ];
+  const predicted = machine.machine.estimateWork({ stamp: undefined, batches });
+  machine.entry(batches);
+  expect(predicted).toBeGreaterThanOrEqual(machine.machine.lastWork);
 });
 
 test('an automatic limit does not replace that of an operator', () => {

@@ -18,7 +18,7 @@ import { holderOf, termText } from './index-refusals.ts';
 import { type Row, rowsNamespace } from './index-rows.ts';
 import type { Index, IndexState } from './index-state.ts';
 import { IndexTable } from './index-table.ts';
-import { replacementWork } from './index-work.ts';
+import { lookupWork, replacementWork } from './index-work.ts';
 import { rowFor } from './indexed-key.ts';
 
 /** Keys or rows in one step. These must never change. A unique index also searches for each term. */
@@ -32,7 +32,7 @@ type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
   readonly expired: Uint8Array[];
-  /** The keys of leases that get a row, and what each then adds to the end of its lease. */
+  /** The keys of leases, and what each adds to the end of its lease once it is indexed. */
   readonly leased: { readonly key: Uint8Array; readonly lease: number; readonly work: number }[];
   /** Number of live keys without a term. */
   leftOut: number;
@@ -122,14 +122,16 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     if (typeof row === 'object') {
       page.rows.push({ key, row });
       left -= row.terms.length - 1;
-      if (record.lease === undefined || !keyspace.work.isEnforced) continue;
-      const before = leasedWork(keyspace, keyspace.withRecord(index.namespace, key, stored.record));
-      const work = before + replacementWork(index.rows, key, row);
-      page.leased.push({ key, lease: record.lease, work });
     } else {
       page.leftOut += 1;
       if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
     }
+    if (record.lease === undefined || !keyspace.work.isEnforced) continue;
+    const work =
+      leasedWork(keyspace, keyspace.withRecord(index.namespace, key, stored.record)) +
+      lookupWork(record.value.length) +
+      (typeof row === 'object' ? replacementWork(index.rows, key, row) : 0);
+    page.leased.push({ key, lease: record.lease, work });
   }
   return page;
 }

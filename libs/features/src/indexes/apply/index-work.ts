@@ -1,9 +1,12 @@
 /** Predicts the work that the indexes of a key add to a change of it. */
-import type { KeyAtHand } from '@kvstore/state-machine';
-import { type Row, termsOnlyIn } from './index-rows.ts';
+import { type KeyAtHand, scanWork } from '@kvstore/state-machine';
+import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
 import { indexedOf } from './indexed-key.ts';
 import { reverseWork, rowsWork, termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
+
+/** Looking for the terms of a stored value, also if it has none. */
+const LOOKUP_WORK = 64;
 
 /** The key gets `content`, or is removed if that is undefined. */
 export function updateWork(at: KeyAtHand, content: Indexable | undefined): number {
@@ -11,7 +14,7 @@ export function updateWork(at: KeyAtHand, content: Indexable | undefined): numbe
   for (const each of indexedOf(at)) {
     const after = each.nextRow(content);
     work += each.isMaintained
-      ? replacementWork(each.index.rows, at.key, each.row, after)
+      ? lookupWork(at.live?.valueLength) + replacementWork(each.index.rows, at.key, each.row, after)
       : termsWork(after?.terms);
   }
   return work;
@@ -22,9 +25,16 @@ export function removalWork(at: KeyAtHand, content: Indexable | undefined): numb
   let work = 0;
   for (const each of indexedOf(at)) {
     if (!each.isMaintained) continue;
+    work += lookupWork(content ? content.value.length : at.live?.valueLength);
     work += replacementWork(each.index.rows, at.key, content ? each.nextRow(content) : each.row);
   }
   return work;
+}
+
+/** A small value is scanned again by each index. Undefined: the key does not exist. */
+export function lookupWork(valueLength: number | undefined): number {
+  if (valueLength === undefined) return 0;
+  return LOOKUP_WORK + (needsReverse(valueLength) ? 0 : scanWork(valueLength));
 }
 
 /** The work of `IndexRows.replace`, with that of finding the terms. */

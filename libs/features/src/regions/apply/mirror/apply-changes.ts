@@ -19,6 +19,9 @@ import {
 import { compareBytes } from '@kvstore/std';
 import { MirrorTable } from './mirror-table.ts';
 
+/** Further keys of a revision are looked up twice, because their records would not fit in memory. */
+const HELD_KEYS_MAX = 2_000;
+
 /** Remembers the upload that takes the chunks of the next large value. */
 export interface UploadSlot {
   readonly state: Pick<MirrorState, 'upload'>;
@@ -33,10 +36,15 @@ export function applyChanges(
 ): string | undefined {
   const invalid = invalidChanges(keyspace, changes, slot);
   if (invalid !== undefined) return invalid;
-  const keys = changes.map(({ namespace, key }) => keyspace.touch(namespace, key));
+  // Why all before the first write: an expired key is removed with a revision of its own.
+  const held: KeyAtHand[] = [];
+  for (const { namespace, key } of changes) {
+    const at = keyspace.touch(namespace, key);
+    if (held.length < HELD_KEYS_MAX) held.push(at);
+  }
   keyspace.atOnce(() => {
     for (const [n, change] of changes.entries())
-      write(keyspace, keys[n] as KeyAtHand, change, slot);
+      write(keyspace, held[n] ?? keyspace.touch(change.namespace, change.key), change, slot);
   });
   return undefined;
 }
