@@ -28,7 +28,6 @@ export function compileTypeScript(isChosen) {
   // Why at once: a process crashed in which only threads, one after the other, had loaded this addon.
   const { transformSync, version } = createRequire(import.meta.url)('@swc/core');
   const compiler = `${version} ${JSON.stringify(OPTIONS)}`;
-  enableCompileCache();
   registerHooks({
     load(url, context, next) {
       if (!/^file:.*\.ts(\?|$)/.test(url)) return next(url, context);
@@ -52,4 +51,6 @@ function cached(input, compile) {
   return code;
 }
 
+// A child process that is started from source would otherwise strip the types of all its files again.
+enableCompileCache();
 if (!isMainThread) compileTypeScript(() => true);

@@ -2,7 +2,7 @@
  * Prepares a process that runs test files. The files of a process share its modules, which Node loads itself, so that
  * each is loaded and optimized once. A test therefore restores what it changes and closes what it opens.
  */
-import { enableCompileCache } from 'node:module';
+import { flushCompileCache } from 'node:module';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { ModernFakeTimers } from '@jest/fake-timers';
@@ -13,7 +13,6 @@ import { compileTypeScript } from '../load-typescript.mjs';
 import { quickExpect } from './quick-expect.mjs';
 import { runOrSkip } from './skips.mjs';
 
-enableCompileCache();
 // Node strips types, but does not compile decorators.
 compileTypeScript((source) => /^\s*@[A-Z]\w*\(/m.test(source));
 
@@ -53,6 +52,8 @@ addEventHandler(({ name }) => {
   const block = getState().currentDescribeBlock;
   const added = { add_test: block.children, add_hook: block.hooks }[name]?.at(-1);
   if (added?.fn === undefined) return;
+  // The file has loaded its imports. Node would write the cache only at an exit, too late for the other workers.
+  flushCompileCache();
   const { type, fn, timeout } = added;
   if (fn.length > 0) throw new Error('a test returns a promise, and takes no `done` callback');
   added.fn = async () => {
