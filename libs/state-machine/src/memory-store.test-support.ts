@@ -14,7 +14,8 @@ const filterPrefixLength = filterPrefixLengthOf(KEY_RULES);
 export class MemoryStore implements OrderedStore {
   writtenBytes = 0;
   #pairs: KeyValue[] = [];
-  #handedOut: Uint8Array[] = [];
+  /** The copies that were returned since the last write, by their originals. */
+  readonly #handedOut = new Map<Uint8Array, Uint8Array>();
   #writes = 0;
 
   get writes(): number {
@@ -87,15 +88,15 @@ export class MemoryStore implements OrderedStore {
   }
 
   #lend(bytes: Uint8Array): Uint8Array {
-    const lent = bytes.slice();
-    this.#handedOut.push(lent);
+    const lent = this.#handedOut.get(bytes) ?? bytes.slice();
+    this.#handedOut.set(bytes, lent);
     return lent;
   }
 
   #beginWrite(): void {
     this.#writes += 1;
-    for (const lent of this.#handedOut) lent.fill(0xee);
-    this.#handedOut = [];
+    for (const lent of this.#handedOut.values()) lent.fill(0xee);
+    this.#handedOut.clear();
   }
 
   /** Position of the first key at or after `key`. */
