@@ -1,18 +1,28 @@
-/** Jest starts the largest files first. These are small and slow, and would run alone at the end. */
+/** Jest starts the largest files first, so a small and slow one would run alone at the end. */
 import { matches } from './suites.ts';
 
+/** The slowest come first. Suites of one line keep Jest's order. */
 const SLOWEST = [
-  'test/{sim,smoke,life,chaos,compose}/*',
-  'test/e2e/{cluster,durability,interfaces-*,membership,package,second-store,sinks,spark,transfers,watches}',
+  'test/sim/*',
+  'test/releases/stored-data',
+  'test/e2e/{package,restore,watches}',
+  'test/e2e/{backup-damage,encryption,interfaces-*,second-store,transfers}',
+  'test/{smoke,life,chaos,compose}/*',
   'test/releases/{stored,upgrade}-*',
+  'test/e2e/{cluster,durability,membership,sinks,spark}',
   'apps/gateway/test/conformance/*',
   'libs/disk/src/conformance',
   'scripts/{layers,reference}',
 ];
 
 export function slowestFirst<T>(tests: readonly T[], fileOf: (test: T) => string): T[] {
-  const { slow = [], other = [] } = Object.groupBy(tests, (test) =>
-    matches(fileOf(test), SLOWEST) ? 'slow' : 'other',
-  );
-  return [...slow, ...other];
+  return tests
+    .map((test) => ({ test, rank: rankOf(fileOf(test)) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ test }) => test);
+}
+
+function rankOf(file: string): number {
+  const rank = SLOWEST.findIndex((pattern) => matches(file, [pattern]));
+  return rank === -1 ? SLOWEST.length : rank;
 }
