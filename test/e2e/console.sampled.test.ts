@@ -48,49 +48,6 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     directory.remove();
   });
 
-  longTest()(
-    'the cluster is followed through the loss of its leader, with plots of its requests',
-    async () => {
-      const writers = new NumberedWriters(cluster, 2);
-      await page.shows(/Leader node-\d Healthy 3 of 3/);
-      await page.shows(/ put [1-9]/);
-      const isDrawn = `[...document.querySelectorAll('.plot canvas')].map((canvas) =>
-      new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer)
-        .includes(0xfff7812f)).join()`;
-      // The plots of the hour have their first point when a minute has ended.
-      await eventually(
-        'all plots have a blue line',
-        async () => (await browser.evaluate(isDrawn)) === 'true,true,true,true',
-        180_000,
-      );
-      await page.shows(/writes ?[\d.,]+ ?reads ?\d.*commit ?[\d.,]+ ?slowest fsync ?\d/);
-      const leader = await cluster.leader();
-      const node = cluster.member(leader).node!;
-      await cluster.kill(leader);
-      await page.shows(
-        new RegExp(
-          `${node}: consensus does not answer.* Leader (?!${node})node-\\d Healthy 2 of 3`,
-        ),
-      );
-      await page.look('cluster');
-      await cluster.startAgain(leader);
-      await page.shows('Healthy 3 of 3');
-      await page.shows(/node-1 storage [\d.,]+ .B of [\d.,]+ .B \d+ % not known yet/);
-      await writers.stop();
-    },
-  );
-
-  longTest()('the plots of the cluster show a chosen range of time', async () => {
-    await page.choose('Period', '5 minutes');
-    await page.shows('Cluster: operations a second');
-    await page.look('cluster-range');
-    await page.choose('Period', 'custom');
-    await page.choose('From', '2020-01-01T11:00');
-    await page.choose('Until', '2020-01-01T12:00');
-    await page.click('Apply');
-    await page.shows('The nodes have no figures of this time.');
-  });
-
   longTest()('a member whose storage is down is not called healthy', async () => {
     const storage = cluster.names('storage').at(-1)!;
     const { node } = cluster.member(storage);
@@ -393,6 +350,50 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   });
 
   // From here on the store has users.
+  // These two come late, so that the tests above fill the minute of the wall clock that the plots need.
+  longTest()(
+    'the cluster is followed through the loss of its leader, with plots of its requests',
+    async () => {
+      const writers = new NumberedWriters(cluster, 2);
+      await page.shows(/Leader node-\d Healthy 3 of 3/);
+      await page.shows(/ put [1-9]/);
+      const isDrawn = `[...document.querySelectorAll('.plot canvas')].map((canvas) =>
+      new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer)
+        .includes(0xfff7812f)).join()`;
+      // The plots of the hour have their first point when a minute has ended.
+      await eventually(
+        'all plots have a blue line',
+        async () => (await browser.evaluate(isDrawn)) === 'true,true,true,true',
+        180_000,
+      );
+      await page.shows(/writes ?[\d.,]+ ?reads ?\d.*commit ?[\d.,]+ ?slowest fsync ?\d/);
+      const leader = await cluster.leader();
+      const node = cluster.member(leader).node!;
+      await cluster.kill(leader);
+      await page.shows(
+        new RegExp(
+          `${node}: consensus does not answer.* Leader (?!${node})node-\\d Healthy 2 of 3`,
+        ),
+      );
+      await page.look('cluster');
+      await cluster.startAgain(leader);
+      await page.shows('Healthy 3 of 3');
+      await page.shows(/node-1 storage [\d.,]+ .B of [\d.,]+ .B \d+ % not known yet/);
+      await writers.stop();
+    },
+  );
+
+  longTest()('the plots of the cluster show a chosen range of time', async () => {
+    await page.choose('Period', '5 minutes');
+    await page.shows('Cluster: operations a second');
+    await page.look('cluster-range');
+    await page.choose('Period', 'custom');
+    await page.choose('From', '2020-01-01T11:00');
+    await page.choose('Until', '2020-01-01T12:00');
+    await page.click('Apply');
+    await page.shows('The nodes have no figures of this time.');
+  });
+
   longTest()('users are made, and each sees what its roles allow', async () => {
     const saveRole = async (role: string, permissions: string): Promise<void> => {
       await page.fill('Role', role);

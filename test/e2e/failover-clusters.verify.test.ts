@@ -1,10 +1,15 @@
-/** Failover between two clusters of three nodes, with the default times. */
+/** Failover between two clusters of three nodes. */
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { killLeftovers } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { WitnessedRegions } from '../support/witnessed-regions.ts';
+
+const LEASE_MS = 12_000;
+const WAIT_MS = 15_000;
+/** What the manual allows for a takeover beyond these two. */
+const TAKEOVER_MS = 20_000;
 
 const directory = temporaryDirectory();
 
@@ -14,9 +19,10 @@ afterAll(async () => {
   directory.remove();
 });
 
-test('the standby of a killed primary serves within 90 s, and says which writes may be lost', async () => {
+test('the standby of a killed primary serves after its wait, and says which writes may be lost', async () => {
   const sites = await WitnessedRegions.start(directory.path, () => ({
     cluster: [...LAYOUTS.nodes, '--no-restart'],
+    env: { KVSTORE_FAILOVER_PROMISE: `${LEASE_MS}ms`, KVSTORE_FAILOVER_WAIT: `${WAIT_MS}ms` },
   }));
   const [east, west] = sites.regions;
   const [first, second] = [east.process as ClusterProcess, west.process as ClusterProcess];
@@ -30,8 +36,9 @@ test('the standby of a killed primary serves within 90 s, and says which writes 
   await first.kill(...first.names('node'));
   const written = await kv.put('new', 'c', { timeout: '90s' });
   const tookMs = performance.now() - killedMs;
-  expect(tookMs).toBeGreaterThan(60_000);
-  expect(tookMs).toBeLessThan(90_000);
+  // Up to a third of the lease may have passed before the kill.
+  expect(tookMs).toBeGreaterThan((LEASE_MS * 2) / 3 + WAIT_MS);
+  expect(tookMs).toBeLessThan(LEASE_MS + WAIT_MS + TAKEOVER_MS);
 
   expect(await west.mirror()).toMatchObject({ role: 'primary', lost_from: lost.revision });
   expect((await kv.get('copied'))?.value).toBe('a');
