@@ -118,15 +118,17 @@ test(
     await until('the consumer prints the write', async () =>
       (await logs()).includes('put greeting again'),
     );
+    await project.compose('exec', 'init', 'kvstore', 'backup', 'now');
     const audit = () =>
       project.compose('exec', 'gateway-1', 'cat', '/var/log/kvstore/audit.gateway-1.log');
-    await until('the write is audited', async () => (await audit()).includes('greeting'));
-    await project.compose('exec', 'init', 'kvstore', 'backup', 'now');
+    await until('the backup is audited', async () =>
+      (await audit()).includes('"operation":"Backup'),
+    );
 
     const before = await project.containerIds();
     await project.shell('echo >> docs/index.md && deploy/compose/rolling-upgrade.sh');
     const after = await project.containerIds();
-    expect(after.filter((id) => before.includes(id))).toHaveLength(3);
+    expect(after.filter((id) => before.includes(id))).toEqual([]);
     await project.up();
     expect(await project.containerIds()).toEqual(after);
   },
