@@ -217,6 +217,6 @@ function tooMany(): Failure {
 }
 
 export function stalledReader(): Failure {
-  const detail = `the client has read nothing for ${STALLED_MS_MAX / 1_000} s; watch again from the last revision that came`;
+  const detail = `the client has read nothing for ${STALLED_MS_MAX / 1_000} s, or the watch has waited that long for memory; watch again from the last revision that came`;
   return failure('OVERLOADED', detail);
 }
