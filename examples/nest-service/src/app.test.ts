@@ -44,32 +44,32 @@ await describe('the service', () => {
     await store.close();
   });
 
-  void test('a session is valid at every instance until the user logs out', async () => {
+  test('a session is valid at every instance until the user logs out', async () => {
     const { id, cookie } = await signUpAndLogIn();
     assert.deepEqual(await (await get('/me', cookie)).json(), { id, email: ADA.email });
     await post('/logout', {}, cookie);
     assert.equal((await get('/me', cookie)).status, 401);
   });
 
-  void test('one of two sign-ups with the same address succeeds', async () => {
+  test('one of two sign-ups with the same address succeeds', async () => {
     const answers = await Promise.all([post('/users', ADA), post('/users', ADA)]);
     assert.deepEqual(answers.map(({ status }) => status).sort(), [201, 409]);
   });
 
-  void test('a login needs the right address and password', async () => {
+  test('a login needs the right address and password', async () => {
     await post('/users', ADA);
     assert.equal((await post('/login', { ...ADA, password: 'something else' })).status, 401);
     assert.equal((await post('/login', { ...ADA, email: 'bob@example.com' })).status, 401);
     assert.equal((await post('/login', { ...ADA, email: {} })).status, 400);
   });
 
-  void test('the instances share a rate limit that expires', async () => {
+  test('the instances share a rate limit that expires', async () => {
     const answers = await Promise.all(Array.from({ length: 15 }, () => post('/login', ADA)));
     assert.equal(answers.filter(({ status }) => status === 429).length, 5);
     assert.ok((await store.client.get('rate/logIn/127.0.0.1'))?.expiresAt);
   });
 
-  void test('concurrent requests compute the report once', async () => {
+  test('concurrent requests compute the report once', async () => {
     const { id, cookie } = await signUpAndLogIn();
     const answers = await Promise.all(Array.from({ length: 6 }, () => get('/report', cookie)));
     for (const answer of answers)

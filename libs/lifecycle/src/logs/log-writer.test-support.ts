@@ -2,11 +2,12 @@
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
+import { crash } from '@kvstore/std';
 import { rotateOwnLog } from './log-rotation.ts';
 import { KvLogger } from './logger.ts';
 
 if (isMainThread) {
-  void rotateOwnLog(process.argv[2] as string, { bytes: 20_000, files: 200, checkMs: 5 });
+  rotateOwnLog(process.argv[2] as string, { bytes: 20_000, files: 200, checkMs: 5 }).catch(crash);
   const worker = new Worker(import.meta.filename);
   process.on('SIGTERM', () => {
     writeSync(2, 'last words\n');

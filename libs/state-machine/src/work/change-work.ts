@@ -1,14 +1,18 @@
 /** Predicts the work of changing a key, before anything is written. */
 import type { KeyAtHand, NewValue } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
+import type { KeyspaceHooks } from '../keyspace-hooks.ts';
 import { pairWork, readWork, valueWork } from './prices.ts';
+
+interface WithFeatures {
+  readonly features: KeyspaceHooks;
+}
 
 /** The version of a key, and its entry in the order of revisions. */
 const PAIRS_PER_CHANGE = 2;
 
 /** The work of storing `content`, or of deleting the key if that is undefined. */
 export function changeWork(
-  keyspace: Keyspace,
+  keyspace: WithFeatures,
   at: KeyAtHand,
   content: NewValue | undefined,
 ): number {
@@ -18,19 +22,19 @@ export function changeWork(
 }
 
 /** The work of a new version that keeps the value: the record is copied. */
-export function copyWork(keyspace: Keyspace, at: KeyAtHand): number {
+export function copyWork(keyspace: WithFeatures, at: KeyAtHand): number {
   return pairsWork(keyspace, at, true) + at.recordBytes;
 }
 
 /** What a key adds to the work of ending its lease. Without `content`, the key keeps its value. */
-export function leasedWork(keyspace: Keyspace, at: KeyAtHand, content?: NewValue): number {
+export function leasedWork(keyspace: WithFeatures, at: KeyAtHand, content?: NewValue): number {
   const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
   const read = readWork(content ? valueWork(content) : at.recordBytes);
   return (PAIRS_PER_CHANGE + 1) * pairWork(at) + read + (derived ?? 0);
 }
 
 /** A time to live or a lease takes a pair when it begins, and another when it ends. */
-function pairsWork({ features }: Keyspace, at: KeyAtHand, getsEnd: boolean): number {
+function pairsWork({ features }: WithFeatures, at: KeyAtHand, getsEnd: boolean): number {
   const hadEnd = (at.live?.expiresAt ?? at.live?.lease) !== undefined;
   const ofFeatures = features.pairsPerWrite(at.namespace) ?? 0;
   return (PAIRS_PER_CHANGE + Number(hadEnd) + Number(getsEnd) + ofFeatures) * pairWork(at);
