@@ -116,7 +116,7 @@ test(
     expect(await project.get('greeting')).toBe('hello');
     await project.put('greeting', 'without node-3');
     await until('plain `logs` shows why node-3 cannot start', async () =>
-      /^consensus-3-1 .*(EACCES|permission)/im.test(await project.compose('logs')),
+      /consensus-3-1 .*DATA_DIR_NOT_WRITABLE/.test(await project.compose('logs')),
     );
 
     await project.inVolume('node-3', 'chown -R 1000:1000 .');
