@@ -12,6 +12,8 @@ import { ProtoReader, WireType } from './proto-reader.ts';
 
 /** Of all lists and maps of a message together: a peer must not make us collect a million. */
 const ITEMS_MAX = 100_000;
+/** Of the text fields of a message together, which handlers split, escape and parse. A JSON body has no more. */
+const TEXT_CHARS_MAX = 4 * 1024 * 1024;
 const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;
 
@@ -52,6 +54,7 @@ const defaults: Readonly<Record<ScalarKind, unknown>> = {
 
 class MessageReader {
   #items = 0;
+  #textChars = 0;
 
   read(reader: ProtoReader, schema: MessageSchema, into: Fields): void {
     for (let number = reader.next(); number !== 0; number = reader.next()) {
@@ -105,10 +108,20 @@ class MessageReader {
     if (++this.#items > ITEMS_MAX) throw new DecodeError('too many items');
   }
 
+  #text(reader: ProtoReader, name: string): string {
+    const text = reader.text();
+    this.#textChars += text.length;
+    if (this.#textChars <= TEXT_CHARS_MAX) return text;
+    throw new FieldError(
+      `The field ${name} is too long: the texts of a message have at most ${TEXT_CHARS_MAX} characters together.`,
+    );
+  }
+
   #value(reader: ProtoReader, field: FieldSchema, earlier: unknown): unknown {
     const { type } = field;
     if (type === 'time')
       return milliseconds(reader.message(), field.name, earlier as number | undefined);
+    if (type === 'text') return this.#text(reader, field.name);
     if (typeof type !== 'object') return scalar(reader, type, field.name);
     if (type.is === 'enum') return enumName(reader, type, field.name);
     const message = (earlier ?? newMessage(type)) as Fields;
@@ -123,10 +136,12 @@ function wireTypeOf(type: FieldSchema['type']): number {
   return type === 'text' || type === 'bytes' || type === 'time' ? WireType.bytes : WireType.varint;
 }
 
-function scalar(reader: ProtoReader, kind: Exclude<ScalarKind, 'time'>, name: string): unknown {
+function scalar(
+  reader: ProtoReader,
+  kind: Exclude<ScalarKind, 'time' | 'text'>,
+  name: string,
+): unknown {
   switch (kind) {
-    case 'text':
-      return reader.text();
     case 'bytes':
       return reader.bytes();
     case 'bool':

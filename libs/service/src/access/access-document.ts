@@ -82,8 +82,11 @@ function roleFault({ name, permissions }: Role): string | undefined {
   if (!isRoleName(name)) {
     return 'has an invalid name: use up to 63 letters, digits, ".", "_" and "-", beginning with a letter or digit';
   }
-  const faults = permissions.map(parsePermission).filter((each) => typeof each === 'string');
-  return faults[0] && `has a wrong permission: ${faults[0]}`;
+  for (const permission of permissions) {
+    const parsed = parsePermission(permission);
+    if (typeof parsed === 'string') return `has a wrong permission: ${parsed}`;
+  }
+  return undefined;
 }
 
 function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
