@@ -56,6 +56,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     ],
     resources: [
       'bench/*',
+      'test/heavy/*',
       'test/e2e/{archive-size,large-values,loaded-code,memory,streams,tuning}',
     ],
   }),

@@ -2,6 +2,7 @@
  * A memory cgroup for one test, below the one that the test runs in, or beside it where version 2 allows no other
  * place. Linux, as root; without swap, so that a process that needs more than the limit is killed.
  */
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -17,7 +18,7 @@ export class MemoryCgroup {
   /** Undefined: this machine, or this user, cannot make one. */
   static create(limitBytes: number): MemoryCgroup | undefined {
     for (const parent of parents()) {
-      const path = join(parent, `kvstore-test-${process.pid}-${Date.now()}`);
+      const path = join(parent, `kvstore-test-${process.pid}-${randomUUID()}`);
       try {
         mkdirSync(path);
       } catch {
@@ -36,6 +37,15 @@ export class MemoryCgroup {
   /** Puts itself into the group and becomes the command that follows. */
   get launcher(): readonly [string, ...string[]] {
     return ['sh', '-c', `echo $$ > '${this.#path}/cgroup.procs' && exec "$@"`, 'sh'];
+  }
+
+  /** Moves a running process into the group. The memory that it has already does not count. */
+  add(pid: number): void {
+    writeFileSync(join(this.#path, 'cgroup.procs'), String(pid));
+  }
+
+  has(pid: number): boolean {
+    return readFileSync(join(this.#path, 'cgroup.procs'), 'utf8').split('\n').includes(String(pid));
   }
 
   /** Resolves when every process in it has ended, and it is gone. */

@@ -1,0 +1,87 @@
+/** A store whose processes each run in a memory cgroup, where the kernel kills one that needs more. */
+import { mkdirSync } from 'node:fs';
+import { needs } from '@kvstore/testing';
+import { MemoryCgroup } from '../support/memory-cgroup.ts';
+import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
+
+export interface Addresses {
+  readonly rest: string;
+  readonly grpc: string;
+  readonly etcd: string;
+}
+
+export interface CappedStore {
+  /** The addresses may change with a restart. */
+  readonly addresses: Addresses;
+  /** Describes each process that has ended by itself, with the end of its log. */
+  readonly deaths: readonly string[];
+  killAndRestart(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export const LOG_TAIL_CHARS = 4_000;
+
+export function cgroupOf(limitMib: number): MemoryCgroup {
+  const group = MemoryCgroup.create(limitMib * 1024 * 1024);
+  needs(group !== undefined, 'Linux, root and a memory cgroup');
+  return group;
+}
+
+type CappedNodeOptions = NodeOptions & Required<Pick<NodeOptions, 'program'>>;
+
+export class CappedNode implements CappedStore {
+  readonly deaths: string[] = [];
+  readonly #group: MemoryCgroup;
+  readonly #options: CappedNodeOptions;
+  #process: NodeProcess | undefined;
+
+  constructor(limitMib: number, options: CappedNodeOptions) {
+    this.#group = cgroupOf(limitMib);
+    this.#options = options;
+  }
+
+  get addresses(): Addresses {
+    if (this.#process === undefined) throw new Error('the node is not started');
+    return this.#process;
+  }
+
+  async start(): Promise<void> {
+    const { dataDir, env, program } = this.#options;
+    mkdirSync(dataDir, { recursive: true });
+    const node = await NodeProcess.start({
+      dataDir,
+      env: { KVSTORE_ETCD_PORT: '0', KVSTORE_ETCD_NAMESPACE: 'default', ...env },
+      program: [...this.#group.launcher, ...program],
+    });
+    this.#process = node;
+    const ended = (cause: unknown): void => {
+      if (this.#process !== node) return;
+      const tail = node.output.slice(-LOG_TAIL_CHARS);
+      this.deaths.push(`the node of ${dataDir} died (${String(cause)}):\n${tail}`);
+    };
+    node.exited().then((code) => ended(code ?? 'killed'), ended);
+  }
+
+  async killAndRestart(): Promise<void> {
+    await this.#kill();
+    await this.start();
+  }
+
+  /** Returns the exit code of an orderly stop. */
+  async stop(): Promise<number | null | undefined> {
+    const node = this.#process;
+    this.#process = undefined;
+    return node?.stop();
+  }
+
+  async close(): Promise<void> {
+    await this.#kill();
+    await this.#group.remove();
+  }
+
+  async #kill(): Promise<void> {
+    const node = this.#process;
+    this.#process = undefined;
+    await node?.kill();
+  }
+}

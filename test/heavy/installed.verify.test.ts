@@ -1,0 +1,122 @@
+/** The known cases with the installed package: on one node of 512 and of 256 MiB, and on three members in each layout. */
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Limits } from '@kvstore/contract';
+import type { Layout } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { CappedCluster } from './capped-cluster.ts';
+import { type CappedStore, cgroupOf } from './capped-store.ts';
+import { times } from './contents.ts';
+import { KNOWN_CASES } from './known-cases.ts';
+import { Stage } from './stage.ts';
+
+const TEST_MS = 900_000;
+const run = promisify(execFile);
+const project = temporaryDirectory();
+const KVSTORE = join(project.path, 'node_modules/.bin/kvstore');
+const SUPERVISOR = join(project.path, 'node_modules/kvstore/dist/package/dist/supervisor/main.js');
+const stage = new Stage();
+
+beforeAll(async () => {
+  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', project.path], {
+    cwd: root,
+  });
+  writeFileSync(join(project.path, 'package.json'), '{}');
+  await run('npm', ['install', '--silent', '--no-audit', `./${stdout.trim()}`], {
+    cwd: project.path,
+  });
+}, TEST_MS);
+afterEach(() => stage.clear(), TEST_MS);
+afterAll(() => project.remove());
+
+function startNode(limitMib: number): Promise<CappedStore> {
+  return stage.node(limitMib, { program: [KVSTORE, 'start'] });
+}
+
+async function startCluster(layout: Layout): Promise<CappedStore> {
+  const cluster = new CappedCluster(512, { dataDir: stage.folder(), layout, main: SUPERVISOR });
+  stage.defer(() => cluster.close());
+  await cluster.untilReady();
+  return cluster;
+}
+
+describe.each([
+  ['one node in 512 MiB', () => startNode(512), Limits.valueBytesMax],
+  ['one node in 256 MiB', () => startNode(256), Limits.inlineBytesMax],
+  ['the layout nodes', () => startCluster('nodes'), Limits.valueBytesMax],
+  ['the layout services', () => startCluster('services'), Limits.valueBytesMax],
+])('%s', (_store, start, valueBytesMax) => {
+  test.each(Object.entries(KNOWN_CASES))(
+    'survives %s',
+    async (_title, play) => {
+      const trial = stage.trial(await start());
+      await play(trial, valueBytesMax);
+      await trial.killAndRestart();
+      await trial.deleteAll();
+    },
+    TEST_MS,
+  );
+});
+
+test(
+  'a node with ample memory takes 32 concurrent puts of 300 KB',
+  async () => {
+    await KNOWN_CASES['input: 32 concurrent puts of 300 KB'](stage.trial(await startNode(16_384)));
+  },
+  TEST_MS,
+);
+
+const KEYED = ['import', '--key-column', 'id'];
+const COMMAS = 40_000_000;
+
+test.each([
+  [
+    'a row of 40 million commas',
+    KEYED,
+    () => `id,a\n1${','.repeat(COMMAS)}\n`,
+    'the row has more than',
+  ],
+  [
+    'samples with such a row',
+    ['series', 'import', 's'],
+    () => `time,value\n1700000000,1\n1${','.repeat(COMMAS)}\n`,
+    'the row has more than',
+  ],
+  [
+    '200 rows of 99,000 cells',
+    KEYED,
+    () => `id,a\n${`${'ab,'.repeat(99_000)}\n`.repeat(200)}`,
+    'the number of cells',
+  ],
+  [
+    'a record of 4 million members',
+    KEYED,
+    () => `{${'"":0,'.repeat(4_000_000)}"":0}`,
+    'needs one member',
+  ],
+  [
+    'a .env file of 2 million names',
+    ['import'],
+    () => times(2_000_000, (n) => `${n.toString(36)}=\n`).join(''),
+    'names: split it',
+  ],
+])(
+  'the command line in 256 MiB refuses %s',
+  async (_title, words, content, cause) => {
+    const file = join(stage.folder(), 'input');
+    writeFileSync(file, content());
+    const { addresses } = await startNode(512);
+    const group = cgroupOf(256);
+    stage.defer(() => group.remove());
+    const [shell, ...launch] = group.launcher;
+    const command = run(shell, [...launch, KVSTORE, ...words, file, '--url', addresses.rest]);
+    await expect(command).rejects.toMatchObject({
+      signal: null,
+      stderr: expect.stringContaining(cause),
+    });
+  },
+  TEST_MS,
+);

@@ -1,0 +1,101 @@
+/** Requests that took nodes of 0.3.0 down, or were refused by an idle one. Each begins with an empty store. */
+import { etcdRange } from './clients.ts';
+import { codesOf } from './bursts.ts';
+import { PREFIX, times } from './contents.ts';
+import { graphqlPost } from './graphql-request.ts';
+import { addIndexes, putAll } from './scene.ts';
+import { report, type Trial } from './trial.ts';
+import { type WatchKind, whileWatching } from './watchers.ts';
+
+/** `valueBytesMax`: the largest value that the memory of the store is documented for. */
+type Case = (trial: Trial, valueBytesMax: number) => Promise<unknown>;
+
+const keyOf = (n: number, bytes = 0): string => `${PREFIX}${n}-`.padEnd(bytes, 'k');
+const TAGGED = JSON.stringify({ tags: times(256, (n) => `t${n}`) });
+const tagged = (n: number, keyBytes: number) => ({
+  key: keyOf(n, keyBytes),
+  value: TAGGED,
+  content_type: 'application/json',
+});
+
+export const HEAVY_TRANSACTION = {
+  operations: times(512, (n) => ({ type: 'PUT', ...tagged(n, 40) })),
+};
+
+export const KNOWN_CASES = {
+  async 'indexes: a transaction of 512 puts under 8 indexes'(trial) {
+    await addIndexes(trial, 8);
+    await trial.atomicWrite('transaction', () =>
+      trial.clients.send('REST', 'Transaction', HEAVY_TRANSACTION),
+    );
+  },
+
+  async 'indexes: a batch and a range delete of 1,000 long keys'(trial) {
+    await addIndexes(trial, 1);
+    const entries = times(1_000, (n) => tagged(n, 1_000));
+    await trial.step('batch', () => trial.clients.send('REST', 'BatchPut', { entries }));
+    // A slow machine may not get through the batch within its time limit.
+    const stored = (await trial.keys()).length;
+    await putAll(trial, entries.length - stored, (n) => tagged(stored + n, 1_000));
+    await trial.deleteAll();
+  },
+
+  async 'previous values: a range delete of zero bytes'(trial) {
+    await fill(trial, 320, '\0');
+    await watch(trial, ['REST'], () => trial.deleteAll());
+  },
+
+  async 'previous values: a range delete of text'(trial) {
+    await fill(trial, 400, 'text ');
+    await watch(trial, ['REST'], () => trial.deleteAll());
+  },
+
+  async 'previous values: three watchers on the etcd port'(trial) {
+    await fill(trial, 334, 'text ');
+    await watch(trial, ['etcd gRPC', 'etcd gRPC', 'etcd gRPC'], async () => {
+      await trial.atomicWrite('delete', () =>
+        trial.clients.sendEtcd('etcd gRPC', 'DeleteRange', etcdRange(PREFIX)),
+      );
+      await trial.deleteAll();
+    });
+  },
+
+  async 'answers: two GraphQL reads of zero bytes'(trial, valueBytesMax) {
+    const key = keyOf(0);
+    await putAll(trial, 1, () => ({
+      key,
+      value: '\0'.repeat(Math.min(16_000_000, valueBytesMax)),
+    }));
+    const request = graphqlPost(JSON.stringify({ query: `{ key(key: "${key}") { text } }` }));
+    await codesOf(trial, 'read', 2, () => trial.clients.sendHttp(request));
+  },
+
+  async 'answers: 220 MB sorted by value'(trial) {
+    await fill(trial, 734, 'text ');
+    const range = { ...etcdRange(PREFIX), sort_target: 'VALUE' };
+    await trial.step('range', () => trial.clients.sendEtcd('etcd gRPC', 'Range', range));
+  },
+
+  async 'input: 32 concurrent puts of 300 KB'(trial) {
+    const value = 'v'.repeat(300_000);
+    for (let round = 0; round < 5; round++) {
+      const codes = await codesOf(trial, 'put', 32, (n) =>
+        trial.clients.send('REST', 'Put', { key: keyOf(n), value }),
+      );
+      expect(codes).toEqual(['OK']);
+    }
+  },
+} satisfies Readonly<Record<string, Case>>;
+
+function fill(trial: Trial, keys: number, pattern: string): Promise<void> {
+  const value = ''.padEnd(300_000, pattern);
+  return putAll(trial, keys, (n) => ({ key: keyOf(n), value }));
+}
+
+async function watch(
+  trial: Trial,
+  kinds: readonly WatchKind[],
+  work: () => Promise<void>,
+): Promise<void> {
+  report((await trial.step('watch', () => whileWatching(trial.clients, kinds, work))).join('\n'));
+}
