@@ -1,4 +1,4 @@
-/** Spells a request in GraphQL, by the published schema. The document selects every field of the answer. */
+/** Spells a request in GraphQL, by the published schema. The document selects the fields of the answer. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OperationName } from '@kvstore/api';
@@ -22,8 +22,8 @@ interface Input {
 const schema = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
 /** Names that the schema has in place of the declared ones. */
 const RENAMED: Readonly<Record<string, string>> = { value: 'text', limit: 'first' };
-/** `edges` repeats `nodes`, and `json` is an error for other values. */
-const UNSELECTED = new Set(['edges', 'json']);
+/** `edges` and `value` repeat `nodes` and `text`, for which a large answer is refused. `json` is an error for other values. */
+const UNSELECTED = new Set(['edges', 'value', 'json']);
 
 /** Undefined: GraphQL does not have the operation. */
 export function graphqlRequest(name: OperationName, request: Fields): HttpRequest | undefined {
