@@ -10,6 +10,8 @@ import {
   encodeReadReply,
   FrameCodec,
   FrameKind,
+  Limits,
+  payloadBytes,
   ReadStatus,
   Subjects,
 } from '@kvstore/contract';
@@ -55,6 +57,7 @@ class ScriptedCluster {
   areStoragesHealthy = true;
   /** The most gets that one request has had. */
   largestBatch = 0;
+  largestFrameBytes = 0;
   /** The index that the last read of a key had to wait for. */
   readonly awaited = new Map<string, LogIndex>();
   /** Keys that each storage was asked for. */
@@ -87,6 +90,7 @@ class ScriptedCluster {
     this.bus.subscribe(this.#subjects.storage(node, 'read'), ({ payload, respond }) => {
       const { reads, minIndex } = codec.receive(payload, FrameKind.read, decodeRead)!.body;
       this.largestBatch = Math.max(this.largestBatch, reads.length);
+      this.largestFrameBytes = Math.max(this.largestFrameBytes, payloadBytes(payload).length);
       for (const { key } of reads) this.awaited.set(decodeUtf8(key), minIndex);
       this.asked.get(node)!.push(...reads.map(({ key }) => decodeUtf8(key)));
       if (this.silent.has(node)) return;
@@ -178,6 +182,13 @@ describe('a reader', () => {
     const answers = Array.from({ length: 10 }, (_, n) => client.get(get(`k${n}`), 60_000));
     for (const { kind } of await Promise.all(answers)) expect(kind).toBe('not-found');
     expect(cluster.largestBatch).toBe(3);
+  });
+
+  test('cuts a batch of long keys to fit a frame', async () => {
+    const keys = Array.from({ length: 512 }, (_, n) => String(n).padEnd(1_024, 'k'));
+    const answers = await Promise.all(keys.map((key) => client.get(get(key), 60_000)));
+    for (const { kind } of answers) expect(kind).toBe('not-found');
+    expect(cluster.largestFrameBytes).toBeLessThanOrEqual(Limits.frameBytesMax);
   });
 
   test('says that it is busy while two consecutive rounds have 32 reads', async () => {

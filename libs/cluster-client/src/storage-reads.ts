@@ -12,6 +12,7 @@ import {
   encodeQueryRequest,
   type FrameCodec,
   FrameKind,
+  Limits,
   type OpenedAnswer,
   openQueryReply,
   type Payload,
@@ -94,6 +95,8 @@ const ATTEMPT_MS_MAX = 250;
 const REPLY_MS = 20;
 /** Enough to keep a storage busy, and few enough that the slowest pages are all read within an attempt. */
 const RANGES_SENT_MAX = 32;
+/** A batch ends when its keys reach this size. The rest of a frame is for namespaces and revisions. */
+const BATCH_KEY_BYTES = Limits.frameBytesMax / 2;
 
 export class StorageReads {
   readonly #options: StorageReadsOptions;
@@ -117,6 +120,7 @@ export class StorageReads {
   /** A read that waits for a revision above any seen so far goes alone, so that it delays no other. */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void {
     let together: WaitingGet[] = [];
+    let keyBytes = 0;
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
@@ -129,9 +133,11 @@ export class StorageReads {
         continue;
       }
       together.push(read);
-      if (together.length === this.#options.batchLimits.readsMax) {
+      keyBytes += read.request.key.length;
+      if (together.length === this.#options.batchLimits.readsMax || keyBytes >= BATCH_KEY_BYTES) {
         this.#sendGets(together, minIndex);
         together = [];
+        keyBytes = 0;
       }
     }
     if (together.length > 0) this.#sendGets(together, minIndex);
