@@ -17,6 +17,9 @@ import { bytesOf, count, knownNamespace, refuseField } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { timeOf } from '../time-field.ts';
 
+/** Longer than any id or name of a cluster. */
+const FROM_LENGTH_MAX = 1_024;
+
 export const restore: Handler<'Restore'> = async (request, context) => {
   const { client, timeoutMs, principal, restoreAccess } = context;
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
@@ -38,6 +41,8 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
     refuseField(`${given[1]} cannot be combined with ${given[0]}: give one of them`);
   const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
   if (refusal !== undefined) refuseField('prefix is longer than a key can be');
+  if (from.length > FROM_LENGTH_MAX)
+    refuseField('from is too long: give the id or the name of the cluster that made the backups');
   const isWhole = namespace === '' && prefix === '';
   return {
     kind: 'restore',
