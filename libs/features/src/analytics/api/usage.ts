@@ -19,10 +19,12 @@ import {
   writePoint,
 } from '@kvstore/service';
 import type { ReadPoint, UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
+import { ByteReader, ByteWriter, DecodeError, equalBytes } from '@kvstore/std';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;
+/** No store reaches this count of keys or bytes, and sums that begin below it stay exact. */
+const COUNT_MAX = 2 ** 52;
 const NO_GROUP: UsageGroup = { name: new Uint8Array(0), keys: 0, bytes: 0 };
 
 /** Where a scan continues. */
@@ -107,6 +109,9 @@ function decodePosition(bytes: Uint8Array): Position {
   const resumeAt = reader.bytes16();
   const openGroup = { name: reader.bytes16(), keys: reader.u64(), bytes: reader.u64() };
   reader.end();
+  if (Math.max(openGroup.keys, openGroup.bytes) > COUNT_MAX) {
+    throw new DecodeError('a group larger than any store');
+  }
   return { at, resumeAt, openGroup };
 }
 

@@ -47,7 +47,10 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const bucketing = bucketingOf(request);
   const kind = reverse ? 'series-reverse' : 'series';
   const listing = [kind, query.namespace, name, range.from, range.to, step, aggregate, revision];
-  const position = cursor === '' ? undefined : decodeCursor(cursor, listing, readPosition);
+  const position =
+    cursor === ''
+      ? undefined
+      : decodeCursor(cursor, listing, (bytes) => readPosition(bytes, range, reverse));
   const { at = query.at, skip = 0 } = position ?? {};
   const rest = position === undefined ? range : restOf(range, position.time, reverse);
 
@@ -90,11 +93,12 @@ function writePosition(at: ReadPoint, time: number, page: readonly Sample[]): Ui
   return (skip === 0 ? writer : writer.u16(skip)).finish();
 }
 
-function readPosition(bytes: Uint8Array): Position {
+function readPosition(bytes: Uint8Array, range: TimeRange, reverse: boolean): Position {
   const reader = new ByteReader(bytes);
   const [at, time] = [readPoint(reader), reader.u64()];
   const skip = reader.remaining > 0 ? reader.u16() : 0;
   reader.end();
   if (time >= TIME_END_MS) throw new DecodeError('a time beyond all samples');
+  if (reverse && time < range.from) throw new DecodeError('a time before the range');
   return { at, time, skip };
 }

@@ -1,7 +1,8 @@
 /**
  * Cursors: the position at which the next page of a listing begins, as text that only this API
  * reads. A digest ties a cursor to its listing. A cursor of another listing, or a modified one, is
- * CURSOR_INVALID and never gives a wrong page.
+ * CURSOR_INVALID and never gives a wrong page. The digest has no secret, so a position is still
+ * input that its reader must check.
  *
  *   8 bytes digest of the listing and the position · the position, as base64url
  */
@@ -10,6 +11,8 @@ import { failure, FailureException } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 
 const DIGEST_BYTES = 8;
+/** A position holds at most two keys, or one row of an index. */
+const POSITION_BYTES_MAX = 16 * 1024;
 const CURSOR = /^[A-Za-z0-9_-]+$/;
 
 /** Everything in which two listings can differ. */
@@ -27,6 +30,7 @@ export function decodeCursor<Position>(
 ): Position {
   const bytes = Buffer.from(CURSOR.test(cursor) ? cursor : '', 'base64url');
   const position = bytes.subarray(DIGEST_BYTES);
+  if (position.length > POSITION_BYTES_MAX) throw invalid();
   if (!bytes.subarray(0, DIGEST_BYTES).equals(digestOf(listing, position))) throw invalid();
   try {
     return read(position);
