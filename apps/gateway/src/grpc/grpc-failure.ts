@@ -10,16 +10,26 @@ import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 
 const DOMAIN = 'kvstore';
 const TYPE_PREFIX = 'type.googleapis.com/google.rpc.';
+/** A detail may quote input of any length, and clients close the connection if trailers are too large. */
+const DETAIL_LENGTH_MAX = 2_048;
 
 export function grpcFailure(failure: Failure, requestId: string): Status {
+  const message = shortened(failure.detail);
   return {
     code: errorRow(failure.code).grpc,
-    message: failure.detail,
+    message,
     metadata: {
       [REQUEST_ID_HEADER]: requestId,
-      'grpc-status-details-bin': statusBytes(failure, requestId),
+      'grpc-status-details-bin': statusBytes({ ...failure, detail: message }, requestId),
     },
   };
+}
+
+/** Omits the middle, because a detail begins with the cause and ends with the remedy. */
+function shortened(text: string): string {
+  if (text.length <= DETAIL_LENGTH_MAX) return text;
+  const half = DETAIL_LENGTH_MAX / 2;
+  return `${text.slice(0, half)}...${text.slice(-half)}`.toWellFormed();
 }
 
 const shared = new ProtoWriter();
