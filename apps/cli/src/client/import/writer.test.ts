@@ -16,7 +16,8 @@ async function importWithTimeouts(timeouts: number[]): Promise<number> {
   return written.count;
 }
 
-test('keys that time out are sent again as long as others succeed', async () => {
-  expect(await importWithTimeouts([0, 2, 1])).toBe(3);
-  await expect(importWithTimeouts([0, 1, Infinity])).rejects.toThrow(/line 3/);
+test('keys that time out are sent again in smaller parts, until a small part times out', async () => {
+  const timeouts = Array.from({ length: 600 }, () => 1);
+  expect(await importWithTimeouts(timeouts.with(2, 2))).toBe(600);
+  await expect(importWithTimeouts(timeouts.with(2, Infinity))).rejects.toThrow(/^line 3/);
 });

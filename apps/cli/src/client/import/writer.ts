@@ -9,6 +9,7 @@ import type { Imported } from './imported.ts';
 /** What is written at once, as several requests. */
 const PART_KEYS = 4_000;
 const PART_BYTES = 8_388_608;
+const RETRY_DIVISOR = 16;
 const NAMED_MAX = 10;
 
 type Written = PromiseSettledResult<void>;
@@ -57,14 +58,24 @@ export class ImportWriter {
     throw new CommandError(sentences.join('. '), exitCode, code);
   }
 
-  /** Keys with many index rows take longer than one time limit. Late ones are sent again as long as others succeed. */
+  /** Keys with many index rows take longer than one time limit. Late ones are sent again, fewer at a time. */
   async #writeAll(records: readonly Imported[]): Promise<readonly Written[]> {
-    const results = await Promise.allSettled(records.map((record) => this.#write(record)));
-    const late = records.filter((_, n) => isLate(results[n] as Written));
-    if (late.length === 0 || results.every(({ status }) => status === 'rejected')) return results;
-    const again = await this.#writeAll(late);
-    let next = 0;
-    return results.map((result) => (isLate(result) ? (again[next++] as Written) : result));
+    const results: Written[] = [];
+    const waiting = [...records.keys()];
+    let size = records.length;
+    while (waiting.length > 0) {
+      const places = waiting.splice(0, size);
+      const settled = await Promise.allSettled(
+        places.map((n) => this.#write(records[n] as Imported)),
+      );
+      for (const [at, n] of places.entries()) results[n] = settled[at] as Written;
+      const late = places.filter((n) => isLate(results[n] as Written));
+      if (late.length === 0) continue;
+      if (size <= RETRY_DIVISOR) break;
+      size = Math.ceil(size / RETRY_DIVISOR);
+      waiting.unshift(...late);
+    }
+    return results;
   }
 
   async #write(record: Imported): Promise<void> {
