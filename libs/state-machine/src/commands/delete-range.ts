@@ -6,6 +6,7 @@
  *   u16+from · u16+to (empty: the end of the namespace) · once · u64 not after (0: whatever it is)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
+import type { KeyAtHand } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { changeWork } from '../work/change-work.ts';
 import { STEP_WORK } from '../work/work-meter.ts';
@@ -66,19 +67,20 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
   invalidReason: ({ from, to }) =>
     to !== undefined && compareBytes(from, to) >= 0 ? 'a range ends before it begins' : undefined,
   apply(keyspace, command) {
-    const { namespace } = command;
     const before = keyspace.revision;
     const { doomed, next } = planStep(keyspace, command);
+    const { length: deleted } = doomed;
     keyspace.atOnce(() => {
-      for (const key of doomed) keyspace.delete(keyspace.touch(namespace, key));
+      // Why taken from the list: a deleted key would keep the terms of its indexes in memory.
+      for (let at = doomed.shift(); at !== undefined; at = doomed.shift()) keyspace.delete(at);
     });
     const { revision: at } = keyspace;
-    return { kind: 'range-deleted', revision: at, deleted: doomed.length, before, next };
+    return { kind: 'range-deleted', revision: at, deleted, before, next };
   },
 };
 
 interface Step {
-  readonly doomed: readonly Uint8Array[];
+  readonly doomed: KeyAtHand[];
   readonly next: Uint8Array | undefined;
 }
 
@@ -88,7 +90,7 @@ interface Step {
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;
-  const doomed: Uint8Array[] = [];
+  const doomed: KeyAtHand[] = [];
   let smallStep: Step | undefined;
   let looks = 0;
   let work = 0;
@@ -97,14 +99,13 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
       return smallStep ?? { doomed, next: key };
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
-    if (keyspace.work.isEnforced) {
-      work += changeWork(keyspace, keyspace.withRecord(namespace, key, record), undefined);
-    }
+    const at = keyspace.withRecord(namespace, key, record);
+    if (keyspace.work.isEnforced) work += changeWork(keyspace, at, undefined);
     if (work > STEP_WORK && doomed.length > 0) {
       smallStep ??= { doomed: doomed.slice(), next: key };
       if (work > workMax) return smallStep;
     }
-    doomed.push(key);
+    doomed.push(at);
   }
   return { doomed, next: undefined };
 }
