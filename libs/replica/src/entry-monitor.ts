@@ -1,4 +1,4 @@
-/** The port by which a process learns of the entries that may end it. A monitor decides nothing, and never throws. */
+/** The port by which a process learns of the entries that may end it. If a monitor throws, the store must be discarded. */
 import type { WorkObserver } from '@kvstore/state-machine';
 import type { LogIndex } from '@kvstore/std';
 

@@ -50,6 +50,7 @@ import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
 import { scratchDamaged, scratchFailure, whileFlushing } from './scratch-failure.ts';
+import { containerMemory, replayGuard, scratchSizes } from './scratch-memory.ts';
 import { type ReadFile, receiveFiles } from './snapshot-files.ts';
 
 export interface ScratchStoreOptions {
@@ -77,14 +78,6 @@ export interface NewStorage {
   readonly keyring: Keyring | undefined;
 }
 
-const MIB = 1024 * 1024;
-/** Why less than a storage has: each entry and each key is read once, in order. */
-const SMALL: Partial<LsmConfig> = {
-  memtableBytes: 32 * MIB,
-  numMemtables: 2,
-  blockCacheBytes: 16 * MIB,
-  indexCacheBytes: 32 * MIB,
-};
 const DIRECTORY = 'store';
 const LABEL = 'restore';
 
@@ -170,7 +163,8 @@ export class ScratchStore {
       const machine = new StateMachine(this.#store, APPLY_FEATURES, {
         lastRevision: this.#options.lastRevision,
       });
-      this.#content = { origin, machine, applier: new Applier(this.#store, machine) };
+      const guard = replayGuard(machine, containerMemory());
+      this.#content = { origin, machine, applier: new Applier(this.#store, machine, guard) };
     });
   }
 
@@ -314,7 +308,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
     timers,
     clock,
     keys: KEY_RULES,
-    config: { ...SMALL, ...config },
+    config: { ...scratchSizes(containerMemory()), ...config },
     setsAside: false,
     ...(thread && { thread }),
     onFatal: (error) => {

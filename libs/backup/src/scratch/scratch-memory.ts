@@ -1,0 +1,60 @@
+/** Keeps a scratch store within its container, which it may share with a serving node. */
+import type { LsmConfig } from '@kvstore/lsm';
+import type { EntryMonitor } from '@kvstore/replica';
+import { type StateMachine, WORK_LIMIT_MAX, workLimitFor } from '@kvstore/state-machine';
+import { sizeText } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+
+const MIB = 1024 ** 2;
+/** Why less than a storage has: each entry and each key is read once, in order. */
+const SIZE_MAX = 32 * MIB;
+const SIZE_MIN = 2 * MIB;
+const MEMORY_PER_SIZE = 128;
+/** The work limit leaves room for caches and requests. So many times that limit would kill the process. */
+const LIMITS_MAX = 3;
+
+/** Infinity without a limit. */
+export function containerMemory(): number {
+  return process.constrainedMemory() || Infinity;
+}
+
+export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
+  const size = Math.min(SIZE_MAX, Math.max(SIZE_MIN, Math.floor(memoryBytes / MEMORY_PER_SIZE)));
+  return {
+    memtableBytes: size,
+    numMemtables: 2,
+    blockCacheBytes: Math.floor(size / 2),
+    indexCacheBytes: Math.min(SIZE_MAX, 2 * size),
+    segmentBytes: Math.min(SIZE_MAX, 2 * size),
+    valueFileBytes: 2 * size,
+  };
+}
+
+/**
+ * Ends a replay at an entry that a larger machine has accepted and that would kill this process. A restore
+ * resumes at each start, so the node would never serve again. Entries within this machine's own limit always pass.
+ */
+export function replayGuard(
+  machine: Pick<StateMachine, 'workLimit'>,
+  memoryBytes: number,
+): EntryMonitor {
+  const ownLimit = workLimitFor(memoryBytes);
+  let index = 0;
+  return {
+    threshold: ownLimit < WORK_LIMIT_MAX ? LIMITS_MAX * ownLimit : Infinity,
+    begin(next) {
+      index = next;
+      return false;
+    },
+    onHeavy() {
+      if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
+      throw new BackupError(
+        'SCRATCH_FAILED',
+        `entry ${index} of the archived log needs more than the ${sizeText(memoryBytes)} of memory that this process has`,
+        'Restore with as much memory as the members had when they wrote it, or from a backup that was made after it.',
+      );
+    },
+    failed: () => undefined,
+    durable: () => undefined,
+  };
+}
