@@ -89,7 +89,11 @@ test('a queue ends within the timeout when the store does not answer', async () 
   store = await ScriptedStore.start(() => 'hang');
   const kv = new KvClient(store.address, { timeout: '200ms' });
   const results = await Promise.allSettled(Array.from({ length: 50 }, () => kv.put('k', '')));
-  expect(results.at(-1)).toMatchObject({ reason: { code: 'DEADLINE_EXCEEDED' } });
+  // The second write to be sent is the first whose timer has not fired yet, which may be any.
+  const codes = results.map(
+    (each) => each.status === 'rejected' && (each.reason as { code: string }).code,
+  );
+  expect(codes.filter((code) => code === 'DEADLINE_EXCEEDED').length).toBeGreaterThanOrEqual(48);
   expect(store.asked.length).toBeLessThanOrEqual(2);
 });
 
