@@ -409,8 +409,11 @@ describe('a writer', () => {
         .slice(before + 1)
         .filter((key) => key !== 'b'),
     ).toEqual([]);
-    client.stop();
-    await Promise.all(answers);
+    await pass(60_000);
+    expect(await Promise.all(answers)).toMatchObject([
+      { code: 'DEADLINE_EXCEEDED' },
+      { code: 'COMMIT_UNKNOWN' },
+    ]);
   });
 
   test('writes under a new session when its machine slept for about as long as the old one lives', async () => {

@@ -637,6 +637,8 @@ export class Writer {
 
   #notSent(): Failure {
     if (this.#refusedBatches.size > 0) return overloaded();
+    // Why before the leader: a heavy entry delays its marks, too.
+    if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
     return leader === undefined
       ? failure('NO_LEADER', `${conflict}: nothing was written`, {
@@ -657,6 +659,13 @@ function commitUnknown(): Failure {
   return failure(
     'COMMIT_UNKNOWN',
     'the write was sent and may or may not be applied: its outcome did not come back in time',
+  );
+}
+
+function lateBehindHeavyWrites(): Failure {
+  return failure(
+    'DEADLINE_EXCEEDED',
+    'the time ran out behind writes that cause much work: nothing was written; send fewer at a time, or raise the timeout',
   );
 }
 

@@ -51,6 +51,11 @@ export class Deferrals {
     return this.#batchOf.size > 0;
   }
 
+  /** Whether writes were deferred lately, so that fewer batches are sent at a time. */
+  get isPacing(): boolean {
+    return this.isDraining || this.#window < Limits.sessionBatchesMax;
+  }
+
   /** Whether another batch may be sent beside so many. */
   allowsBatch(outstanding: number): boolean {
     return !this.isDraining && outstanding < this.#window;
