@@ -14,7 +14,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     ],
     cluster: [
       'apps/supervisor/**',
-      'test/e2e/{adopt,advice,bad-input,faults,gateways,join,links,membership}',
+      'test/e2e/{adopt,advice,bad-input,extreme-fields,faults,gateways,join,links,membership}',
       'test/e2e/{nodes-layout,observed,operating,otel-variables,several-machines,start-errors}',
       'test/e2e/second-store',
     ],

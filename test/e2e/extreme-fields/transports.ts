@@ -1,0 +1,59 @@
+/** Sends one request. A stream or a long poll is cancelled after `waitMs`. */
+import { request } from 'node:http';
+import { type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
+import type { HttpRequest } from './encoding.ts';
+
+export interface Answer {
+  /** An HTTP status, `grpc` with a gRPC status, or `none`. */
+  readonly status: string;
+  readonly text: string;
+}
+
+const NO_ANSWER = { status: 'none', text: '' };
+
+export function sendHttp(
+  origin: string,
+  { method, path, body }: HttpRequest,
+  waitMs: number,
+): Promise<Answer> {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const headers = body === '' ? {} : { 'content-type': type };
+  return new Promise((resolve) => {
+    const sent = request(origin, { method, path, headers }, (response) => {
+      let text = '';
+      response.on('data', (chunk: Buffer) => (text += chunk.toString()));
+      response.on('close', () => resolve({ status: String(response.statusCode), text }));
+    });
+    const timer = setTimeout(() => sent.destroy(), waitMs);
+    sent.on('close', () => clearTimeout(timer));
+    sent.on('error', () => resolve(NO_ANSWER)).end(body);
+  });
+}
+
+export function sendGrpc(
+  session: ClientHttp2Session,
+  path: string,
+  message: Buffer,
+  waitMs: number,
+): Promise<Answer> {
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+  return new Promise((resolve) => {
+    const stream = session.request({ ...headers, te: 'trailers' });
+    const timer = setTimeout(() => {
+      resolve(NO_ANSWER);
+      stream.destroy();
+    }, waitMs);
+    const onHeaders = ({ 'grpc-status': code, 'grpc-message': text = '' }: IncomingHttpHeaders) => {
+      if (code !== undefined) resolve({ status: `grpc ${String(code)}`, text: String(text) });
+    };
+    const onEnd = (): void => {
+      clearTimeout(timer);
+      resolve(NO_ANSWER);
+    };
+    stream.on('response', onHeaders).on('trailers', onHeaders);
+    stream.on('error', onEnd).on('close', onEnd);
+    stream.resume().end(Buffer.concat([prefix, message]));
+  });
+}
