@@ -6,7 +6,7 @@
  *   1. `acquire` succeeds only after it has read, at one revision, its own key and no older one.
  *   2. A call that fails removes its key only if no later call has written it.
  */
-import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
+import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { isRemoval, type OperationContext } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
@@ -24,6 +24,10 @@ export interface Holder {
 /** A request without a lease gets one with this time to live, as in etcd. */
 const TTL_MS = 60_000;
 const CANCELLED = failure('DEADLINE_EXCEEDED', 'The call was cancelled while it waited.');
+const NAME_TOO_LONG = failure(
+  'INVALID_ARGUMENT',
+  `The name does not fit into a key of ${Limits.keyBytesMax} bytes. Use a shorter name.`,
+);
 
 export class Queue {
   readonly #kv: KvService;
@@ -33,6 +37,7 @@ export class Queue {
   readonly #oldestFirst: m.RangeRequest;
 
   constructor(kv: KvService, keyspace: EtcdKeyspace, name: Uint8Array, context: OperationContext) {
+    if (name.length >= Limits.keyBytesMax) throw new FailureException(NAME_TOO_LONG);
     this.#kv = kv;
     this.#keyspace = keyspace;
     this.#context = context;
