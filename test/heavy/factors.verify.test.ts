@@ -145,7 +145,7 @@ test(
     const trial = stage.trial(await stage.node(LIMIT_MIB));
     const { clients } = trial;
     const workLimit = async (...words: readonly string[]): Promise<unknown> => {
-      const line = [CLI, 'work-limit', ...words, '--json', '--url', clients.addresses.rest];
+      const line = [CLI, 'work-limit', ...words, '--json', '--endpoints', clients.addresses.rest];
       return JSON.parse((await promisify(execFile)(process.execPath, line)).stdout);
     };
     await addIndexes(trial, 8);

@@ -112,7 +112,7 @@ test.each([
     const group = cgroupOf(256);
     stage.defer(() => group.remove());
     const [shell, ...launch] = group.launcher;
-    const command = run(shell, [...launch, KVSTORE, ...words, file, '--url', addresses.rest]);
+    const command = run(shell, [...launch, KVSTORE, ...words, file, '--endpoints', addresses.rest]);
     await expect(command).rejects.toMatchObject({
       signal: null,
       stderr: expect.stringContaining(cause),
