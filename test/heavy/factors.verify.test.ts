@@ -145,7 +145,15 @@ test(
     const trial = stage.trial(await stage.node(LIMIT_MIB));
     const { clients } = trial;
     const workLimit = async (...words: readonly string[]): Promise<unknown> => {
-      const line = [CLI, 'work-limit', ...words, '--json', '--endpoints', clients.addresses.rest];
+      const line = [
+        CLI,
+        'work-limit',
+        ...words,
+        '-o',
+        'json',
+        '--endpoints',
+        clients.addresses.rest,
+      ];
       return JSON.parse((await promisify(execFile)(process.execPath, line)).stdout);
     };
     await addIndexes(trial, 8);
@@ -157,7 +165,7 @@ test(
     const write = () =>
       trial.atomicWrite('transaction', () => clients.send('REST', 'Transaction', { operations }));
     await workLimit('set', '16MB');
-    expect(await workLimit('get')).toMatchObject({ limit: { bytes: 16 * 1024 * 1024 } });
+    expect(await workLimit('get')).toMatchObject({ bytes: 16 * 1024 * 1024 });
     expect(await write()).toMatchObject({ code: 'VALUE_TOO_LARGE' });
     await workLimit('set', 'auto');
     expect(await write()).toMatchObject({ code: 'OK' });
