@@ -21,7 +21,6 @@ import {
 } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
-import { assert } from '@kvstore/std';
 import { ENTRY_TYPE } from '../accept.ts';
 import { entityTag, explainCondition, presentTag } from '../conditions.ts';
 import { sendBytes, sendJson } from '../send-answer.ts';
@@ -89,7 +88,7 @@ export async function answerParts(
 
 /** Of a value that is stored compressed, in the form in which it is sent. */
 function codingLines(coding: string | undefined): string {
-  assert(coding === undefined || /^[a-z]+$/.test(coding), 'the content encoding is none');
+  expectSendable(coding === undefined || /^[a-z]+$/.test(coding), 'content encoding');
   const line = coding === undefined ? '' : `content-encoding: ${coding}\r\n`;
   return `vary: Accept-Encoding\r\n${line}`;
 }
@@ -148,8 +147,8 @@ function entryLines(
   checksum = storedChecksumOf(found.entry),
 ): string {
   const { entry } = found;
-  assert(checkContentType(contentType) === undefined, 'the content type is none');
-  assert(checkTags(entry.tags) === undefined, 'the tags are none');
+  expectSendable(checkContentType(contentType) === undefined, 'content type');
+  expectSendable(checkTags(entry.tags) === undefined, 'tags');
   let lines =
     `content-type: ${contentType}\r\netag: ${entityTag(entry.modRevision)}\r\n` +
     `last-modified: ${httpDate(entry.updatedAt)}\r\n${CACHE_LINES}` +
@@ -176,4 +175,9 @@ function withTags(lines: string, tags: readonly Tag[]): string {
 
 function requestIdLine({ requestId }: KeyExchange): string {
   return `${REQUEST_ID_HEADER}: ${requestId}\r\n`;
+}
+
+/** Why no assertion: the key may come from another region or a backup, and must fail only its own request. */
+function expectSendable(isValid: boolean, attribute: string): void {
+  if (!isValid) throw new Error(`the stored ${attribute} of this key cannot be sent in a header`);
 }
