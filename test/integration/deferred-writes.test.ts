@@ -34,11 +34,11 @@ test('deferred writes are applied once and in order, and a write of another key 
     return result.outcome;
   };
   const large = put('large', 'x'.repeat(300_000));
-  const copies = Array<WriteRequest>(30).fill({
+  const copies = Array.from({ length: 30 }, (): WriteRequest => ({
     ...del('large'),
     kind: 'set-ttl',
     ttlMs: undefined,
-  });
+  }));
   // Each large value is a batch of its own, so several batches are on their way.
   const ordered = [large, ...copies, large, ...copies, put('large', 'last')].map(write);
   const other = await write(put('other', ''));

@@ -41,6 +41,8 @@ export interface OutstandingBatch {
   attempts: number;
   /** How often the leader has had no room for it. */
   refusals: number;
+  /** A later batch that may have one of its keys is in the log. */
+  isOvertaken: boolean;
   queries: number;
   /** Earliest time of the next attempt or the next outcome query. */
   nextActionMs: number;

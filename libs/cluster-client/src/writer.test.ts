@@ -319,16 +319,21 @@ describe('a writer', () => {
   });
 
   test.each([
-    [1, ['failure', 'decided'], 'ab'],
-    [2, ['decided', 'decided'], 'abab'],
-  ])('keeps the order of two batches of which %i are refused', async (refused, kinds, proposed) => {
-    scripted.proposed.length = 0;
-    for (let i = 0; i < refused; i++) scripted.script.push(() => ({ kind: 'refused', reason: 1 }));
-    const value = new Uint8Array(Limits.inlineBytesMax);
-    const answers = ['a', 'b'].map((key) => client.write({ ...put(key), value }, 30_000));
-    expect((await Promise.all(answers)).map(({ kind }) => kind)).toEqual(kinds);
-    expect(keysProposed().join('')).toBe(proposed);
-  });
+    [['a', 'a'], 1, ['failure', 'decided'], 'aa'],
+    [['a', 'b'], 1, ['decided', 'decided'], 'aba'],
+    [['a', 'b'], 2, ['decided', 'decided'], 'abab'],
+  ])(
+    'keeps the order of each key in the batches %j, of which %i are refused',
+    async (keys, refused, kinds, proposed) => {
+      scripted.proposed.length = 0;
+      for (let i = 0; i < refused; i++)
+        scripted.script.push(() => ({ kind: 'refused', reason: 1 }));
+      const value = new Uint8Array(Limits.inlineBytesMax);
+      const answers = keys.map((key) => client.write({ ...put(key), value }, 30_000));
+      expect((await Promise.all(answers)).map(({ kind }) => kind)).toEqual(kinds);
+      expect(keysProposed().join('')).toBe(proposed);
+    },
+  );
 
   test('answers OVERLOADED when the leader has no room until the deadline', async () => {
     const pass = await startInVirtualTime();

@@ -11,7 +11,8 @@
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
  *   3. A batch is never sent under another session, and never again once its number is ended.
  *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch for which the
- *      leader has no room waits in the window, and is proposed again until its deadline, but never after a later batch.
+ *      leader has no room waits in the window, and is proposed again until its deadline, but never after a later batch
+ *      with one of its keys.
  */
 import {
   type BatchOutcomeBytes,
@@ -57,6 +58,7 @@ import {
 import type { BatchLimits } from './batch-limits.ts';
 import type { WriteRoute } from './call-tracer.ts';
 import { Deferrals } from './deferrals/deferrals.ts';
+import { mayShareKey } from './deferrals/flows.ts';
 import { Gathering } from './gathering.ts';
 import {
   noteAttempt,
@@ -117,8 +119,6 @@ export class Writer {
   readonly #outstanding = new Map<number, OutstandingBatch>();
   /** Outstanding batches for which the leader had no room. No new batch is sent until they have ended. */
   readonly #refusedBatches = new Set<OutstandingBatch>();
-  /** The highest number of an ended batch of this session that may be in the log. */
-  #lastLoggedNo = 0;
   #session: Session | undefined;
   readonly #registration: Registration;
   /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
@@ -266,6 +266,7 @@ export class Writer {
       home: undefined,
       attempts: 0,
       refusals: 0,
+      isOvertaken: false,
       queries: 0,
       nextActionMs: 0,
       querying: false,
@@ -380,10 +381,19 @@ export class Writer {
     batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
   }
 
+  /** Batches nearly always end in order, and then no keys are compared. */
+  #noteLogged({ batchNo, waiting }: OutstandingBatch): void {
+    for (const earlier of this.#outstanding.values()) {
+      if (earlier.batchNo > batchNo) return;
+      if (earlier.committedAt === undefined)
+        earlier.isOvertaken ||= mayShareKey(earlier.waiting, waiting);
+    }
+  }
+
   /** Refused batches go one at a time and in order, because a later one may write the same keys. */
   #retryRefused(batch: OutstandingBatch, now: number): void {
-    const isOvertaken = batch.batchNo < this.#lastLoggedNo;
-    if (isOvertaken || batch.earliestDeadlineMs <= now) return this.#finish(batch, overloaded);
+    if (batch.isOvertaken || batch.earliestDeadlineMs <= now)
+      return this.#finish(batch, overloaded);
     if (now < batch.nextActionMs) return;
     for (const other of this.#outstanding.values()) {
       if (other.batchNo < batch.batchNo || !waitsForRoom(other)) return;
@@ -444,7 +454,7 @@ export class Writer {
   #end(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
     this.#refusedBatches.delete(batch);
-    if (batch.copies > 0) this.#lastLoggedNo = Math.max(this.#lastLoggedNo, batch.batchNo);
+    if (batch.copies > 0) this.#noteLogged(batch);
     this.#session?.end(batch.batchNo);
     this.#heldBytes -= batch.bytesMax;
     this.#sentBytes -= batch.bytesMax;
@@ -456,7 +466,6 @@ export class Writer {
     const lost = [...this.#outstanding.values()];
     this.#outstanding.clear();
     this.#refusedBatches.clear();
-    this.#lastLoggedNo = 0;
     this.#sentBytes = 0;
     for (const batch of lost) {
       this.#heldBytes -= batch.bytesMax;

@@ -19,6 +19,7 @@ interface Span {
 }
 
 const UNBOUNDED = new Uint8Array(0);
+const ALL_KEYS: Span = { key: UNBOUNDED, end: UNBOUNDED };
 
 /** Undefined for the commands of a session. */
 export function flowOf(command: Encodable): Flow | undefined {
@@ -43,6 +44,21 @@ export function othersFirst(queue: readonly PendingWrite[], flow: Flow): Pending
   };
   for (const write of queue) (goesLast(write.command) ? last : first).push(write);
   return first.concat(last);
+}
+
+/** Whether the order of two batches may matter. A write that has been answered is unknown, and may have any key. */
+export function mayShareKey(
+  a: readonly (PendingWrite | undefined)[],
+  b: readonly (PendingWrite | undefined)[],
+): boolean {
+  const spansIn = (writes: typeof a): readonly Span[] =>
+    writes.flatMap((write) => {
+      if (write === undefined) return ALL_KEYS;
+      return 'principal' in write.command ? spansOf(write.command) : [];
+    });
+  const held = new HeldKeys();
+  for (const span of spansIn(a)) held.add(span);
+  return spansIn(b).some((span) => held.mayOverlap(span));
 }
 
 function spansOf(command: WriteRequest): readonly Span[] {
