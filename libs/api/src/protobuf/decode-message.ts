@@ -12,8 +12,8 @@ import { ProtoReader, WireType } from './proto-reader.ts';
 
 /** Of all lists and maps of a message together: a peer must not make us collect a million. */
 const ITEMS_MAX = 100_000;
-/** Of the text fields of a message together, which handlers split, escape and parse. A JSON body has no more. */
-const TEXT_CHARS_MAX = 4 * 1024 * 1024;
+/** The limit for all text fields of a message, which handlers split, escape and parse. A batch with the longest keys and tags fits. */
+const TEXT_CHARS_MAX = 7 * 1024 * 1024;
 const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;
 
