@@ -24,18 +24,19 @@ const PRIVATE_FILES = [
 const engine = useEngine();
 let project: Project;
 
-/** Omits what a busy machine causes: the log of a server from its first stall on, and the warnings of a late start. */
+/** Omits what a busy machine causes: the servers' logs if one of them or JetStream has stalled, and the warnings of a late start. */
 function linesOfStart(output: string, isLate: boolean): readonly string[] {
   const lines = stripVTControlCharacters(output)
     .replace(/.*Attaching to .*?\n/s, '')
     .replaceAll(/\r|init-1 +\| /g, '')
     .split('\n');
-  const stalled = new Set<string>();
+  // A stall of one server makes the others elect a leader, and warn, before it can report the stall.
+  const hasStalled =
+    /(process was|disk is) stalled|archive of the log: (unavailable|stream-lost)/.test(output);
   return lines.filter((line) => {
     const server = /^\S+(?= +\| )/.exec(line)?.[0];
     if (server === undefined) return !(isLate && line.startsWith('kvstore: '));
-    if (/(process was|disk is) stalled/.test(line)) stalled.add(server);
-    return !isLate && !stalled.has(server);
+    return !isLate && !hasStalled;
   });
 }
 
