@@ -51,7 +51,7 @@ const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') 
   ): unknown;
 };
 const { services, volumes } = parse(
-  read('docker-compose.yml').replaceAll(/\$\{KVSTORE_NODE_\d-(.*?)\}/g, '$1'),
+  read('docker-compose.yml').replaceAll(/\$\{KVSTORE_(?:NODE_\d|QUIET_START)-(.*?)\}/g, '$1'),
   { merge: true, maxAliasCount: -1 },
 ) as Compose;
 const apps = Object.entries(services).filter(

@@ -18,9 +18,13 @@ async function putLarge(): Promise<void> {
   for (let i = 0; i < VALUES; i++) await gateway.put(`/api/v1/keys/k${100 + i}`, value);
 }
 
-/** The complete lines, without the sizes of the chunks. */
+/** The complete lines, without the sizes of the chunks. A long line has several chunks. */
 function linesIn(text: string): readonly Record<string, unknown>[] {
-  const lines = text.split('\n').filter((line) => line.startsWith('{'));
+  const body = text.replaceAll(/\r\n[\da-f]+\r\n/g, '');
+  const lines = body
+    .split('\n')
+    .slice(0, -1)
+    .filter((line) => line.startsWith('{'));
   return lines.map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
@@ -94,7 +98,7 @@ test('a listing that cannot go on ends within its body', async () => {
   const socket = await openUnread();
   gateway.client.failing = failure('UNAVAILABLE', 'Gone.');
   const text = await readAll(socket);
-  expect(linesIn(text.slice(0, text.lastIndexOf('\n'))).length).toBeLessThan(VALUES);
+  expect(linesIn(text.replace(/\r\n$/, '')).length).toBeLessThan(VALUES);
   expect(text.endsWith('0\r\n\r\n')).toBe(false);
 });
 

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import { type DynamicModule, RequestMethod, type Type } from '@nestjs/common';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { operationNames } from '@kvstore/api';
+import type { StorageStatus } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { Documented } from '../../../test-support/documented.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
@@ -106,7 +107,8 @@ test('an answer that is not as the document says would be seen', async () => {
 });
 
 test('each example answers as the document says', async () => {
-  gateway.client.nodes = [{ node: 'node-1', consensus: undefined, storage: undefined }];
+  const workLimit = { bytes: 2 ** 24, isAutomatic: true };
+  const withMemory = { workLimit, memory: { limitBytes: 2 ** 28 } } as StorageStatus;
   const member = { role: 'voter', change: undefined, priority: 1, matchIndex: 3, healthy: true };
   gateway.client.memberList = {
     ...gateway.client.memberList,
@@ -125,6 +127,8 @@ test('each example answers as the document says', async () => {
   await gateway.put('/api/v1/keys/greeting');
   let lease = '4096';
   for (const route of routes) {
+    const storage = route.endsWith('/work-limit') ? withMemory : undefined;
+    gateway.client.nodes = [{ node: 'node-1', consensus: undefined, storage }];
     const examples = documented.examplesOf(route);
     expect([route, examples.length]).not.toEqual([route, 0]);
     for (const { target, ...request } of examples) {
