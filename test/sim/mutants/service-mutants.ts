@@ -19,8 +19,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
       },
       {
         file: 'libs/replica/src/applier.ts',
-        find: '      stamp,\n      batches,',
-        replace: '      stamp: stamp && (nowMs as typeof stamp),\n      batches,',
+        find: 'this.#applyContent(entry, decoded)',
+        replace: 'this.#applyContent(entry, { ...decoded, stamp: decoded.stamp && nowMs })',
       },
     ],
   },
