@@ -29,7 +29,7 @@ interface Unfinished {
   readonly work: number;
   /** The memory limit of the last attempt. */
   readonly memoryBytes: number;
-  /** What the last attempt has thrown. Absent: it was killed. */
+  /** The exception of the last attempt. Absent if the process was killed. */
   readonly error?: string | undefined;
 }
 

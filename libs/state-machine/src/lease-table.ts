@@ -338,7 +338,7 @@ function memberKeyOf(id: number, { namespace, key }: UserKey): Uint8Array {
   return leaseMemberKey(id, identityOf(newestVersionKey(namespace, key)));
 }
 
-/** The optional fields at the end, u64 imported at and u48 work, are told apart by their sizes. */
+/** The optional fields at the end, u64 imported at and u48 work, are distinguished by their sizes. */
 export function encodeLease(lease: Lease): Uint8Array {
   const { namespace, ttlMs, expiresAt, indexedAt, work = 0 } = lease;
   const writer = new ByteWriter(64).bytes8(encodeUtf8(namespace)).u64(ttlMs).u64(expiresAt);

@@ -109,7 +109,7 @@ async function measure(
       memory.settle();
     }
     if (piece.length >= PIECE_BYTES_MIN) await (isKeeping ? yieldToEventLoop() : ownTurn());
-    // Nobody will read the length.
+    // The client has disconnected, so the length is not needed.
     if (socket.destroyed) break;
   }
   return { bytes, kept: isKeeping ? kept : undefined };

@@ -1,4 +1,4 @@
-/** What an exception ends that no handler expects. */
+/** Tests whether an unexpected exception ends the request, the connection or the process. */
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';

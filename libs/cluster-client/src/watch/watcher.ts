@@ -28,7 +28,7 @@ export interface WatcherHub {
   pause(ms?: number): Promise<void>;
 }
 
-/** What a watcher reads next: one answer, or a revision that is larger than that. */
+/** The next read of a watcher: one page, or a revision that is larger than a page. */
 type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
 
 const SOON_MS = 5;

@@ -45,7 +45,7 @@ export interface Http2Limits {
   readonly lingerMsMax: number;
 }
 
-/** What a peer may send on a new stream. A request that waits for memory holds no more than this. */
+/** The initial receive window of a stream. A request that waits for memory holds no more than this. */
 export const FIRST_WINDOW_BYTES = 64 * 1024;
 
 export function firstWindowOf({ streamWindowBytes }: Http2Limits): number {

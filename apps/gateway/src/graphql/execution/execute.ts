@@ -34,7 +34,7 @@ export interface Executed {
 export interface TextMeter {
   readonly isFull: boolean;
   count(characters: number): void;
-  /** Its rejection becomes the error of each field that has waited. */
+  /** Waits for memory. A rejection becomes the error of each waiting field. */
   waitForRoom(): Promise<void>;
 }
 

@@ -13,7 +13,7 @@ const BASE64_GROWTH = 4 / 3;
 /** More copies of a value may exceed `ValueRoom`, and a result with errors is not shared. */
 const SHARED_COPIES_MAX = 2;
 
-/** What a selection writes for one event or entry. */
+/** Counts the copies that a selection makes of each part of an event or entry. */
 class Copies {
   fixedBytes = 0;
   names = 0;

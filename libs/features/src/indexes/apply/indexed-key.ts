@@ -9,7 +9,7 @@ import type { Index } from './index-state.ts';
 import { termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
 
-/** What the indexes of one key share. */
+/** The lookup result that all indexes of one key share. */
 export interface LookedUpKey {
   readonly rows: IndexRows;
   readonly work: WorkMeter;

@@ -13,7 +13,7 @@ const NO_LEADER = etcdError('KEY_NOT_FOUND', 'election: no leader', unknown);
 const NOT_LEADER = etcdError('CONDITION_FAILED', 'election: not leader', unknown);
 const NO_LEADER_KEY = etcdError('INVALID_ARGUMENT', '"leader" field must be provided', unknown);
 
-/** What an observer was told last. The value is not kept, because it may have 16 MiB. */
+/** The last leader sent to an observer. The value is not kept, because it may have 16 MiB. */
 interface Announced {
   readonly revision: number;
   readonly key: Uint8Array | undefined;
@@ -86,7 +86,7 @@ async function observe(
   }
 }
 
-/** Sends the leader, if there is one. What the client does not take at once counts as a message of a watch. */
+/** Sends the leader, if there is one. Unsent bytes count toward the memory of watches. */
 function announce(
   holder: Holder,
   stream: EtcdStream<m.LeaderResponse>,

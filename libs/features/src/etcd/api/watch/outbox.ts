@@ -58,7 +58,7 @@ interface Events<To> {
   readonly revision: number;
   readonly changes: readonly Change[];
   readonly isLast: boolean;
-  /** What leaves the queue with it. The last slice counts for the whole revision. */
+  /** The bytes freed when this item is dequeued. The last slice counts for the whole revision. */
   readonly bytes: number;
 }
 

@@ -21,7 +21,7 @@ export interface Range {
 
 /** An edge has little memory, and a standby has to keep up over a long round trip. */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
-/** What one read adds to a page. */
+/** The most bytes that one read adds to a page. */
 const STEP_BYTES = Limits.entryBytesMax;
 const PAGE_MS = 1_000;
 /** How long a read waits for a change if there is none. The mirror's age depends on it. */
