@@ -45,6 +45,10 @@ export class CappedNode implements CappedStore {
     return this.#process;
   }
 
+  get output(): string {
+    return this.#process?.output ?? '';
+  }
+
   async start(): Promise<void> {
     const { dataDir, env, program } = this.#options;
     mkdirSync(dataDir, { recursive: true });
@@ -67,11 +71,13 @@ export class CappedNode implements CappedStore {
     await this.start();
   }
 
-  /** Returns the exit code of an orderly stop. */
-  async stop(): Promise<number | null | undefined> {
+  /** Stops the node with a signal. Throws with the end of its log unless the exit code is 0. */
+  async stop(): Promise<void> {
     const node = this.#process;
     this.#process = undefined;
-    return node?.stop();
+    const code = await node?.stop();
+    if (code !== 0)
+      throw new Error(`the node exited with ${code}:\n${node?.output.slice(-LOG_TAIL_CHARS)}`);
   }
 
   async close(): Promise<void> {

@@ -44,7 +44,11 @@ test('a node that dies at an entry names the memory with which its whole log ope
       trial.clients.require('IndexQuery', { name: 'tags-7', eq: ['t255'], count_only: true }),
     );
     expect(counted['count']).toBe(HEAVY_TRANSACTION.operations.length);
-    expect(await node.stop()).toBe(0);
+    if (limitMib === advisedMib) {
+      const isDurable = () => node.output.includes('is applied and on disk now');
+      await eventually('the entry is on disk', isDurable, DEATH_MS);
+    }
+    await node.stop();
   }
 }, 900_000);
 
