@@ -4,3 +4,4 @@ export type { Proven } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';
 export { PasswordChecks } from './password-checks.ts';
 export { hashPassword, invalidPassword } from './password-hash.ts';
+export type { Claim, Claims } from './token-claims.ts';

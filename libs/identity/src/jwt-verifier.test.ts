@@ -74,7 +74,11 @@ const signed = (
 ): Promise<string> =>
   new SignJWT({ ...CLAIMS, ...claims }).setProtectedHeader({ alg, ...header }).sign(privateKey);
 
-const ANN = { username: 'ann', validUntilMs: (NOW_S + 660) * 1_000 };
+const ANN = {
+  username: 'ann',
+  claims: expect.any(Function) as unknown,
+  validUntilMs: (NOW_S + 660) * 1_000,
+};
 const refused = (detail: string): object => ({
   kind: 'failure',
   code: 'UNAUTHENTICATED',
@@ -113,7 +117,7 @@ test('what is wrong with a token is said, and nothing of it repeated', async () 
     [await signed(p256, 'ES256', {}, { kid: 'rsa' }), 'a key that the provider does not have'],
     [await ec256({ iss: 'https://other.test' }), 'of another issuer'],
     [await ec256({ iss: undefined }), 'of another issuer'],
-    [await ec256({ aud: 'other' }), 'for another audience'],
+    [await ec256({ aud: 'account' }), 'its aud is "account", and jwt.audience is "kvstore"'],
     [await ec256({ aud: undefined }), 'for another audience'],
     [await ec256({ exp: undefined }), 'does not say when it expires'],
     [await ec256({ exp: NOW_S - 60 }), `has expired: ${SERVER_TIME}`],
@@ -143,6 +147,7 @@ test('clocks may be a minute apart, and an audience one of several', async () =>
   const claims = { iat: NOW_S + 60, nbf: NOW_S + 60, exp: NOW_S - 59, aud: ['other', 'kvstore'] };
   const token = await signed(p256, 'ES256', { ...claims, email: 'ann@example.org' });
   expect(await verifier.verify(token)).toEqual({
+    ...ANN,
     username: 'ann@example.org',
     validUntilMs: (NOW_S + 1) * 1_000,
   });
@@ -194,7 +199,10 @@ test.each([
   ['constructor.name', {}, []],
 ])('the groups in the claim %s of %j', async (groupsClaim, claims, groups) => {
   const verifier = await open({ groupsClaim });
-  expect(await verifier.verify(await signed(p256, 'ES256', claims))).toEqual({ ...ANN, groups });
+  expect(await verifier.verify(await signed(p256, 'ES256', claims))).toMatchObject({
+    ...ANN,
+    groups,
+  });
 });
 
 test('a file with keys is read as editors save it', async () => {

@@ -16,12 +16,18 @@ import { type FollowKeyFile, readKeySet } from './key-file.ts';
 import { isSameKeySet, type KeySet, keySetIn } from './key-set.ts';
 import { ProviderKeys } from './provider-keys.ts';
 import { ALGORITHMS, refusalOf, refusedAt, refusedToken } from './refused-token.ts';
+import {
+  type Claims,
+  claimsOfToken,
+  groupsIn,
+  isUnverified,
+  type TokenGroups,
+} from './token-claims.ts';
 
-/** Whose credentials a request has. */
-export interface Proven {
+/** Whose credentials a request has. Groups are read only with the option `groupsClaim`. */
+export interface Proven extends Partial<TokenGroups> {
   readonly username: string;
-  /** Only with the option `groupsClaim`. */
-  readonly groups?: readonly string[];
+  readonly claims?: Claims;
   /** Wall clock. Undefined: until something changes. */
   readonly validUntilMs: number | undefined;
 }
@@ -55,6 +61,7 @@ export interface JwtParts {
 }
 
 const CLOCKS_APART_S = 60;
+const SHOWN_AUDIENCE_LENGTH_MAX = 200;
 const KEYS_BYTES_MAX = 1 << 20;
 const KEYS_TIMEOUT_MS = 5_000;
 
@@ -96,7 +103,7 @@ export class JwtVerifier {
       return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
     }
     try {
-      return this.#proven(await this.#payloadOf(token));
+      return this.#proven(await this.#payloadOf(token), claimsOfToken(token));
     } catch (error) {
       return refusalOf(error, this.#nowMs());
     }
@@ -191,7 +198,7 @@ export class JwtVerifier {
     }
   }
 
-  #proven(payload: JWTPayload): Proven | Failure {
+  #proven(payload: JWTPayload, claims: Claims): Proven | Failure {
     const foreign = audienceFault(payload, this.#options);
     if (foreign !== undefined) return refusedToken(foreign);
     const { iat = 0, exp = 0 } = payload;
@@ -211,8 +218,8 @@ export class JwtVerifier {
         `the identity provider has not verified the ${userClaim} in the token (${userClaim}_verified)`,
       );
     }
-    const groups = groupsClaim === undefined ? {} : { groups: groupsIn(payload, groupsClaim) };
-    return { username, ...groups, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
+    const groups = groupsClaim === undefined ? {} : groupsIn(payload, groupsClaim);
+    return { username, ...groups, claims, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
   }
 
   #nowMs(): number {
@@ -226,30 +233,16 @@ function audienceFault(
   { audience, audienceClaim = 'aud' }: JwtOptions,
 ): string | undefined {
   const foreign = 'the token is for another audience';
-  if (aud !== undefined && ![aud].flat().includes(audience)) return foreign;
+  if (aud !== undefined && ![aud].flat().includes(audience)) {
+    const seen = JSON.stringify(aud).slice(0, SHOWN_AUDIENCE_LENGTH_MAX);
+    return `${foreign}: its aud is ${seen}, and jwt.audience is "${audience}". Have the provider add that audience`;
+  }
   if (audienceClaim === 'client_id') {
     return client === audience ? undefined : `${foreign}: its client_id is not jwt.audience`;
   }
   if (aud !== undefined) return undefined;
   const remedy = client === undefined ? '' : '. Set jwt.audience_claim to client_id to accept it';
   return `${foreign}: it has no claim aud${remedy}`;
-}
-
-/**
- * Many providers let people enter any `email` or `phone_number`, and say in a second claim whether
- * it is theirs (OpenID Connect Core, 5.1). Some write that as a string, and some leave it out.
- */
-function isUnverified(payload: JWTPayload, claim: string): boolean {
-  const verified = payload[`${claim}_verified`];
-  return verified !== undefined && verified !== true && verified !== 'true';
-}
-
-/** One string is one group. A claim with the whole name comes first: many are URLs, which have dots. */
-function groupsIn(payload: JWTPayload, claim: string): readonly string[] {
-  const member = (value: unknown, name: string): unknown =>
-    typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;
-  const value = payload[claim] ?? claim.split('.').reduce(member, payload);
-  return [value].flat().filter((each) => typeof each === 'string');
 }
 
 function wrong(message: string, remedy: string): StartError {

@@ -1,4 +1,4 @@
-/** What a client is told about its token. No text repeats a part of it. */
+/** What a client is told about its token. No text repeats a part of it, except the audience of a token with a valid signature. */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
 

@@ -1,0 +1,57 @@
+/** Reads the claims of a JWT whose signature has been verified. */
+import type { JWTPayload } from 'jose';
+
+/** A missing claim has the value undefined. A `fault` continues the phrase "the claim NAME". */
+export type Claim = { readonly value: unknown } | { readonly fault: string };
+
+export type Claims = (name: string) => Claim;
+
+/** Decodes the token at each call, so that a cached login keeps no second copy of its payload. */
+export function claimsOfToken(token: string): Claims {
+  return (name) => {
+    const [, encoded = ''] = token.split('.');
+    const json = new TextDecoder().decode(Buffer.from(encoded, 'base64url'));
+    const payload = JSON.parse(json) as JWTPayload;
+    return isUnverified(payload, name)
+      ? { fault: `is not verified by the identity provider (${name}_verified)` }
+      : { value: claimIn(payload, name) };
+  };
+}
+
+/**
+ * Many providers let people enter any `email` or `phone_number`, and say in a second claim whether
+ * it is theirs (OpenID Connect Core, 5.1). Some write that as a string, and some leave it out.
+ */
+export function isUnverified(payload: JWTPayload, name: string): boolean {
+  const verified = claimIn(payload, `${name}_verified`);
+  return verified !== undefined && verified !== true && verified !== 'true';
+}
+
+export interface TokenGroups {
+  readonly groups: readonly string[];
+  /** Set if the token lacks the claim: the cause and its remedy. */
+  readonly whyNoGroups?: string;
+}
+
+/** One string is one group. */
+export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
+  const value = claimIn(payload, name);
+  if (value !== undefined) {
+    return { groups: [value].flat().filter((each) => typeof each === 'string') };
+  }
+  const isDistributed = memberOf(payload['_claim_names'], name) !== undefined;
+  const whyNoGroups = isDistributed
+    ? `The token has no claim ${name}, only a reference in _claim_names, which the store does not follow. Have the provider send fewer groups, or map application roles.`
+    : `The token has no claim ${name}. Have the provider add it, or correct jwt.groups_claim.`;
+  return { groups: [], whyNoGroups };
+}
+
+/** Dots lead into nested objects. A claim with the whole name comes first: many are URLs, which have dots. */
+function claimIn(payload: JWTPayload, name: string): unknown {
+  return memberOf(payload, name) ?? name.split('.').reduce(memberOf, payload);
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  const hasMember = typeof value === 'object' && value !== null && Object.hasOwn(value, name);
+  return hasMember ? Reflect.get(value, name) : undefined;
+}
