@@ -26,6 +26,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     ],
     access: [
       'libs/{audit,bus}/**',
+      'apps/gateway/test/access/*',
       'test/e2e/{access,audit,cluster-secret,cluster-tls,encrypt*,key-services,open-gateway}',
     ],
     upgrades: ['test/releases/*'],

@@ -45,5 +45,6 @@ export {
   secretOrNone,
   share,
   text,
+  texts,
 } from './option-type.ts';
 export { parseByteSize, parseDuration, parseTime } from './units.ts';

@@ -60,6 +60,12 @@ export function text(label: string): OptionType<string> {
   return optionType(label, 'some text', (value) => (value.trim() === '' ? undefined : value));
 }
 
+export function texts(label: string): OptionType<readonly string[]> {
+  return listType(`${label},…`, `at least one ${label}, comma-separated`, (list) =>
+    list.includes('') ? undefined : list,
+  );
+}
+
 /** A list of mappings in YAML, or the same as JSON. */
 export const documents: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
   label: 'list',

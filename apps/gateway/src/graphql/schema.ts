@@ -16,6 +16,7 @@ import { RETENTION } from './schema/retention.ts';
 import { STATUS } from './schema/status.ts';
 import { TRANSACTIONS } from './schema/transactions.ts';
 import { WATCHES } from './schema/watches.ts';
+import { WHOAMI } from './schema/whoami.ts';
 
 export const SCHEMA = [
   ENTRIES,
@@ -32,4 +33,5 @@ export const SCHEMA = [
   SCHEMAS,
   STATUS,
   WATCHES,
+  WHOAMI,
 ].join('\n');

@@ -161,7 +161,11 @@ test('a user of the store takes precedence over groups, in every spelling of its
     });
     const whoAmI = (username: string, password = 'pw') =>
       as({ user: { username, password } }).call('WhoAmI', {});
-    expect(await whoAmI(' BOB')).toMatchObject({ principal: 'ldap:bob', roles: ['app'] });
+    expect(await whoAmI(' BOB')).toMatchObject({
+      principal: 'ldap:bob',
+      sub: 'ldap~bob',
+      roles: ['app'],
+    });
     await expect(whoAmI('bob', 'a guess')).rejects.toThrow('The username or the password is wrong');
     await expect(whoAmI('eve')).rejects.toThrow('is in no group of ldap.group_roles');
 
@@ -187,6 +191,11 @@ test.each<[Settings, string]>([
   [{ ...JWT, jwtGroupRoles: [{ group: 'a', role: 'b' }] }, 'has the unknown field role'],
   [{ ...JWT, jwtGroupRoles: [{ group: 7, roles: ['b'] }] }, 'needs a group'],
   [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: 'b' }] }, 'needs roles'],
+  [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'], namespaces: [] }] }, 'needs namespaces'],
+  [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'], watches: '1' }] }, 'has watches "1"'],
+  [{ guestRoles: ['app'] }, 'guest needs namespaces'],
+  [{ guestRoles: ['app'], guestNamespaces: ['*'] }, 'guest needs namespaces'],
+  [{ guestWatches: 1 }, 'guest needs roles'],
   [{ ...JWT, jwtGroupRoles: [...jwtGroupRoles, ...jwtGroupRoles] }, '[3] repeats the group ops'],
 ])('a mapping that cannot work ends the start (%#)', async (settings, message) => {
   await expect(openGate(settings)).rejects.toThrow(message);

@@ -11,6 +11,7 @@ const ROLES = {
   admin: ['kvstore:*', 'cluster:*'],
   part: ['kvstore:*:u/own/*', 'cluster:*'],
   lister: ['kvstore:list', 'kvstore:read:u/own/*'],
+  stranger: ['kvstore:*:v/*'],
   blind: ['kvstore:list'],
 };
 const DENIED = {
@@ -71,6 +72,22 @@ test('a refusal names the index', async () => {
   await expect(as('lister').findOne('mail', 'a')).rejects.toThrow(
     `${lacks} (keys that begin with "u/")`,
   );
+});
+
+test('an index over the keys of others reveals neither its prefix, its fields nor its state', async () => {
+  for (const name of ['mail', 'broken']) {
+    const refusal = `stranger lacks kvstore:list for the keys of the index ${name} in the namespace default. It has it for keys that begin with "v/".`;
+    for (const prefix of ['', 'u/', 'v/']) {
+      for (const eq of [['a'], ['a', 'b']]) {
+        await expect(as('stranger').call('IndexQuery', { name, prefix, eq })).rejects.toThrow(
+          refusal,
+        );
+      }
+      await expect(as('stranger').traverse(name, 'a', { follow: '/to', prefix })).rejects.toThrow(
+        refusal,
+      );
+    }
+  }
 });
 
 test('neither a failed build nor a unique violation names a key that may not be read', async () => {

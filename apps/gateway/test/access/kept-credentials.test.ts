@@ -98,14 +98,18 @@ test('a token that is checked by keys which are withdrawn meanwhile lets nothing
   );
 });
 
-test('what began with credentials that are not kept any more is told to end', async () => {
+test('the oldest login that no watch pins is evicted, with a retryable error', async () => {
   const proven = { username: 'bob', validUntilMs: undefined };
   const { gateway, authenticator } = await start({ jwt: async () => proven });
   await setRules(gateway, { username: 'bob', roles: ['admin'], auth_method: 'jwt' });
+  await authenticator.verify('Bearer watcher');
+  const watcher = authenticator.admit('Bearer watcher') as Caller;
+  watcher.pin?.();
   await authenticator.verify('Bearer first');
   const first = authenticator.admit('Bearer first');
   const revoked: unknown[] = [];
   authenticator.onRevoked(() => revoked.push((first as Caller).revoked?.code));
   for (let n = 0; n < 10_000; n++) await authenticator.verify(`Bearer ${n}`);
-  expect(revoked).toEqual(['UNAUTHENTICATED']);
+  expect(revoked).toEqual(['UNAVAILABLE']);
+  expect(authenticator.admit('Bearer watcher')).toBe(watcher);
 });

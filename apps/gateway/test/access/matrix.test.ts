@@ -10,7 +10,7 @@ import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts'
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
-import { fields, type Row, rows } from './operations.ts';
+import { codeIn, fields, grpcRequest, type Row, rows } from './operations.ts';
 
 interface Case extends Role {
   readonly namespaces?: readonly string[];
@@ -85,11 +85,6 @@ afterAll(async () => {
 const authorizationOf = ({ name }: Role): string =>
   `Basic ${Buffer.from(`${name}:pw`).toString('base64')}`;
 
-/** The code of an answer, or of the first key in it that has one. */
-function codeIn(reply: unknown): string {
-  return /"code":\s*"(\w+)"/.exec(JSON.stringify(reply) ?? '')?.[1] ?? 'OK';
-}
-
 type Ask = (role: Role, name: OperationName, row: Row) => Promise<string>;
 
 const protocols: Readonly<Record<string, Ask>> = {
@@ -114,17 +109,6 @@ const protocols: Readonly<Record<string, Ask>> = {
     }
   },
 };
-
-function grpcRequest(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(grpcRequest);
-  if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, each]) => [
-      name,
-      name === 'value' && typeof each === 'string' ? Buffer.from(each) : grpcRequest(each),
-    ]),
-  );
-}
 
 describe.each(Object.entries(protocols))('%s', (_protocol, askFor) => {
   test.each(operationNames)('%s', async (name) => {

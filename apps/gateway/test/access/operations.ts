@@ -173,6 +173,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   findLock: ['LockGet', 'findLock(name: "own/a") { name }'],
   findSchema: ['SchemaGet', 'findSchema(prefix: "spare/") { version }'],
   traverse: ['Traverse', 'traverse(index: "own", start: ["a"], follow: "/to") { truncated }'],
+  whoami: ['WhoAmI', 'whoami { principal sub guest permissions warnings }'],
   status: ['Status', 'status { cluster }'],
   put: ['Put', 'put(input: {key: "own/a", text: "v"}) { revision }'],
   delete: ['Delete', 'delete(input: {key: "own/a"}) { revision }'],
@@ -202,3 +203,19 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   ],
   compact: ['Compact', 'compact(input: {revision: 1}) { revision }'],
 };
+
+export function grpcRequest(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(grpcRequest);
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [
+      name,
+      name === 'value' && typeof each === 'string' ? Buffer.from(each) : grpcRequest(each),
+    ]),
+  );
+}
+
+/** The code of an answer, or of the first key in it that has one. */
+export function codeIn(reply: unknown): string {
+  return /"code":\s*"(\w+)"/.exec(JSON.stringify(reply) ?? '')?.[1] ?? 'OK';
+}

@@ -344,3 +344,15 @@ test.each<[object, RegExp]>([
 ])('a destination with %j is refused at the start', async (fields, message) => {
   await expect(configuredDestinations([hook(fields)], env, NO_LOG)).rejects.toThrow(message);
 });
+
+test('a sink reads a range that its owner has by a claim', async () => {
+  const prefix = 'users/password~maker/';
+  const permissions = [...ROLES.maker, 'kvstore:*:users/${sub}/*'];
+  await admin.call('RoleSet', { role: 'maker', permissions });
+  await admin.call('UserSet', { username: 'maker', roles: ['maker'], password });
+  await as('maker').call('SinkAdd', { name: 'personal', destination: 'hook', prefix });
+  await admin.put(`${prefix}a`, 'v');
+  await eventually('the change is delivered', () =>
+    [...received.values()].some(({ data }) => data.key === `${prefix}a`),
+  );
+});

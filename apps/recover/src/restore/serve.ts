@@ -84,7 +84,8 @@ function withCopyHint(error: unknown, { backupCopyFolder, backupCopyBucket }: Co
 /** Whether clients need credentials even in a store without users. */
 function isProtected(config: Config): boolean {
   const hasLogin =
-    (config.authTokenFile ?? config.jwtGroupRoles ?? config.ldapGroupRoles) !== undefined;
+    (config.authTokenFile ?? config.jwtGroupRoles ?? config.ldapGroupRoles ?? config.guestRoles) !==
+    undefined;
   return hasLogin || config.tlsClientAuth === 'require_and_verify_client_cert';
 }
 

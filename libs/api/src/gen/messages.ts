@@ -2228,10 +2228,10 @@ export interface User {
 export type WhoAmIRequest = Readonly<Record<never, never>>;
 
 export interface WhoAmIResponse {
-  /** The name of the user, "token", or "anonymous". */
+  /** The name of the user, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in an open store. */
   readonly principal: string;
   readonly roles: readonly string[];
-  /** Of all its roles. None with everything_allowed. */
+  /** The permissions of all its roles, with claims replaced by their values. None with everything_allowed. */
   readonly permissions: readonly string[];
   /** It has the token of the store, or the store has no users. */
   readonly everything_allowed: boolean;
@@ -2239,6 +2239,12 @@ export interface WhoAmIResponse {
   readonly namespace_prefix: string | undefined;
   /** Its roles apply only in these namespaces. None: in all. */
   readonly namespaces: readonly string[];
+  /** The text that the claim sub has in permissions. Absent if the caller has no usable one. */
+  readonly sub: string | undefined;
+  /** The request has no credentials, and got the roles of guests. */
+  readonly guest: boolean;
+  /** The reasons why a permission or a group mapping grants nothing to this caller. */
+  readonly warnings: readonly string[];
 }
 
 export type RoleListRequest = Readonly<Record<never, never>>;
@@ -2257,6 +2263,8 @@ export interface RoleSetRequest {
 
 export interface RoleSetResponse {
   readonly access_revision: number;
+  /** Hints about permissions that are valid, but may not mean what was intended. */
+  readonly warnings: readonly string[];
 }
 
 export interface RoleDeleteRequest {
@@ -2330,6 +2338,8 @@ export interface UserDeleteRequest {
 export interface UserDeleteResponse {
   readonly access_revision: number;
   readonly existed: boolean;
+  /** A hint if a person of this name can now log in through a group mapping. */
+  readonly warnings: readonly string[];
 }
 
 export type AuditAnchorsRequest = Readonly<Record<never, never>>;

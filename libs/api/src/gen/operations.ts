@@ -1402,6 +1402,9 @@ const WhoAmIResponse = message('WhoAmIResponse', [
   ['everything_allowed', 4, 'bool', 'one'],
   ['namespace_prefix', 5, 'text', 'optional'],
   ['namespaces', 6, 'text', 'list'],
+  ['sub', 7, 'text', 'optional'],
+  ['guest', 8, 'bool', 'one'],
+  ['warnings', 9, 'text', 'list'],
 ]);
 const RoleListRequest = message('RoleListRequest', []);
 const RoleListResponse = message('RoleListResponse', [
@@ -1414,6 +1417,7 @@ const RoleSetRequest = message('RoleSetRequest', [
 ]);
 const RoleSetResponse = message('RoleSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
+  ['warnings', 2, 'text', 'list'],
 ]);
 const RoleDeleteRequest = message('RoleDeleteRequest', [
   ['role', 1, 'text', 'required'],
@@ -1465,6 +1469,7 @@ const UserDeleteRequest = message('UserDeleteRequest', [
 const UserDeleteResponse = message('UserDeleteResponse', [
   ['access_revision', 1, 'uint64', 'one'],
   ['existed', 2, 'bool', 'one'],
+  ['warnings', 3, 'text', 'list'],
 ]);
 const AuditAnchorsRequest = message('AuditAnchorsRequest', []);
 const AuditAnchor = message('AuditAnchor', [

@@ -1,5 +1,17 @@
-/** The options of authentication: tokens, users, JWT and LDAP. */
-import { documents, oneOf, optionalRow, path, row, text, within } from '@kvstore/options';
+/** The options of authentication: tokens, users, JWT, LDAP and guests. */
+import {
+  byteSize,
+  documents,
+  GiB,
+  integer,
+  oneOf,
+  optionalRow,
+  path,
+  row,
+  text,
+  texts,
+  within,
+} from '@kvstore/options';
 
 export const authOptions = {
   authTokenFile: optionalRow(
@@ -57,7 +69,7 @@ export const authOptions = {
     ...optionalRow(
       'jwt_group_roles',
       documents,
-      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`. With it, every request needs credentials. Unset: only users log in.',
+      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`, optionally with `namespaces` and limits for each person. The group `*` matches every valid token. With it, the store is not open. Unset: only users log in.',
     ),
     ...within('jwt', 'group_roles'),
   },
@@ -97,7 +109,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_group_roles',
       documents,
-      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN. With it, every request needs credentials. Unset: only users log in.',
+      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN, optionally with `namespaces` and limits for each person. With it, the store is not open. Unset: only users log in.',
     ),
     ...within('ldap', 'group_roles'),
   },
@@ -124,5 +136,45 @@ export const authOptions = {
       'CA certificate of the directory; unset: those that Node.js knows.',
     ),
     ...within('ldap', 'ca_file'),
+  },
+  guestRoles: {
+    ...optionalRow(
+      'guest_roles',
+      texts('role'),
+      'Roles of requests without credentials. Only their `kvstore:` permissions count. Unset: a protected store refuses such requests.',
+    ),
+    ...within('guest', 'roles'),
+  },
+  guestNamespaces: {
+    ...optionalRow(
+      'guest_namespaces',
+      texts('namespace'),
+      'Namespaces in which the roles of guests apply. Required with `guest.roles`.',
+    ),
+    ...within('guest', 'namespaces'),
+  },
+  guestRequestsPerSecond: {
+    ...optionalRow(
+      'guest_requests_per_second',
+      integer('number', 1, 1_000_000),
+      'Requests that each gateway answers for all guests together. Unset: no limit.',
+    ),
+    ...within('guest', 'requests_per_second'),
+  },
+  guestBytesPerSecond: {
+    ...optionalRow(
+      'guest_bytes_per_second',
+      byteSize(1, GiB),
+      'Bytes of values that all guests together write through each gateway. Unset: no limit.',
+    ),
+    ...within('guest', 'bytes_per_second'),
+  },
+  guestWatches: {
+    ...optionalRow(
+      'guest_watches',
+      integer('number', 1, 1_000_000),
+      'Watches that all guests together may have open at each gateway. Unset: no limit.',
+    ),
+    ...within('guest', 'watches'),
   },
 } as const;

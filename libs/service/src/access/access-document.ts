@@ -5,6 +5,7 @@
  */
 import { isUsername, USERNAME_FORM } from '@kvstore/std';
 import { checkNamespace } from '../kv/kv-input.ts';
+import { parseClaimPermission } from './claim-permission.ts';
 import { parsePermission } from './permission.ts';
 
 /** The ways in which a user can authenticate. */
@@ -13,10 +14,20 @@ export type AuthMethod = (typeof AUTH_METHODS)[number];
 
 export interface Role {
   readonly name: string;
+  /** Permissions in which `${` is literal text. */
   readonly permissions: readonly string[];
+  /** Permissions that name claims. Gateways up to 0.3.0 ignore this field, and so grant less. */
+  readonly claim_permissions?: readonly string[];
 }
 
-export interface User {
+/** The limits of one caller. They apply to each gateway separately. */
+export interface UserLimits {
+  readonly requests_per_second?: number;
+  readonly bytes_per_second?: number;
+  readonly watches?: number;
+}
+
+export interface User extends UserLimits {
   readonly username: string;
   readonly roles: readonly string[];
   readonly auth_method: AuthMethod;
@@ -26,10 +37,6 @@ export interface User {
   readonly namespaces?: readonly string[];
   /** The result of `hashPassword`. The API never returns it. */
   readonly password_hash?: string;
-  /** This limit and the following ones apply to each gateway separately. */
-  readonly requests_per_second?: number;
-  readonly bytes_per_second?: number;
-  readonly watches?: number;
 }
 
 /** The rate limits of a namespace at each gateway, for all callers together. */
@@ -52,7 +59,7 @@ const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
 const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
 /** In `Authorization: Basic`, the first colon ends the name. */
 const BY_PASSWORD: readonly AuthMethod[] = ['password', 'ldap'];
-const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
+export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
 /** Why the document cannot be used. Undefined if it can. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
@@ -78,15 +85,16 @@ export function isRoleName(name: unknown): name is string {
   return typeof name === 'string' && ROLE.test(name);
 }
 
-function roleFault({ name, permissions }: Role): string | undefined {
+function roleFault({ name, permissions, claim_permissions = [] }: Role): string | undefined {
   if (!isRoleName(name)) {
     return 'has an invalid name: use up to 63 letters, digits, ".", "_" and "-", beginning with a letter or digit';
   }
-  for (const permission of permissions) {
-    const parsed = parsePermission(permission);
-    if (typeof parsed === 'string') return `has a wrong permission: ${parsed}`;
-  }
-  return undefined;
+  const parsed = [
+    ...permissions.map(parsePermission),
+    ...claim_permissions.map(parseClaimPermission),
+  ];
+  const fault = parsed.find((each) => typeof each === 'string');
+  return fault && `has a wrong permission: ${fault}`;
 }
 
 function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
@@ -108,8 +116,13 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   if (method !== 'password' && hash !== undefined) {
     return `has a password, and auth_method ${method}`;
   }
-  const limit = LIMITS.find((each) => user[each] !== undefined && !isLimit(user[each]));
-  return limit && `has ${limit} ${String(user[limit])}, which is not a whole number above 0`;
+  return limitsFault(user);
+}
+
+export function limitsFault(limits: { readonly [Name in keyof UserLimits]: unknown }):
+  string | undefined {
+  const name = LIMITS.find((each) => limits[each] !== undefined && !isLimit(limits[each]));
+  return name && `has ${name} ${JSON.stringify(limits[name])}, which is not a whole number above 0`;
 }
 
 function usernameFault(username: string): string | undefined {
@@ -117,8 +130,8 @@ function usernameFault(username: string): string | undefined {
   return isUsername(username) ? undefined : `has an invalid name: use ${USERNAME_FORM}`;
 }
 
-function isLimit(value: number): boolean {
-  return Number.isSafeInteger(value) && value > 0;
+function isLimit(value: unknown): boolean {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
 }
 
 function quoted(text: string): string {

@@ -15,6 +15,7 @@ import { crash } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument } from './access-document.ts';
 import { NO_RULES, Rules } from './rules.ts';
+import { warningsOfRole, writtenRole } from './written-role.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 const EVENTUAL_READ_MS = 1_000;
@@ -117,6 +118,9 @@ export class Access implements AccessView {
           'the store begins with the roles and users of the configuration',
           {},
         );
+        for (const warning of this.#rules.document.roles.map(writtenRole).flatMap(warningsOfRole)) {
+          this.#log.event('warn', warning, {});
+        }
       } else if (done.kind === 'decided' && done.outcome.kind === 'rejected') {
         await this.reach(done.outcome.actualVersion);
       }

@@ -6,50 +6,115 @@
  */
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import { isRoleName, type User } from './access-document.ts';
+import { checkNamespace } from '../kv/kv-input.ts';
+import { isRoleName, LIMITS, limitsFault, type User, type UserLimits } from './access-document.ts';
 
 export type GroupSource = 'jwt' | 'ldap';
 
-/** By group. Empty: the mapping is off. */
-export type GroupRoles = ReadonlyMap<string, readonly string[]>;
+/** As a group, this matches every valid JWT. As a namespace, it stands for all. */
+export const WILDCARD = '*';
 
-/** Its `roles` are those of its groups, whether the store has them or not. */
-export interface MappedUser extends User {
+export interface RoleBinding {
+  readonly roles: readonly string[];
+  /** The namespaces in which these roles apply. Undefined: all. */
+  readonly namespaces?: readonly string[] | undefined;
+}
+
+type Mapping = RoleBinding & UserLimits;
+
+/** By group. Empty: the mapping is off. */
+export type GroupRoles = ReadonlyMap<string, Mapping>;
+
+/** A caller with roles from the configuration, whether the store has these roles or not. */
+export interface MappedUser extends Pick<User, 'username'>, UserLimits {
+  readonly auth_method: GroupSource | 'none';
   /** The name in the directory or the JWT. `username` is the principal. */
   readonly sourceName: string;
+  /** The roles that apply in all namespaces. In the stored owner of a sink, 0.3.0 reads only these. */
+  readonly roles: readonly string[];
+  /** The roles that apply in some namespaces. */
+  readonly bindings?: readonly RoleBinding[];
+  /** Why some mappings could not be considered. */
+  readonly warning?: string | undefined;
 }
+
+const FIELDS: ReadonlySet<string> = new Set(['group', 'roles', 'namespaces', ...LIMITS]);
 
 /** Throws `StartError`. */
 export function readGroupRoles(
   source: GroupSource,
   items: Config['jwtGroupRoles'] = [],
 ): GroupRoles {
-  const mapping = new Map<string, readonly string[]>();
-  for (const [i, { group, roles, ...others }] of items.entries()) {
+  const mappings = new Map<string, Mapping>();
+  for (const [i, item] of items.entries()) {
     const refused = (fault: string): StartError =>
       new StartError(
         'CONFIGURATION',
         `${source}.group_roles[${i}] ${fault}`,
-        'Write each group once, as in { group: NAME, roles: [ROLE] }.',
+        'Write each group once, as in { group: NAME, roles: [ROLE], namespaces: [NAMESPACE] }.',
       );
-    const [unknown] = Object.keys(others);
+    const { group, roles, namespaces, ...limits } = item;
+    const unknown = Object.keys(item).find((field) => !FIELDS.has(field));
     if (unknown !== undefined) throw refused(`has the unknown field ${unknown}`);
     if (typeof group !== 'string' || group === '') throw refused('needs a group, as a string');
-    if (mapping.has(group)) throw refused(`repeats the group ${group}`);
-    if (!Array.isArray(roles) || roles.length === 0 || !roles.every(isRoleName)) {
-      throw refused('needs roles, as a list of role names');
+    if (mappings.has(group)) throw refused(`repeats the group ${group}`);
+    if (!isListOf(roles, isRoleName)) throw refused('needs roles, as a list of role names');
+    if (namespaces !== undefined && !isListOf(namespaces, isNamespaceOrWildcard)) {
+      throw refused('needs namespaces as a list of their names, or ["*"] for all');
     }
-    mapping.set(group, roles);
+    const fault = limitsFault(limits);
+    if (fault !== undefined) throw refused(fault);
+    mappings.set(group, { ...limits, roles, namespaces });
   }
-  return mapping;
+  return mappings;
+}
+
+function isListOf(value: unknown, isValid: (text: string) => boolean): value is readonly string[] {
+  if (!Array.isArray(value) || value.length === 0) return false;
+  return value.every((each) => typeof each === 'string' && isValid(each));
+}
+
+function isNamespaceOrWildcard(name: string): boolean {
+  return name === WILDCARD || checkNamespace(name) === undefined;
 }
 
 export function mapUser(
   source: GroupSource,
   name: string,
   groups: readonly string[],
-  mapping: GroupRoles,
+  mappings: GroupRoles,
 ): MappedUser {
-  const roles = [...new Set(groups.flatMap((group) => mapping.get(group) ?? []))].toSorted();
-  return { sourceName: name, username: `${source}:${name}`, auth_method: source, roles };
+  const matching = [...new Set([WILDCARD, ...groups])]
+    .toSorted()
+    .flatMap((group) => mappings.get(group) ?? []);
+  return {
+    sourceName: name,
+    username: `${source}:${name}`,
+    auth_method: source,
+    roles: rolesOf(matching.filter(appliesEverywhere)).toSorted(),
+    bindings: matching.filter((each) => !appliesEverywhere(each)),
+    ...highestLimits(matching),
+  };
+}
+
+export function rolesOf(bindings: readonly RoleBinding[]): string[] {
+  return [...new Set(bindings.flatMap(({ roles }) => roles))];
+}
+
+export function bindingsOf({ roles, bindings = [] }: MappedUser): readonly RoleBinding[] {
+  return [{ roles }, ...bindings];
+}
+
+function appliesEverywhere({ namespaces }: Mapping): boolean {
+  return namespaces?.includes(WILDCARD) ?? true;
+}
+
+/** A mapping without a limit does not lift that of another one. */
+function highestLimits(mappings: readonly Mapping[]): UserLimits {
+  return Object.fromEntries(
+    LIMITS.flatMap((name) => {
+      const given = mappings.flatMap((mapping) => mapping[name] ?? []);
+      return given.length === 0 ? [] : [[name, Math.max(...given)]];
+    }),
+  );
 }

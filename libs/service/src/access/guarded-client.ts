@@ -43,8 +43,10 @@ import {
 import { crashIfInvariant, type Revision } from '@kvstore/std';
 import type { Caller } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
+import { refusalOfGuestKey, withGuestKey } from './guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
+import type { KnownUser } from './known-user.ts';
 import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
 import {
   type Need,
@@ -61,8 +63,9 @@ import {
   needsOfWrite,
 } from './need.ts';
 import type { Limits } from './limits.ts';
+import { OwnLeases, refusalOfLeaseQuery } from './own-leases.ts';
 import { permissionDenied } from './refused.ts';
-import { allows, type KnownUser } from './rules.ts';
+import { allows, isIsolated } from './rules.ts';
 import type { WriteGate } from './write-gate.ts';
 
 /** The reply to `WhoAmI`. */
@@ -74,6 +77,9 @@ export interface Standing {
   readonly namespace_prefix: string | undefined;
   /** Empty: all namespaces. */
   readonly namespaces: readonly string[];
+  readonly sub: string | undefined;
+  readonly guest: boolean;
+  readonly warnings: readonly string[];
 }
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
@@ -91,6 +97,7 @@ export class GuardedClient implements KvClient {
   readonly #gate: WriteGate;
   readonly #keyMonitor: KeyMonitor;
   #caller: Caller;
+  #ownLeases: OwnLeases | undefined;
 
   constructor(
     client: KvClient,
@@ -117,6 +124,11 @@ export class GuardedClient implements KvClient {
     return this.#caller;
   }
 
+  /** The values of the caller's claims that its roles name. */
+  get claimValues(): KnownUser['claimValues'] {
+    return this.#authorizedUser?.claimValues;
+  }
+
   get notReady(): string | undefined {
     return this.#client.notReady;
   }
@@ -133,6 +145,11 @@ export class GuardedClient implements KvClient {
   refusalOfRequest(): Failure | undefined {
     const user = this.#authorizedUser;
     return user && this.#limits.request(user);
+  }
+
+  /** Checks the idempotency key of a request, before the keys of its writes are derived from it. */
+  refusalOfIdempotencyKey(key = ''): Failure | undefined {
+    return this.#authorizedUser?.isGuest === true ? refusalOfGuestKey(key) : undefined;
   }
 
   /** Checks `cluster:read` by the cached rules, for status pages that bypass this client. */
@@ -164,15 +181,15 @@ export class GuardedClient implements KvClient {
         const refusal = await this.#authorize(needsOfWrite, request);
         if (refusal !== undefined) return refusal;
       }
-      if (isLeaseChange(request)) {
-        const user = this.#authorizedUser;
-        const refusal = user && (await refusalOfLeaseChange(this.#client, user, request, leftMs));
-        if (refusal !== undefined) return refusal;
-      }
-      const rateLimited = this.#limits.write(this.#authorizedUser, request);
-      if (rateLimited !== undefined) return rateLimited;
+      const user = this.#authorizedUser;
+      const leaseCheck = user && this.#checkLeases(user, request, leftMs);
+      const refusal =
+        (leaseCheck && (await leaseCheck)) ??
+        this.refusalOfIdempotencyKey(request.idempotencyKey) ??
+        this.#limits.write(user, request);
+      if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.write(request);
-      const command = this.#withPrincipal(request);
+      const command = this.#withPrincipal(user?.isGuest === true ? withGuestKey(request) : request);
       let result = await this.#gate.write(command, leftMs, revision);
       const retried = this.#gate.retry?.(command, result, endMs, revision);
       if (retried !== undefined) result = await retried;
@@ -180,11 +197,26 @@ export class GuardedClient implements KvClient {
         // Answer only when the new rules are in force at this gateway too.
         await this.#access.reach(result.outcome.access);
       }
-      if (!hadOutdatedRules(result)) return result;
+      if (!hadOutdatedRules(result))
+        return user && isIsolated(user) ? withoutUsage(result) : result;
       leftMs = Math.floor(endMs - performance.now());
     }
     const detail = 'The access rules kept changing. Nothing was written. Try again.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+  }
+
+  /** Returns undefined if the write can be sent at once. */
+  #checkLeases(
+    user: KnownUser,
+    request: WriteRequest,
+    timeoutMs: number,
+  ): Promise<Failure | undefined> | undefined {
+    if (isIsolated(user)) {
+      this.#ownLeases ??= new OwnLeases(this.#client);
+      return this.#ownLeases.check(user, request, timeoutMs);
+    }
+    if (!isLeaseChange(request)) return undefined;
+    return refusalOfLeaseChange(this.#client, user, request, timeoutMs);
   }
 
   async get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
@@ -218,7 +250,9 @@ export class GuardedClient implements KvClient {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
       return this.#refusal(needs, undefined) ?? answer;
     }
-    return { ...answer, result: this.#visible(query, answer.result) };
+    const user = this.#authorizedUser;
+    const ofLeases = user && refusalOfLeaseQuery(user, query);
+    return ofLeases ?? { ...answer, result: this.#visible(query, answer.result) };
   }
 
   /** The watch ends as soon as the caller loses its permission. */
@@ -359,10 +393,18 @@ export class GuardedClient implements KvClient {
 
   get #standing(): Standing {
     const user = this.#authorizedUser;
-    const { principal } = this.#caller;
-    const { roles, allowed: permissions } = user ?? { roles: [], allowed: [] };
-    const within = { namespace_prefix: user?.namespace_prefix, namespaces: user?.namespaces ?? [] };
-    return { principal, everything_allowed: user === undefined, roles, permissions, ...within };
+    const { principal, claims } = this.#caller;
+    return {
+      principal,
+      everything_allowed: user === undefined,
+      roles: user?.roles ?? [],
+      permissions: user?.allowed ?? [],
+      namespace_prefix: user?.namespace_prefix,
+      namespaces: user?.namespaces ?? [],
+      sub: claims && this.#access.rules.roles.subOf(claims),
+      guest: user?.isGuest ?? false,
+      warnings: user?.warnings ?? [],
+    };
   }
 
   #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {
@@ -427,12 +469,12 @@ export class GuardedClient implements KvClient {
 
   /** Undefined: the caller may do everything. */
   get #user(): KnownUser | Failure | undefined {
-    const { isOwner, revoked, principal, isKnown, mapped } = this.#caller;
+    const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;
-    if (mapped !== undefined) return rules.mappedUserOf(mapped) ?? unknownCaller(this.#caller);
+    if (mapped !== undefined) return rules.resolve(this.#caller) ?? unknownCaller(this.#caller);
     if (isOwner === true || !rules.hasUsers) return undefined;
-    const user = isKnown === true ? rules.userOf(principal) : undefined;
+    const user = isKnown === true ? rules.resolve(this.#caller) : undefined;
     return user ?? unknownCaller(this.#caller);
   }
 
@@ -472,7 +514,8 @@ export class GuardedClient implements KvClient {
     if (query.kind !== 'lease') return result;
     const { lease } = result as LeaseResult;
     const keys = lease?.keys.filter((key) => mayList(query.namespace, key)) ?? [];
-    const shown = lease && { ...lease, keys, count: keys.length };
+    const isHidden = lease === undefined || (isIsolated(user) && lease.owner !== user.username);
+    const shown = isHidden ? undefined : { ...lease, keys, count: keys.length };
     return { lease: shown } as unknown as ResultOf<Asked>;
   }
 }
@@ -482,6 +525,14 @@ const needsNothing = (): readonly Need[] => [];
 function hadOutdatedRules(result: WriteResult): boolean {
   if (isFailure(result) || result.outcome.kind !== 'rejected') return false;
   return result.outcome.code === RejectCode.accessChanged;
+}
+
+/** The refusal by a quota has the totals of the namespace, which count the keys of other people. */
+function withoutUsage(result: WriteResult): WriteResult {
+  if (isFailure(result) || result.outcome.kind !== 'rejected') return result;
+  if (result.outcome.code !== RejectCode.quotaExceeded) return result;
+  const detail = 'the write would exceed the quota of the namespace';
+  return { ...result, outcome: { ...result.outcome, detail } };
 }
 
 export function unknownCaller({ principal, isKnown }: Caller): Failure {

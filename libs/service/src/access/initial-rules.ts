@@ -4,25 +4,20 @@ import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { manualPage } from '@kvstore/std';
 import { type AccessDocument, documentFault, type Role, type User } from './access-document.ts';
-import { lockoutOf, type LoginConfig, loginsOf, mapsGroups } from './logins.ts';
+import { assignsRoles, lockoutOf, type LoginConfig, loginsOf } from './logins.ts';
+import { storedRole } from './written-role.ts';
 
 type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
 /** These fields are kept even when empty. All others are dropped if they have their default. */
-const REQUIRED: ReadonlySet<string> = new Set([
-  'name',
-  'permissions',
-  'username',
-  'roles',
-  'auth_method',
-]);
+const REQUIRED: ReadonlySet<string> = new Set(['username', 'roles', 'auth_method']);
 
 /** Returns undefined if the configuration has neither roles nor users. Throws `StartError`. */
 export function initialRules(config: Settings): AccessDocument | undefined {
   const { roles, users } = config;
   if (roles === undefined && users === undefined) return undefined;
   const document = {
-    roles: listOf<Role>('RoleList', 'roles', roles).map(withoutDefaults),
+    roles: listOf<Role>('RoleList', 'roles', roles).map(storedRole),
     users: listOf<User>('UserList', 'users', users).map(withoutDefaults),
   };
   const passwordUser = document.users.find(({ auth_method: method }) => isPassword(method));
@@ -48,7 +43,7 @@ function isPassword(method: string): boolean {
 /** Refuses rules under which nobody could administer the store. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
   const logins = loginsOf(config);
-  const isOpen = document.users.length === 0 && !mapsGroups(logins);
+  const isOpen = document.users.length === 0 && !assignsRoles(logins);
   if (isOpen || config.authTokenFile !== undefined) return;
   const lockout = lockoutOf(document, logins);
   if (lockout === undefined) return;

@@ -14,8 +14,9 @@ import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { FoundLease, LeaseQuery, WriteRequest } from '@kvstore/state-machine';
 import { ANONYMOUS } from '../auth/authenticator.ts';
 import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
+import type { KnownUser } from './known-user.ts';
 import { permissionDenied } from './refused.ts';
-import { allows, type KnownUser } from './rules.ts';
+import { allows } from './rules.ts';
 
 type LeaseChange = Extract<WriteRequest, { readonly kind: 'lease-revoke' | 'lease-keep-alive' }>;
 

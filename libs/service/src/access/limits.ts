@@ -3,31 +3,30 @@
  * second's allowance is admitted.
  *
  * Invariant: only the first step of a request is refused. A retry would stop at the same later step.
- * Invariant: only users and namespaces that the present rules name have a meter.
+ * Invariant: the meters of idle users are dropped, so their number follows the active ones.
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
 import { CHUNK_BYTES_MAX, partsOf, type WriteRequest } from '@kvstore/state-machine';
 import type { Access } from './access.ts';
 import type { NamespaceLimit } from './access-document.ts';
+import type { KnownUser } from './known-user.ts';
 import { needsOfWrite } from './need.ts';
-import type { KnownUser } from './rules.ts';
 
 type Rate = 'requests_per_second' | 'bytes_per_second';
 
 const SECOND_MS = 1_000;
+const SWEEP_SIZE_MIN = 1_000;
 
 export class Limits {
   readonly #access: Access;
   readonly #userMeters = new Map<string, Meter>();
   readonly #namespaceMeters = new Map<string, Meter>();
+  #sweepSize = SWEEP_SIZE_MIN;
 
   constructor(access: Access) {
     this.#access = access;
     access.onChange(() => {
-      for (const username of this.#userMeters.keys()) {
-        if (access.rules.userOf(username) === undefined) this.#userMeters.delete(username);
-      }
       for (const namespace of this.#namespaceMeters.keys()) {
         const isLimited = access.rules.limitOf(namespace) !== undefined;
         if (!isLimited) this.#namespaceMeters.delete(namespace);
@@ -65,7 +64,7 @@ export class Limits {
   watch(user: KnownUser): Failure | undefined {
     const { watches: max, username } = user;
     if (max === undefined) return undefined;
-    const meter = meterIn(this.#userMeters, username);
+    const meter = this.#meterOf(username);
     if (meter.watches >= max) return exceeded(username, `${max} open watches`);
     meter.watches += 1;
     return undefined;
@@ -74,6 +73,17 @@ export class Limits {
   release({ watches, username }: KnownUser): void {
     const meter = watches === undefined ? undefined : this.#userMeters.get(username);
     if (meter !== undefined && meter.watches > 0) meter.watches -= 1;
+  }
+
+  /** Sweeps whenever the number of meters has doubled, which takes constant time on average. */
+  #meterOf(username: string): Meter {
+    const meters = this.#userMeters;
+    if (meters.size >= this.#sweepSize) {
+      const nowMs = performance.now();
+      for (const [name, meter] of meters) if (meter.isIdle(nowMs)) meters.delete(name);
+      this.#sweepSize = Math.max(2 * meters.size, SWEEP_SIZE_MIN);
+    }
+    return meterIn(meters, username);
   }
 
   #charge(
@@ -86,7 +96,7 @@ export class Limits {
     if (limited === undefined || perSecond === undefined || count === 0) return undefined;
     const isUser = 'username' in limited;
     const meter = isUser
-      ? meterIn(this.#userMeters, limited.username)
+      ? this.#meterOf(limited.username)
       : meterIn(this.#namespaceMeters, limited.namespace);
     const waitMs = meter.charge(rate, perSecond, count, isAdmitted);
     if (waitMs === 0) return undefined;
@@ -138,6 +148,11 @@ class Meter {
     requests_per_second: { count: 0, atMs: 0 },
     bytes_per_second: { count: 0, atMs: 0 },
   };
+  #paidOffAtMs = 0;
+
+  isIdle(nowMs: number): boolean {
+    return this.watches === 0 && nowMs >= this.#paidOffAtMs;
+  }
 
   /** Charges `count` and returns 0, or returns the milliseconds to wait before a retry. */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
@@ -149,6 +164,7 @@ class Meter {
     if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
     debt.count = owed + count;
     debt.atMs = nowMs;
+    this.#paidOffAtMs = Math.max(this.#paidOffAtMs, nowMs + (debt.count / perSecond) * SECOND_MS);
     return 0;
   }
 }

@@ -1,20 +1,30 @@
 /** The ways to log in that a gateway is configured for, and whether they lock all administrators out. */
 import type { Config } from '@kvstore/config';
 import type { AccessDocument, AuthMethod } from './access-document.ts';
-import { type GroupRoles, type GroupSource, readGroupRoles } from './group-roles.ts';
+import {
+  type GroupRoles,
+  type GroupSource,
+  type MappedUser,
+  readGroupRoles,
+  rolesOf,
+} from './group-roles.ts';
+import { type GuestConfig, readGuest } from './guests.ts';
 import { administratorRoles } from './rules.ts';
 
-export type LoginConfig = Partial<
-  Pick<
-    Config,
-    'tlsEnabled' | 'tlsClientAuth' | 'jwtIssuer' | 'jwtGroupRoles' | 'ldapUrl' | 'ldapGroupRoles'
-  >
->;
+export type LoginConfig = GuestConfig &
+  Partial<
+    Pick<
+      Config,
+      'tlsEnabled' | 'tlsClientAuth' | 'jwtIssuer' | 'jwtGroupRoles' | 'ldapUrl' | 'ldapGroupRoles'
+    >
+  >;
 
 export interface Logins {
   /** For each method that does not work, the option that it needs. */
   readonly missing: Readonly<Partial<Record<AuthMethod, string>>>;
   readonly groupRoles: Readonly<Record<GroupSource, GroupRoles>>;
+  /** The user of requests without credentials. Undefined: there are no guests. */
+  readonly guest?: MappedUser | undefined;
 }
 
 /** No method is missing, and no group is mapped. */
@@ -34,10 +44,15 @@ export function loginsOf(config: LoginConfig): Logins {
       jwt: readGroupRoles('jwt', config.jwtGroupRoles),
       ldap: readGroupRoles('ldap', config.ldapGroupRoles),
     },
+    guest: readGuest(config),
   };
 }
 
-/** If groups are mapped, every request needs credentials, even in a store without users. */
+/** If the configuration gives roles to groups or guests, a store is not open even without users. */
+export function assignsRoles(logins: Logins): boolean {
+  return mapsGroups(logins) || logins.guest !== undefined;
+}
+
 export function mapsGroups({ groupRoles: { jwt, ldap } }: Logins): boolean {
   return jwt.size + ldap.size > 0;
 }
@@ -53,7 +68,7 @@ export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | u
   const administrates = (roles: readonly string[]): boolean =>
     roles.some((role) => administrating.has(role));
   const { jwt, ldap } = logins.groupRoles;
-  if ([...jwt.values(), ...ldap.values()].some(administrates)) return undefined;
+  if (administrates(rolesOf([...jwt.values(), ...ldap.values()]))) return undefined;
   const missing = document.users
     .filter(({ roles }) => administrates(roles))
     .map((user) => logins.missing[user.auth_method]);

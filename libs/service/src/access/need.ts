@@ -30,8 +30,12 @@ export type Need =
       readonly keys: KeyRange | 'some';
       /** For a refusal: the index whose keys these are. */
       readonly index?: string;
+      /** All keys of that index. The caller needs the verb for at least one of them. */
+      readonly indexKeys?: KeyRange;
     }
   | { readonly service: Exclude<Service, 'kvstore'>; readonly verb: Verb };
+
+export type KeyNeed = Extract<Need, { readonly service: 'kvstore' }>;
 
 const CLUSTER_READ: Need = { service: 'cluster', verb: 'read' };
 const CLUSTER_WRITE: Need = { service: 'cluster', verb: 'write' };
@@ -212,7 +216,9 @@ function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readon
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
   if (spec === undefined) return NOTHING;
   const asked = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
-  return ofIndexedKeys(query, common(asked, keysWithPrefix(spec.prefix)) ?? asked);
+  const indexKeys = keysWithPrefix(spec.prefix);
+  const needs = ofIndexedKeys(query, common(asked, indexKeys) ?? asked);
+  return needs.map((need) => ({ ...need, indexKeys }));
 }
 
 /** Needs `read` even if no values are returned, because a match reveals a part of the value. */

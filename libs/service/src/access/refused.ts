@@ -3,8 +3,9 @@ import { failure, type Failure } from '@kvstore/contract';
 import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '@kvstore/std';
 import type { KeyRange } from './key-range.ts';
-import type { Need } from './need.ts';
-import { type KnownUser, rangesOf } from './rules.ts';
+import type { KnownUser } from './known-user.ts';
+import type { KeyNeed, Need } from './need.ts';
+import { isForeignIndex, rangesOf } from './rules.ts';
 
 const SHOWN_RANGES_MAX = 5;
 
@@ -12,10 +13,15 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   const { username, roles } = user;
   const permission = `${need.service}:${need.verb}`;
   if (need.service !== 'kvstore') {
+    if (user.isGuest) {
+      return failure('PERMISSION_DENIED', `Guests never have ${permission}. Send credentials.`);
+    }
     const has = roles.length === 0 ? 'it has no roles' : `its roles are ${roles.join(', ')}`;
     return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${has}.`);
   }
-  const { keys, namespace, index } = need;
+  const { namespace, index } = need;
+  // The range would reveal the prefix of the index.
+  const keys = isForeignIndex(user, need) ? 'some' : need.keys;
   const what = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
   const remedy =
@@ -24,8 +30,13 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
       : ' Set prefix to query only keys that it may list and read.';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.${remedy}`,
+    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
   );
+}
+
+function hintFor({ isGuest, warnings: [warning] }: KnownUser): string {
+  if (isGuest) return ' The request has no credentials.';
+  return warning === undefined ? '' : ` ${warning}`;
 }
 
 function keysText(keys: KeyRange | 'some', index: string | undefined): string {
@@ -34,13 +45,18 @@ function keysText(keys: KeyRange | 'some', index: string | undefined): string {
   return ` for the keys of the index ${index}${range}`;
 }
 
-function allowedText(user: KnownUser, need: Need): string {
-  const ranges = rangesOf(user, need);
+/** Shows the ranges in the namespace of the need, or else those in another one. */
+function allowedText(user: KnownUser, need: KeyNeed): string {
+  const { verb } = need;
+  const named = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));
+  const namespace = [need.namespace, ...named].find(
+    (each) => rangesOf(user, { verb, namespace: each }).length > 0,
+  );
+  const ranges = rangesOf(user, { verb, namespace });
   if (ranges.length === 0) return 'no key';
   const shown = ranges.slice(0, SHOWN_RANGES_MAX).map(rangeText);
   const more = ranges.length > shown.length ? ' and others' : '';
-  const { namespaces } = user;
-  const where = namespaces === undefined ? '' : ` in ${namespaces.join(', ') || 'no namespace'}`;
+  const where = named.size === 0 || namespace === undefined ? '' : ` in ${namespace}`;
   return `${shown.join(', ')}${more}${where}`;
 }
 

@@ -3,6 +3,7 @@
  *
  * Invariant: what no role allows is refused. A document that this build cannot read allows nothing.
  */
+import type { Claims } from '@kvstore/identity';
 import { foldUsername } from '@kvstore/std';
 import {
   type AccessDocument,
@@ -11,23 +12,22 @@ import {
   NO_DOCUMENT,
   type User,
 } from './access-document.ts';
+import { NO_CLAIMS } from './claims.ts';
 import type { MappedUser } from './group-roles.ts';
-import { ALL_KEYS, common, covers, type KeyRange, keysWithPrefix } from './key-range.ts';
-import type { Need } from './need.ts';
+import { common, covers, type KeyRange } from './key-range.ts';
+import { type KnownUser, RoleTable } from './known-user.ts';
+import type { KeyNeed, Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
 
-interface Grant {
-  readonly service: Service;
-  readonly verb: Verb;
-  readonly keys: KeyRange;
+/** An authenticated caller, as far as the rules need it. */
+interface Login {
+  readonly principal: string;
+  readonly mapped?: MappedUser | undefined;
+  readonly claims?: Claims | undefined;
 }
 
-/** A user with what its roles allow. */
-export interface KnownUser extends User {
-  /** The permissions of all its roles. */
-  readonly allowed: readonly string[];
-  readonly grants: readonly Grant[];
-}
+/** The cache of resolved logins is emptied after so many grants, because a claim can give many. */
+const CACHED_GRANTS_MAX = 100_000;
 
 export class Rules {
   /** The revision of the stored rules. 0: the store has none. */
@@ -35,11 +35,11 @@ export class Rules {
   /** As it is stored, or empty if this build cannot read it. */
   readonly document: AccessDocument;
   readonly isUnreadable: boolean;
-  readonly #users: ReadonlyMap<string, KnownUser>;
+  readonly roles: RoleTable;
+  readonly #users: ReadonlyMap<string, User>;
   readonly #limits: ReadonlyMap<string, NamespaceLimit>;
-  /** By role. */
-  readonly #permissions: ReadonlyMap<string, readonly string[]>;
-  readonly #mapped = new WeakMap<MappedUser, KnownUser>();
+  #resolved = new WeakMap<Login, KnownUser>();
+  #cachedGrants = 0;
   #foldedNames: ReadonlySet<string> | undefined;
 
   constructor(revision: number, stored: Uint8Array | undefined) {
@@ -49,8 +49,8 @@ export class Rules {
     this.isUnreadable = document === undefined;
     const { roles, users, limits = [] } = this.document;
     this.#limits = new Map(limits.map((limit) => [limit.namespace, limit]));
-    this.#permissions = new Map(roles.map((role) => [role.name, role.permissions]));
-    this.#users = new Map(users.map((user) => [user.username, this.#withGrants(user)]));
+    this.roles = new RoleTable(roles);
+    this.#users = new Map(users.map((user) => [user.username, user]));
   }
 
   limitOf(namespace: string): NamespaceLimit | undefined {
@@ -62,7 +62,7 @@ export class Rules {
     return this.isUnreadable || this.#users.size > 0;
   }
 
-  userOf(username: string): KnownUser | undefined {
+  userOf(username: string): User | undefined {
     return this.#users.get(username);
   }
 
@@ -74,25 +74,26 @@ export class Rules {
     return this.#foldedNames.has(foldUsername(name));
   }
 
-  /**
-   * Resolves the roles of a mapped user, ignoring those that do not exist. Returns undefined if a
-   * user of the store has the same name.
-   */
-  mappedUserOf(mapped: MappedUser): KnownUser | undefined {
-    let user = this.#mapped.get(mapped);
-    if (user !== undefined) return user;
-    if (this.hasNameLike(mapped.sourceName) || this.hasNameLike(mapped.username)) return undefined;
-    user = this.#withGrants({
-      ...mapped,
-      roles: mapped.roles.filter((role) => this.#permissions.has(role)),
-    });
-    this.#mapped.set(mapped, user);
-    return user;
+  /** Whether a stored user takes precedence over this mapped one. */
+  overrides({ sourceName, username }: MappedUser): boolean {
+    return this.hasNameLike(sourceName) || this.hasNameLike(username);
   }
 
-  #withGrants(user: User): KnownUser {
-    const allowed = [...new Set(user.roles.flatMap((role) => this.#permissions.get(role) ?? []))];
-    return { ...user, allowed, grants: grantsOf(user, allowed) };
+  /** Returns undefined if the login's user does not exist, or is a mapped one that is overridden. */
+  resolve(login: Login): KnownUser | undefined {
+    const cached = this.#resolved.get(login);
+    if (cached !== undefined) return cached;
+    const { principal, mapped, claims = NO_CLAIMS } = login;
+    const user = mapped ?? this.#users.get(principal);
+    if (user === undefined || (mapped !== undefined && this.overrides(mapped))) return undefined;
+    if (this.#cachedGrants > CACHED_GRANTS_MAX) {
+      this.#resolved = new WeakMap();
+      this.#cachedGrants = 0;
+    }
+    const known = this.roles.resolve(user, claims);
+    this.#resolved.set(login, known);
+    this.#cachedGrants += known.grants.length;
+    return known;
   }
 }
 
@@ -114,35 +115,42 @@ function permits(permission: Permission | string, service: Service, verb: Verb):
   return permission.verbs.includes(verb);
 }
 
-function grantsOf({ namespace_prefix: prefix = '' }: User, texts: readonly string[]): Grant[] {
-  const within = prefix === '' ? ALL_KEYS : keysWithPrefix(Buffer.from(prefix));
-  return texts.flatMap((text) => {
-    const permission = parsePermission(text);
-    if (typeof permission === 'string') return [];
-    const { service, verbs } = permission;
-    const keys = service === 'kvstore' ? common(permission.keys, within) : ALL_KEYS;
-    return keys === undefined ? [] : verbs.map((verb) => ({ service, verb, keys }));
-  });
-}
-
 export function allows(user: KnownUser, need: Need): boolean {
   if (need.service !== 'kvstore') {
-    return user.grants.some(({ service, verb }) => service === need.service && verb === need.verb);
+    return user.grants.some((grant) => permits(grant, need.service, need.verb));
   }
-  if (!isInNamespace(user, need.namespace)) return false;
+  if (isForeignIndex(user, need)) return false;
   const { keys } = need;
   const granted = rangesOf(user, need);
   return keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
 }
 
-/** The key ranges for which the user has this verb, in the namespaces that it may use. */
-export function rangesOf(user: KnownUser, need: Pick<Need, 'verb'>): readonly KeyRange[] {
-  return user.grants.flatMap(({ service, verb, keys }) =>
-    service === 'kvstore' && verb === need.verb ? [keys] : [],
-  );
+/** The key ranges for which the user has this verb in this namespace. */
+export function rangesOf(
+  { grants }: KnownUser,
+  { verb, namespace }: Pick<KeyNeed, 'verb' | 'namespace'>,
+): readonly KeyRange[] {
+  return grants
+    .filter((grant) => permits(grant, 'kvstore', verb) && isAmong(namespace, grant.namespaces))
+    .map(({ keys }) => keys);
 }
 
-function isInNamespace({ namespaces }: User, namespace: string | undefined): boolean {
-  if (namespaces === undefined || namespaces.length === 0) return true;
-  return namespace !== undefined && namespaces.includes(namespace);
+/** Whether the need is about an index that covers none of the user's keys. */
+export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
+  const { indexKeys } = need;
+  if (indexKeys === undefined) return false;
+  return rangesOf(user, need).every((range) => common(range, indexKeys) === undefined);
+}
+
+/** Whether the user shares its namespaces with strangers: it is a guest, or has rights by claims and is no administrator. */
+export function isIsolated(user: KnownUser): boolean {
+  if (user.claimValues === undefined) return user.isGuest;
+  return !allows(user, { service: 'cluster', verb: 'access' });
+}
+
+function isAmong(
+  namespace: string | undefined,
+  namespaces: readonly string[] | undefined,
+): boolean {
+  return namespaces === undefined || (namespace !== undefined && namespaces.includes(namespace));
 }

@@ -5,6 +5,7 @@
  * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
 import type { Failure } from '@kvstore/contract';
+import type { Claims } from '@kvstore/identity';
 import type { MappedUser } from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 import type { LdapSessions } from './ldap-sessions.ts';
@@ -24,18 +25,22 @@ export interface Caller {
   readonly isOwner?: boolean;
   /** The caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;
-  /** Set if the caller is not a user of the store, and gets its roles from its groups. */
+  /** Set if the caller is not a user of the store, and gets its roles from its groups, or as a guest. */
   readonly mapped?: MappedUser | undefined;
+  /** The claims that permissions may name. The token of the store and guests have none. */
+  readonly claims?: Claims | undefined;
   /** Set if the store holds its password. It changes with that password, and does not reveal it. */
   readonly passwordId?: string | undefined;
   /** Why its credentials are not valid any more. */
   readonly revoked?: Failure | undefined;
   /** Verifies the credentials later. Set if that was skipped because the store had no users. */
   readonly verify?: () => Promise<Caller | Failure>;
+  /** Keeps the caller in the cache of logins until the returned function is called, once. */
+  readonly pin?: () => () => void;
 }
 
 export interface Authenticator {
-  /** Whether requests without credentials are served. */
+  /** Whether requests without credentials may do everything. */
   readonly isOpen: boolean;
   /** Its configuration makes it ask for credentials, even in a store without users. */
   readonly isProtected: boolean;

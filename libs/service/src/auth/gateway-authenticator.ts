@@ -1,11 +1,11 @@
 /**
  * The authenticator of a gateway. A token of `auth_token_file` may do everything. Other callers are
- * users of the access rules, or members of mapped groups. While there are no tokens, users or
- * mapped groups, every request is served.
+ * users of the access rules, members of mapped groups, or guests. While there are none of these,
+ * every request is served.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
-import { ALL_LOGINS, type Logins, mapsGroups } from '../access/logins.ts';
+import { ALL_LOGINS, assignsRoles, type Logins } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Authenticator } from './authenticator.ts';
 import { readCredentials } from './credentials.ts';
 import { Identities } from './identities.ts';
@@ -24,7 +24,8 @@ export interface GatewayAuthenticatorParts {
 export class GatewayAuthenticator implements Authenticator {
   readonly logins: Logins;
   readonly ldapSessions: LdapSessions | undefined;
-  readonly #mapsGroups: boolean;
+  readonly #assignsRoles: boolean;
+  readonly #guest: Caller | undefined;
   readonly #acceptsJwt: boolean;
   readonly #access: Access;
   readonly #tokens: TokenAuthenticator | undefined;
@@ -37,7 +38,9 @@ export class GatewayAuthenticator implements Authenticator {
     };
     this.logins = logins;
     this.ldapSessions = verifiers.ldapSessions;
-    this.#mapsGroups = mapsGroups(logins);
+    this.#assignsRoles = assignsRoles(logins);
+    const { guest } = logins;
+    this.#guest = guest && { kind: 'caller', principal: guest.username, mapped: guest };
     this.#acceptsJwt = verifiers.jwt !== undefined;
     this.#access = access;
     this.#tokens = tokens;
@@ -50,7 +53,7 @@ export class GatewayAuthenticator implements Authenticator {
   }
 
   get isProtected(): boolean {
-    return this.hasToken || this.#mapsGroups;
+    return this.hasToken || this.#assignsRoles;
   }
 
   get hasToken(): boolean {
@@ -64,10 +67,11 @@ export class GatewayAuthenticator implements Authenticator {
   }
 
   admit(credentials: Credentials): Caller | Failure {
+    if (credentials === undefined && this.#guest !== undefined) return this.#guest;
     const { hasUsers } = this.#access.rules;
     const byToken = this.#tokens?.admit(credentials);
     if (byToken?.kind === 'caller') return byToken;
-    if (hasUsers || this.#mapsGroups) return this.#identities.admit(credentials);
+    if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     if (credentials === undefined) return byToken ?? ANONYMOUS;
     // The store may have users that this gateway does not know yet.
     if (byToken !== undefined) return this.#whyUnchecked(credentials) ?? byToken;

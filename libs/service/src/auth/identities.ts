@@ -7,15 +7,25 @@
  *      A refusal is reused for `REFUSAL_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
  *      expires, or its groups give it other roles.
- *   3. At most `ENTRIES_MAX` callers are cached. Evicting one revokes it, which ends its watches.
+ *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. Evicting
+ *      one revokes it.
  *   4. Wrong credentials never evict a caller, however many are sent.
  */
 import { hash } from 'node:crypto';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
+import type { Claims } from '@kvstore/identity';
 import { crash, foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
-import { type GroupSource, type MappedUser, mapUser } from '../access/group-roles.ts';
+import { claimsOfJwt, claimsOfName } from '../access/claims.ts';
+import {
+  bindingsOf,
+  type GroupSource,
+  type MappedUser,
+  mapUser,
+  rolesOf,
+  WILDCARD,
+} from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 import { type LdapSession, readCredentials, type ParsedCredentials } from './credentials.ts';
 import type { Caller } from './authenticator.ts';
@@ -44,6 +54,10 @@ const NAMELESS = failure(
 );
 const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
+const EVICTED = failure(
+  'UNAVAILABLE',
+  'The gateway has dropped this login to make room for newer ones. Retry the request.',
+);
 const RULES_KEEP_CHANGING = failure(
   'UNAVAILABLE',
   'The users or roles kept changing while the credentials were checked. Retry the request.',
@@ -57,13 +71,29 @@ class User implements Caller {
   readonly fingerprint: string;
   readonly mapped: MappedUser | undefined;
   readonly passwordId: string | undefined;
+  readonly claims: Claims;
+  readonly #onPinsChanged: () => void;
   revoked: Failure | undefined;
+  pins = 0;
 
-  constructor(user: StoredUser | MappedUser) {
+  constructor(login: Authenticated, onPinsChanged: () => void) {
+    const { user } = login;
     this.mapped = 'sourceName' in user ? user : undefined;
     this.principal = user.username;
     this.fingerprint = fingerprintOf(user);
     this.passwordId = passwordIdOf(user);
+    this.claims = claimsOf(login);
+    this.#onPinsChanged = onPinsChanged;
+  }
+
+  pin(): () => void {
+    this.#addPins(1);
+    return () => this.#addPins(-1);
+  }
+
+  #addPins(count: number): void {
+    this.pins += count;
+    this.#onPinsChanged();
   }
 }
 
@@ -81,14 +111,18 @@ interface Entry {
 interface Authenticated {
   readonly user: StoredUser | MappedUser;
   readonly validUntilMs?: number | undefined;
+  /** The claims of a JWT. */
+  readonly claims?: Claims | undefined;
 }
 
 export class Identities {
   readonly #access: Access;
   readonly #verifiers: Verifiers;
   readonly #groupRoles: Logins['groupRoles'];
-  /** By credentials. The oldest ones come first. */
+  /** By credentials. */
   readonly #entries = new Map<string, Entry>();
+  /** The credentials of the entries that are not pinned, oldest first. */
+  readonly #evictable = new Set<string>();
   /** By credentials, oldest first. Separate from `#entries` because of invariant 4. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #pending = new Map<string, Promise<void>>();
@@ -132,9 +166,10 @@ export class Identities {
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
     const found = await this.#checkWithCurrentRules(parsed, this.#entries.has(credentials));
     if (isFailure(found)) return this.#cacheRefusal(credentials, found);
+    const user = new User(found, () => this.#requeue(credentials));
     // The password may have been changed during the check.
-    if (!this.#isStillValid(new User(found.user))) return this.#authenticate(credentials);
-    this.#cacheUser(credentials, found, parsed);
+    if (!this.#isStillValid(user)) return this.#authenticate(credentials);
+    this.#cacheUser(credentials, user, found);
   }
 
   /** A check of a password is slow, so the user may be created or changed while it runs. */
@@ -158,7 +193,7 @@ export class Identities {
   /** Whether the current rules still accept the way in which this user authenticated. */
   #isStillValid({ principal, fingerprint, mapped }: User): boolean {
     const { rules } = this.#access;
-    if (mapped !== undefined) return rules.mappedUserOf(mapped) !== undefined;
+    if (mapped !== undefined) return !rules.overrides(mapped);
     const present = rules.userOf(principal);
     return present !== undefined && fingerprintOf(present) === fingerprint;
   }
@@ -175,21 +210,17 @@ export class Identities {
     if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
 
-  #cacheUser(
-    credentials: string,
-    { user, validUntilMs }: Authenticated,
-    parsed: ParsedCredentials,
-  ): void {
+  #cacheUser(credentials: string, fresh: User, { user, validUntilMs }: Authenticated): void {
     const nowMs = Date.now();
     const before = this.#entries.get(credentials);
     // An unchanged user keeps its object, because open watches learn of a revocation through it.
-    const isSame = before?.answer.fingerprint === fingerprintOf(user);
-    const answer = isSame ? before.answer : new User(user);
+    const isSame = before?.answer.fingerprint === fresh.fingerprint;
+    const answer = isSame ? before.answer : fresh;
     if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, EXPIRED);
     clearTimeout(before?.expiryTimer);
-    this.#entries.delete(credentials);
     this.#refusals.delete(credentials);
-    const dependsOnRulesOnly = parsed.kind === 'certificate' || user.auth_method === 'password';
+    const dependsOnRulesOnly =
+      user.auth_method === 'certificate' || user.auth_method === 'password';
     const freshUntilMs = dependsOnRulesOnly ? Infinity : nowMs + FRESH_MS;
     this.#entries.set(credentials, {
       answer,
@@ -197,8 +228,23 @@ export class Identities {
       expiryTimer:
         validUntilMs === undefined ? undefined : this.#expireAt(credentials, validUntilMs),
     });
-    const [oldest = credentials] = this.#entries.keys();
-    if (this.#entries.size > ENTRIES_MAX) this.#revokeAndNotify(oldest, EXPIRED);
+    this.#requeue(credentials);
+    this.#evict();
+  }
+
+  /** Makes an entry the last one to be evicted, or exempts it while it is pinned. */
+  #requeue(credentials: string): void {
+    this.#evictable.delete(credentials);
+    if (this.#entries.get(credentials)?.answer.pins === 0) this.#evictable.add(credentials);
+  }
+
+  #evict(): void {
+    if (this.#evictable.size <= ENTRIES_MAX) return;
+    for (const oldest of this.#evictable) {
+      this.#revoke(oldest, EVICTED);
+      if (this.#evictable.size <= ENTRIES_MAX) break;
+    }
+    this.#onRevoked();
   }
 
   /** A JWT that outlives the longest timer is revoked early. Its client can send it again. */
@@ -217,6 +263,7 @@ export class Identities {
     if (entry === undefined) return;
     clearTimeout(entry.expiryTimer);
     this.#entries.delete(credentials);
+    this.#evictable.delete(credentials);
     entry.answer.revoked = why;
   }
 
@@ -309,13 +356,15 @@ export class Identities {
     }
     const proven = await jwt(token);
     if (isFailure(proven)) return proven;
-    const { username, groups, validUntilMs } = proven;
+    const { username, groups, whyNoGroups, validUntilMs, claims } = proven;
     if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
-      const found = this.#mapGroups('jwt', username, groups);
-      return isFailure(found) ? found : { ...found, validUntilMs };
+      const found = this.#mapGroups('jwt', username, groups, whyNoGroups);
+      return isFailure(found) ? found : { ...found, validUntilMs, claims };
     }
     const user = this.#access.rules.userOf(username);
-    return user?.auth_method === 'jwt' ? { user, validUntilMs } : unknownName(username, 'jwt');
+    return user?.auth_method === 'jwt'
+      ? { user, validUntilMs, claims }
+      : unknownName(username, 'jwt');
   }
 
   /**
@@ -331,25 +380,34 @@ export class Identities {
     source: GroupSource,
     name: string,
     groups: readonly string[],
+    whyNoGroups?: string,
   ): Authenticated | Failure {
-    const user = mapUser(source, name, groups, this.#groupRoles[source]);
-    const known = isUsername(user.username) ? this.#access.rules.mappedUserOf(user) : undefined;
-    if (known === undefined) return unknownName(name, source);
-    if (known.roles.length > 0) return { user };
+    const { rules } = this.#access;
+    const mappings = this.#groupRoles[source];
+    const needsGroups = mappings.size > 1 || !mappings.has(WILDCARD);
+    const warning = needsGroups ? whyNoGroups : undefined;
+    const user = { ...mapUser(source, name, groups, mappings), warning };
+    if (!isUsername(user.username) || rules.overrides(user)) return unknownName(name, source);
+    const roles = rolesOf(bindingsOf(user));
+    if (roles.some((role) => rules.roles.has(role))) return { user };
     const why =
-      user.roles.length === 0
+      roles.length === 0
         ? `is in no group of ${source}.group_roles`
-        : `the roles of its groups do not exist: ${user.roles.join(', ')}`;
-    return failure(
-      'UNAUTHENTICATED',
-      `${JSON.stringify(name)} is not a user of the store, and ${why}.`,
-    );
+        : `the roles of its groups do not exist: ${roles.join(', ')}`;
+    const detail = `${JSON.stringify(name)} is not a user of the store, and ${why}.`;
+    return failure('UNAUTHENTICATED', warning === undefined ? detail : `${detail} ${warning}`);
   }
 }
 
-/** Changes with the password, the method or the mapped roles, which invalidates earlier logins. */
+function claimsOf({ user, claims }: Authenticated): Claims {
+  if (user.auth_method === 'jwt') return claimsOfJwt(claims);
+  if ('sourceName' in user) return claimsOfName('ldap', user.sourceName);
+  return claimsOfName(user.auth_method, user.username);
+}
+
+/** Changes with the password, the method or the mappings that match, which invalidates earlier logins. */
 function fingerprintOf(user: StoredUser | MappedUser): string {
-  if ('sourceName' in user) return `groups ${user.roles.join()}`;
+  if ('sourceName' in user) return hash('sha256', JSON.stringify(user), 'base64url');
   return `${user.auth_method} ${user.password_hash ?? ''}`;
 }
 

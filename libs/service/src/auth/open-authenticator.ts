@@ -5,7 +5,7 @@ import type { Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { followFiles } from '@kvstore/process';
 import type { Access } from '../access/access.ts';
-import { type LoginConfig, loginsOf } from '../access/logins.ts';
+import { type LoginConfig, type Logins, loginsOf } from '../access/logins.ts';
 import type { Authenticator } from './authenticator.ts';
 import { GatewayAuthenticator } from './gateway-authenticator.ts';
 import { openVerifiers, type VerifierConfig } from './open-verifiers.ts';
@@ -30,7 +30,20 @@ export async function openAuthenticator(
   const tokens = await tokensOf(config.authTokenFile, parts);
   const logins = loginsOf(config);
   const verifiers = await openVerifiers(config, parts, logins);
+  warnOfUnscopedGroups(logins, parts.log);
   return new GatewayAuthenticator({ access, tokens, verifiers, logins });
+}
+
+function warnOfUnscopedGroups({ groupRoles }: Logins, log: EventLog): void {
+  for (const [source, mappings] of Object.entries(groupRoles)) {
+    const groups = [...mappings].flatMap(([group, { namespaces }]) => (namespaces ? [] : group));
+    if (groups.length === 0) continue;
+    log.event(
+      'warn',
+      `${source}.group_roles gives the roles of ${JSON.stringify(groups)} in every namespace, including new ones without a quota, schema or rate limit`,
+      { remedy: 'add namespaces to these groups, or namespaces: ["*"] if all are meant' },
+    );
+  }
 }
 
 async function tokensOf(

@@ -155,9 +155,12 @@ export class Watches {
       memory: this.memory,
       expiryLimit: this.#parts.expiryLimit,
       failureOf: (error: unknown) => this.#parts.failureOf(error, opener.requestId),
-      onClosed: (): void => void open.delete(watching),
+      onClosed: (): void => {
+        if (open.delete(watching)) unpin?.();
+      },
     };
     const watching = new Watching(parts, target, output);
+    const unpin = opener.caller.pin?.();
     open.set(watching, opener);
     return watching;
   }

@@ -114,6 +114,17 @@ async function typedPassword(): Promise<string> {
   }
 }
 
+const remove: ClientCommand = {
+  name: 'user delete',
+  usage: 'USERNAME',
+  operations: ['UserDelete'],
+  async run({ kv, output }, { words: [username = ''] }) {
+    const { warnings = [], ...reply } = await kv.call('UserDelete', { username });
+    await output.document(reply);
+    for (const warning of warnings) notice(`warning: ${warning}`);
+  },
+};
+
 const list: ClientCommand = {
   name: 'user list',
   usage: '',
@@ -140,10 +151,13 @@ const setRole: ClientCommand = {
   operations: ['RoleSet'],
   details:
     'Permissions: kvstore:read, kvstore:write, kvstore:list, cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
-    'kvstore:* is all of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.',
+    'kvstore:* is all of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.\n' +
+    'kvstore:*:users/${sub}/* gives each person a folder, by a claim of the login. Use single quotes, or the shell replaces ${sub}.',
   async run({ kv, output }, { words: [role = '', ...permissions] }) {
-    await output.document({ ...(await kv.call('RoleSet', { role, permissions })) });
+    const { warnings = [], ...reply } = await kv.call('RoleSet', { role, permissions });
+    await output.document(reply);
+    for (const warning of warnings) notice(`warning: ${warning}`);
   },
 };
 
-export const userCommands: readonly ClientCommand[] = [set, list, roles, setRole, setLimit];
+export const userCommands: readonly ClientCommand[] = [set, remove, list, roles, setRole, setLimit];

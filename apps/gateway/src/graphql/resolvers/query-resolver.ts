@@ -103,6 +103,11 @@ export class QueryResolver {
   }
 
   @Query()
+  whoami(@Context() context: GraphqlContext): Promise<ReplyOf<'WhoAmI'>> {
+    return context.run('WhoAmI', {});
+  }
+
+  @Query()
   status(@Context() context: GraphqlContext): Promise<ReplyOf<'Status'>> {
     return context.run('Status', {});
   }

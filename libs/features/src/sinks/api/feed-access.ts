@@ -11,14 +11,15 @@ export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
 }
 
 /** What the access rules need to judge this caller later. It has no credentials. */
-export function ownerOf({ caller }: GuardedClient): Sink['owner'] {
+export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   const { principal, isOwner, isKnown, mapped } = caller;
-  const owner = { principal, isOwner, isKnown, mapped };
+  const owner = { principal, isOwner, isKnown, mapped, claimValues };
   return owner;
 }
 
 export function refusalOfOwner(stores: Stores, { owner, settings }: Sink): Refusal {
-  const { client } = stores.of({ kind: 'caller', ...owner } satisfies Caller);
+  const claims = (name: string) => ({ value: owner.claimValues?.[name] });
+  const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);
   const query = presentQuery(settings);
   return async () => {
     const why = await client.refusalOfQuery(query);

@@ -44,6 +44,8 @@ export interface SinkSettings extends FeedRange {
 /** Who has added or last resumed it, as the access rules know callers. */
 export interface Owner {
   readonly principal: string;
+  /** The claims that the owner's roles named at that time. */
+  readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 
 export interface Problem {

@@ -15,7 +15,8 @@ import {
   NO_DOCUMENT,
   type User,
 } from '../../access/access-document.ts';
-import { ALL_LOGINS, lockoutOf, mapsGroups } from '../../access/logins.ts';
+import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/logins.ts';
+import { storedRole, warningsOfRole, writtenRole } from '../../access/written-role.ts';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { refuseField } from '../fields.ts';
 import { rejection } from '../../kv/rejection.ts';
@@ -39,13 +40,16 @@ export const accessHandlers = {
   RoleList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
     if (isFailure(stored)) return stored;
-    return { roles: stored.document.roles, access_revision: stored.revision };
+    return { roles: stored.document.roles.map(writtenRole), access_revision: stored.revision };
   },
-  RoleSet: async ({ role: name, permissions }, context) =>
-    replace(context, ({ roles, ...rest }) => ({
+  RoleSet: async ({ role: name, permissions }, context) => {
+    const written = { name, permissions };
+    const done = await replace(context, ({ roles, ...rest }) => ({
       ...rest,
-      roles: [...roles.filter((role) => role.name !== name), { name, permissions }],
-    })),
+      roles: [...roles.filter((role) => role.name !== name), storedRole(written)],
+    }));
+    return isFailure(done) ? done : { ...done, warnings: warningsOfRole(written) };
+  },
   RoleDelete: async ({ role: name }, context) =>
     change(context, (document) => {
       const { roles, users } = document;
@@ -74,12 +78,16 @@ export const accessHandlers = {
       return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
   },
-  UserDelete: async ({ username }, context) =>
-    change(context, (document) => {
+  UserDelete: async ({ username }, context) => {
+    const done = await change(context, (document) => {
       const { users } = document;
       const others = users.filter((user) => user.username !== username);
       return others.length === users.length ? document : { ...document, users: others };
-    }),
+    });
+    if (isFailure(done) || !done.existed || !mapsGroups(context.logins ?? ALL_LOGINS)) return done;
+    const warning = `A person named ${JSON.stringify(username)} can now log in through group_roles. To bar that person, create the user again without roles.`;
+    return { ...done, warnings: [warning] };
+  },
   LimitList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
     if (isFailure(stored)) return stored;
@@ -156,7 +164,7 @@ async function change(
 
 function checkSize({ length }: Uint8Array): Failure | undefined {
   if (length <= ACCESS_DOCUMENT_BYTES_MAX) return undefined;
-  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give one user to several programs, or name them by a token of their own.`;
+  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give people their roles by group_roles, and their own keys by a permission with \${sub}.`;
   return failure('VALUE_TOO_LARGE', detail);
 }
 
@@ -168,7 +176,7 @@ function checkLockout(
 ): Failure | undefined {
   const lockout = caller.isOwner === true ? undefined : lockoutOf(next, logins);
   if (lockout === undefined) return undefined;
-  const staysOpen = before.users.length === 0 && next.users.length === 0 && !mapsGroups(logins);
+  const staysOpen = before.users.length === 0 && next.users.length === 0 && !assignsRoles(logins);
   if (staysOpen) return undefined;
   if (lockout.kind === 'no-login') {
     return refused(

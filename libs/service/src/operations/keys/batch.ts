@@ -30,9 +30,11 @@ const TOO_LARGE = failure(
   'The values of these keys pass 3.5 MiB: ask for fewer.',
 );
 
-export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, timeoutMs }) => {
+export const batchPut: Handler<'BatchPut'> = async (request, context) => {
+  const { kv, principal, timeoutMs } = context;
   const { entries, idempotency_key: idempotencyKey } = request;
   checkBatch(entries, idempotencyKey);
+  orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
   const namespace = knownNamespace(request);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
@@ -95,6 +97,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
   const { keys, idempotency_key: idempotencyKey } = request;
   checkBatch(keys, idempotencyKey);
+  orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
   const namespace = knownNamespace(request);
   const summary = new BatchSummary();
   const results = await Promise.all(

@@ -14,7 +14,9 @@ import { TimeLeft } from '../time-left.ts';
 
 export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
-  const refusal = checkIdempotencyKey(request.idempotency_key || undefined);
+  const refusal =
+    checkIdempotencyKey(request.idempotency_key || undefined) ??
+    context.client.refusalOfIdempotencyKey(request.idempotency_key);
   if (refusal !== undefined) return refusal;
   const { from, to } = boundsOf(request);
   const time = new TimeLeft(timeoutMs);

@@ -1,0 +1,207 @@
+/** Rights by claims, mappings with namespaces and limits, and guests. `people-matrix.sampled.test.ts` covers each operation. */
+import 'reflect-metadata';
+import { randomUUID } from 'node:crypto';
+import { KvClient } from '@kvstore/client';
+import { ask } from '../../test-support/graphql-client.ts';
+import { loginOf, PeopleHarness, type PeopleSettings } from '../../test-support/people-harness.ts';
+
+const DENIED = { code: 'PERMISSION_DENIED' };
+const LIMITED = { code: 'RATE_LIMITED' };
+const EVERYBODY = { group: '*', roles: ['member'], namespaces: ['default'] };
+
+let store: PeopleHarness;
+afterEach(() => store.close());
+
+async function start(settings?: PeopleSettings): Promise<void> {
+  store = await new PeopleHarness().start(settings);
+}
+
+async function person(sub: string, claims?: object): Promise<KvClient> {
+  return store.as(await loginOf(sub, claims));
+}
+
+test('whoami shows the permissions with their values, and why a claim grants nothing', async () => {
+  await start();
+  await store.setRole('member', 'kvstore:read:orgs/${app.orgs}/*', 'kvstore:*:mail/${email}');
+  const headers = await loginOf('ann', {
+    app: { orgs: [1, 'b'] },
+    email: 'a@b',
+    email_verified: false,
+  });
+  const query = '{ whoami { principal sub guest permissions namespaces warnings } }';
+  expect((await ask(store.gateway, query, {}, { headers })).data?.['whoami']).toEqual({
+    principal: 'jwt:ann',
+    sub: 'ann',
+    guest: false,
+    permissions: ['kvstore:read:orgs/1/*', 'kvstore:read:orgs/b/*'],
+    namespaces: ['default', 'etcd'],
+    warnings: [expect.stringContaining('email is not verified')],
+  });
+  await expect(store.as(headers).get('mail/a@b')).rejects.toThrow('email is not verified');
+  expect((await ask(store.gateway, query)).data?.['whoami']).toMatchObject({
+    principal: '(guest)',
+    sub: null,
+    guest: true,
+    permissions: ['kvstore:*:public/*'],
+  });
+  expect(await store.admin.call('WhoAmI', {})).not.toHaveProperty('sub');
+});
+
+test('a role is listed as it was written, and a doubtful one gets a warning', async () => {
+  await start();
+  const permissions = ['kvstore:read:$${a}/*/b', 'kvstore:*:u/${sub}/*'];
+  expect(await store.setRole('new', ...permissions)).toMatchObject({
+    warnings: [expect.stringContaining('literal')],
+  });
+  expect((await store.admin.call('RoleList', {})).roles).toContainEqual({
+    name: 'new',
+    permissions,
+  });
+  await expect(store.setRole('new', 'kvstore:*:${sub}*')).rejects.toThrow('needs a separator');
+});
+
+test('users of the store have claims too, and no JWT gets the folder of a password', async () => {
+  await start();
+  const user = { username: 'ann', password: 'correct horse battery' };
+  await store.admin.call('UserSet', { ...user, roles: ['member'] });
+  await store.admin.call('UserSet', { username: 'bob', roles: ['member'], auth_method: 'jwt' });
+  await new KvClient(store.address, { user, timeout: '60s' }).put('users/password~ann/a', 'v');
+  await (await person('bob')).put('users/bob/a', 'v');
+  await expect((await person('password~ann')).get('users/password~ann/a')).rejects.toThrow(
+    'reserved',
+  );
+});
+
+test('each mapping gives its roles in its own namespaces, and one without any gets a warning', async () => {
+  const shop = { group: 'shop', roles: ['cards'], namespaces: ['shop'] };
+  const all = { group: 'all', roles: ['cards'], namespaces: ['*'] };
+  await start({ jwtGroupRoles: [EVERYBODY, shop, all, { group: 'vague', roles: ['cards'] }] });
+  await store.setRole('cards', 'kvstore:*:cards/*');
+  const ann = await person('ann', { groups: ['shop'] });
+  await ann.namespace('shop').put('cards/1', 'v');
+  await expect(ann.get('cards/1')).rejects.toMatchObject(DENIED);
+  await expect(ann.namespace('shop').get('users/ann/1')).rejects.toMatchObject(DENIED);
+  await expect(ann.namespace('new').put('cards/1', 'v')).rejects.toMatchObject(DENIED);
+  await (await person('bob', { groups: ['all'] })).namespace('new').put('cards/1', 'v');
+  expect(store.gateway.logged).toEqual([
+    expect.stringMatching(/roles of \W+vague\W+ in every namespace/),
+  ]);
+});
+
+test('limits hold for each person across tokens and changes of the rules, and for all guests together', async () => {
+  await start({
+    jwtGroupRoles: [{ ...EVERYBODY, bytes_per_second: 1, watches: 1 }],
+    guestBytesPerSecond: 1,
+  });
+  const ann = await person('ann');
+  const watch = ann.watch({ prefix: 'users/ann/' });
+  await watch.ready;
+  await ann.put('users/ann/a', 'v'.repeat(1_000));
+  await store.as({}).put('public/a', 'v'.repeat(1_000));
+  await store.setRole('unused');
+  const headers = await loginOf('ann', { jti: 'second' });
+  await expect(store.as(headers).put('users/ann/a', 'v')).rejects.toMatchObject(LIMITED);
+  expect((await store.gateway.request('/api/v1/watch/users/ann/', { headers })).status).toBe(429);
+  await expect(store.as({}).put('public/a', 'v')).rejects.toMatchObject(LIMITED);
+  await (await person('bob')).put('users/bob/a', 'v');
+  await watch.return();
+});
+
+test('a user without roles bars a person, and deleting it warns', async () => {
+  await start();
+  const ann = await person('ann');
+  await ann.put('users/ann/a', 'v');
+  await store.admin.call('UserSet', { username: 'ann', auth_method: 'jwt' });
+  await expect(ann.get('users/ann/a')).rejects.toMatchObject(DENIED);
+  expect(await store.admin.call('UserDelete', { username: 'ann' })).toMatchObject({
+    warnings: [expect.stringContaining('can now log in')],
+  });
+  expect(await ann.get('users/ann/a')).toBeDefined();
+});
+
+test('a refusal names the claim of the groups if the token lacks it', async () => {
+  await start({ jwtGroupRoles: [{ ...EVERYBODY, group: 'dev' }] });
+  await expect((await person('ann')).get('a')).rejects.toThrow('has no claim groups.');
+  const overage = await person('ann', { _claim_names: { groups: 'src1' } });
+  await expect(overage.get('a')).rejects.toThrow('a reference in _claim_names');
+});
+
+test('wrong, empty and expired credentials do not make a guest', async () => {
+  await start();
+  const wrong = ['', 'Bearer', 'Bearer x', `Basic ${btoa('(guest):x')}`].map((authorization) => ({
+    authorization,
+  }));
+  for (const headers of [...wrong, await loginOf('ann', { exp: 1 }), await loginOf('')]) {
+    for (const edge of ['hot', 'node'] as const) {
+      expect((await store.gateway.request('/api/v1/keys/public/a', { headers }, edge)).status).toBe(
+        401,
+      );
+    }
+  }
+  expect((await store.gateway.request('/readyz?verbose')).status).toBe(403);
+  await expect(store.as({}).namespace('new').put('public/a', 'v')).rejects.toMatchObject(DENIED);
+});
+
+test('a lease serves only its owner', async () => {
+  await start();
+  const [ann, bob] = [await person('ann'), await person('bob')];
+  const { lease = 0 } = await ann.call('LeaseGrant', { ttl_seconds: 600 });
+  const uses = (kv: KvClient, key: string) => [
+    () => kv.call('LockAcquire', { name: key, lease }),
+    () => kv.put(key, 'v', { lease }),
+    () => kv.put(key, new Uint8Array(2 ** 21), { lease }),
+    () => kv.call('Transaction', { success: [{ type: 'put', key, value: 'v', lease }] }),
+    () => kv.call('LeaseGet', { lease }),
+    () => kv.call('LeaseKeepAlive', { lease }),
+    () => kv.call('LeaseRevoke', { lease }),
+  ];
+  for (const use of uses(bob, 'users/bob/a'))
+    await expect(use()).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' });
+  for (const use of uses(store.as({}), 'public/a'))
+    await expect(use()).rejects.toMatchObject(DENIED);
+  for (const use of uses(ann, 'users/ann/a')) await use();
+});
+
+test('a pipelined write does not overtake one whose lease is being checked', async () => {
+  await start();
+  const login = await loginOf('ann');
+  const ann = store.as(login);
+  const { lease } = await ann.call('LeaseGrant', { ttl_seconds: 600 });
+  const key = 'users/ann/a';
+  const head = `HTTP/1.1\r\nhost: test\r\nauthorization: ${login['authorization']}\r\n`;
+  await store.gateway.exchange(
+    `PUT /api/v1/keys/${key}?lease=${lease} ${head}content-length: 1\r\n\r\n1` +
+      `PUT /api/v1/keys/${key} ${head}content-length: 1\r\n\r\n2` +
+      `GET /livez ${head}connection: close\r\n\r\n`,
+  );
+  expect(await ann.call('Get', { key })).toMatchObject({ value: '2', version: 2 });
+});
+
+test('the idempotency key of a guest matches only a retry of the same write', async () => {
+  await start();
+  const guest = store.as({});
+  const once = { idempotencyKey: randomUUID() };
+  for (const value of ['mine', 'yours', new Uint8Array(2 ** 21)]) {
+    const { revision } = await guest.put('public/a', value, once);
+    expect(await guest.put('public/a', value, once)).toMatchObject({ revision });
+  }
+  expect(await guest.get('public/a')).toMatchObject({ version: 3 });
+  const idempotency_key = '1';
+  for (const write of [
+    () => guest.put('public/a', 'v', { idempotencyKey: idempotency_key }),
+    () => guest.call('BatchPut', { entries: [{ key: 'public/a', value: 'v' }], idempotency_key }),
+    () => guest.call('BatchDelete', { keys: ['public/a'], idempotency_key }),
+    () => guest.call('DeleteRange', { prefix: 'public/', idempotency_key }),
+  ]) {
+    await expect(write()).rejects.toThrow('at least 20 characters');
+  }
+});
+
+test('a full quota does not tell how much others have stored', async () => {
+  await start();
+  await store.admin.put('users/bob/a', 'v');
+  await store.admin.call('QuotaSet', { namespace: 'default', keys: 1 });
+  await expect((await person('ann')).put('users/ann/a', 'v')).rejects.toThrow(
+    'Nothing was changed: the write would exceed the quota of the namespace.',
+  );
+});

@@ -1,0 +1,103 @@
+/**
+ * Permissions that name claims, such as `kvstore:*:users/${sub}/*`. `$${` is a literal `${`.
+ *
+ * Invariants
+ *   1. A claim is followed by a separator, or ends an exact key. Values contain no separator
+ *      (`claims.ts`), so different values give disjoint ranges.
+ *   2. A permission is parsed before values are inserted, so a value is never a pattern.
+ */
+import { type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
+import { parsePermission, type Permission, type Verb } from './permission.ts';
+
+/** The most ranges that one permission gives to one person. */
+export const RANGES_MAX = 100;
+
+const ESCAPE_OR_CLAIM = /(\$\$\{|\$\{[^{}]*\}?)/;
+const CLAIM = /^\$\{(\S+)\}$/;
+/** ASCII punctuation, except the characters that have a meaning in a permission. */
+const SEPARATOR = /^(?![*${}])[!-/:-@[-`|~]/;
+
+export interface ClaimPermission {
+  readonly text: string;
+  /** The text before the keys, such as `kvstore:read:`. */
+  readonly head: string;
+  readonly verbs: readonly Verb[];
+  readonly claims: readonly string[];
+  /** The text of the key before, between and after the claims. */
+  readonly literals: readonly string[];
+  readonly isPrefix: boolean;
+}
+
+export interface LiteralPermission extends Permission {
+  readonly text: string;
+}
+
+export function escapeClaims(literal: string): string {
+  return literal.split('${').join('$${');
+}
+
+export function unescapeClaims(text: string): string {
+  return text.split('$${').join('${');
+}
+
+/** Also true if the claim is malformed. */
+export function namesClaim(text: string): boolean {
+  return /(?<!\$)\$\{/.test(text);
+}
+
+/** Returns the permission, or the reason why the text is invalid. */
+export function parseClaimPermission(text: string): ClaimPermission | string {
+  const parsed = parsePermission(text);
+  if (typeof parsed === 'string') return parsed;
+  const head = `${text.split(':', 2).join(':')}:`;
+  const isPrefix = text.endsWith('*');
+  const claims: string[] = [];
+  const literals = [''];
+  for (const part of text.slice(head.length, isPrefix ? -1 : undefined).split(ESCAPE_OR_CLAIM)) {
+    const claim = CLAIM.exec(part)?.[1];
+    if (claim !== undefined) {
+      claims.push(claim);
+      literals.push('');
+    } else if (part.startsWith('${')) {
+      return `"${text}" has a malformed claim: write \${name}, or $\${ for a literal \${`;
+    } else literals[claims.length] += unescapeClaims(part);
+  }
+  const unseparated = claims.find((_, i) => {
+    const after = literals[i + 1] ?? '';
+    const endsExactKey = i === claims.length - 1 && after === '' && !isPrefix;
+    return !endsExactKey && !SEPARATOR.test(after);
+  });
+  if (unseparated !== undefined) {
+    return `"${text}" needs a separator such as "/" after \${${unseparated}}, or "ann" could reach the keys of "anna"`;
+  }
+  return { text, head, verbs: parsed.verbs, claims, literals, isPrefix };
+}
+
+export function separatorsOf({ literals }: ClaimPermission): readonly string[] {
+  return literals.slice(1).flatMap((literal) => literal[0] ?? []);
+}
+
+/** One permission for each combination of values. Undefined if there are more than `RANGES_MAX`. */
+export function expand(
+  { head, verbs, claims, literals, isPrefix }: ClaimPermission,
+  valuesOf: (claim: string) => readonly string[],
+): readonly LiteralPermission[] | undefined {
+  const names = [...new Set(claims)];
+  const lists = names.map(valuesOf);
+  if (lists.some(({ length }) => length === 0)) return [];
+  if (lists.reduce((count, { length }) => count * length, 1) > RANGES_MAX) return undefined;
+  const combinations = lists.reduce<string[][]>(
+    (begun, values) => begun.flatMap((chosen) => values.map((value) => [...chosen, value])),
+    [[]],
+  );
+  return combinations.map((chosen) => {
+    const key = String.raw({ raw: literals }, ...claims.map((name) => chosen[names.indexOf(name)]));
+    const keys = unpooled((isPrefix ? keysWithPrefix : onlyKey)(Buffer.from(key)));
+    return { text: `${head}${key}${isPrefix ? '*' : ''}`, service: 'kvstore', verbs, keys };
+  });
+}
+
+/** A small Buffer would keep its whole pool alive for as long as its person is logged in. */
+function unpooled({ from, to }: KeyRange): KeyRange {
+  return { from: new Uint8Array(from), to: to && new Uint8Array(to) };
+}

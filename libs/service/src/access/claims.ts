@@ -1,0 +1,63 @@
+/**
+ * The claims of a login, and which of their values may stand in a key.
+ *
+ * Invariants
+ *   1. Logins of different sources never have the same `sub`.
+ *   2. A usable value contains no separator, and two different ones have different bytes.
+ */
+import type { Claim, Claims } from '@kvstore/identity';
+import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
+
+export const NO_CLAIMS: Claims = () => ({ value: undefined });
+
+/** Why not a colon: it often separates the parts of a key, and a value must not contain a separator. */
+const OTHER_SOURCE = /^(certificate|ldap|password)~/;
+
+/** A login without a JWT has one claim, as in `sub: "ldap~ann"`. */
+export function claimsOfName(source: 'certificate' | 'ldap' | 'password', name: string): Claims {
+  const sub = `${source}~${source === 'ldap' ? foldUsername(name) : name}`;
+  return (claim) => ({ value: claim === 'sub' ? sub : undefined });
+}
+
+/** Refuses a `sub` that could be that of another source, or of several people. */
+export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
+  return (name) => {
+    const claim = claims(name);
+    if (name !== 'sub' || 'fault' in claim) return claim;
+    const { value } = claim;
+    if (Array.isArray(value)) return { fault: 'is a list' };
+    const reserved = typeof value === 'string' ? OTHER_SOURCE.exec(value)?.[0] : undefined;
+    return reserved === undefined
+      ? claim
+      : { fault: `begins with "${reserved}", which is reserved for logins without a JWT` };
+  };
+}
+
+export interface ClaimValues {
+  readonly usable: readonly string[];
+  /** Why the claim, or the first of its elements, is not usable. */
+  readonly fault: string | undefined;
+}
+
+export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValues {
+  if ('fault' in claim) return { usable: [], fault: claim.fault };
+  const { value } = claim;
+  const elements: readonly unknown[] = Array.isArray(value) ? value : [value];
+  if (elements.length === 0) return { usable: [], fault: 'is empty' };
+  const faults = elements.map((each) => faultOf(each, separators));
+  const usable = new Set(elements.filter((_, i) => faults[i] === undefined).map(String));
+  const first = faults.find((each) => each !== undefined);
+  const fault = first && Array.isArray(value) ? `has an element that ${first}` : first;
+  return { usable: [...usable], fault };
+}
+
+function faultOf(value: unknown, separators: readonly string[]): string | undefined {
+  if (value === undefined) return 'is missing';
+  if (value === '') return 'is empty';
+  // JSON.parse rounds larger integers, so that two people could get the same one.
+  const text = typeof value === 'number' && Number.isSafeInteger(value) ? String(value) : value;
+  if (typeof text !== 'string') return 'is neither a string nor an integer below 2^53';
+  if (!isUsername(text)) return `does not have ${USERNAME_FORM}`;
+  const separator = separators.find((each) => text.includes(each));
+  return separator && `contains the separator "${separator}"`;
+}

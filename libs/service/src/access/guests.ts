@@ -1,0 +1,79 @@
+/**
+ * Guests: requests without credentials, where the configuration gives them roles.
+ *
+ * All guests have one principal, and the store cannot tell them apart. So they get nothing that
+ * belongs to a principal: no leases (`own-leases.ts`), and no idempotency keys that another guest
+ * could meet. The id of an upload never leaves the request that has begun it.
+ */
+import { hash } from 'node:crypto';
+import type { Config } from '@kvstore/config';
+import { type Failure, failure } from '@kvstore/contract';
+import { StartError } from '@kvstore/lifecycle';
+import {
+  commandBytesMax,
+  decodeCommand,
+  encodeCommand,
+  idempotencyLife,
+  type WriteRequest,
+} from '@kvstore/state-machine';
+import { ByteWriter } from '@kvstore/std';
+import { checkNamespace } from '../kv/kv-input.ts';
+import { isRoleName } from './access-document.ts';
+import type { MappedUser } from './group-roles.ts';
+
+export type GuestConfig = Partial<Pick<Config, Extract<keyof Config, `guest${string}`>>>;
+
+/** Why the parentheses: a store may have a user `guest`. */
+const PRINCIPAL = '(guest)';
+const IDEMPOTENCY_KEY_LENGTH_MIN = 20;
+
+/** Returns undefined if the configuration admits no guests. Throws `StartError`. */
+export function readGuest(config: GuestConfig): MappedUser | undefined {
+  const { guestRoles: roles, guestNamespaces: namespaces, guestWatches: watches } = config;
+  const { guestRequestsPerSecond: requests, guestBytesPerSecond: bytes } = config;
+  if ((roles ?? namespaces ?? requests ?? bytes ?? watches) === undefined) return undefined;
+  if (roles === undefined || !roles.every(isRoleName)) throw needs('roles');
+  if (namespaces === undefined || namespaces.some((each) => checkNamespace(each) !== undefined)) {
+    throw needs('namespaces');
+  }
+  return {
+    username: PRINCIPAL,
+    sourceName: PRINCIPAL,
+    auth_method: 'none',
+    roles: [],
+    bindings: [{ roles, namespaces }],
+    ...(requests !== undefined && { requests_per_second: requests }),
+    ...(bytes !== undefined && { bytes_per_second: bytes }),
+    ...(watches !== undefined && { watches }),
+  };
+}
+
+function needs(option: string): StartError {
+  return new StartError(
+    'CONFIGURATION',
+    `guest needs ${option}, as a list of their names`,
+    `Set guest.${option}, or remove the other settings of guest.`,
+  );
+}
+
+/** Refuses a key that two guests could choose by chance. An empty key is none. */
+export function refusalOfGuestKey(key: string): Failure | undefined {
+  const length = key.length - idempotencyLife(key).parameter.length;
+  if (key === '' || length >= IDEMPOTENCY_KEY_LENGTH_MIN) return undefined;
+  return failure(
+    'INVALID_ARGUMENT',
+    `Without credentials, an idempotency key needs at least ${IDEMPOTENCY_KEY_LENGTH_MIN} characters, because all guests share these keys. Send a random one, such as a UUID.`,
+  );
+}
+
+/** Binds the idempotency key to its command, so that a guest who knows the key cannot occupy it with another one. */
+export function withGuestKey(request: WriteRequest): WriteRequest {
+  if (request.idempotencyKey === undefined) return request;
+  const { idempotencyKey: key } = request;
+  // Why the digest of the state machine: it leaves out what differs in a retry, such as the id of an upload.
+  const writer = new ByteWriter(commandBytesMax(request));
+  encodeCommand(writer, request);
+  const command = decodeCommand(writer.finish());
+  const name = hash('sha256', `${'digest' in command ? command.digest : 0} ${key}`, 'base64url');
+  return { ...request, idempotencyKey: name + idempotencyLife(key).parameter };
+}

@@ -1,0 +1,156 @@
+/**
+ * A caller with what its roles allow, once its claims are inserted.
+ *
+ * Invariant: a role grants keys only in the namespaces of the binding that names it.
+ */
+import type { Claims } from '@kvstore/identity';
+import type { Role, User, UserLimits } from './access-document.ts';
+import {
+  type ClaimPermission,
+  expand,
+  type LiteralPermission,
+  parseClaimPermission,
+  RANGES_MAX,
+  separatorsOf,
+} from './claim-permission.ts';
+import { valuesOf } from './claims.ts';
+import { bindingsOf, type MappedUser, type RoleBinding, rolesOf } from './group-roles.ts';
+import { ALL_KEYS, common, type KeyRange, keysWithPrefix } from './key-range.ts';
+import { parsePermission, type Permission } from './permission.ts';
+
+interface Grant extends Permission {
+  /** Undefined: all namespaces. */
+  readonly namespaces: readonly string[] | undefined;
+}
+
+export interface KnownUser extends UserLimits {
+  readonly username: string;
+  /** The roles that exist. */
+  readonly roles: readonly string[];
+  readonly namespace_prefix?: string;
+  /** The namespaces in which some role applies. Undefined: all. */
+  readonly namespaces: readonly string[] | undefined;
+  readonly isGuest: boolean;
+  /** The usable values of the claims that its roles name. Undefined: they name none. */
+  readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
+  /** The permissions of all its roles. */
+  readonly allowed: readonly string[];
+  readonly grants: readonly Grant[];
+  /** Why permissions of its roles grant nothing. */
+  readonly warnings: readonly string[];
+}
+
+interface ParsedRole {
+  readonly literal: readonly LiteralPermission[];
+  readonly withClaims: readonly ClaimPermission[];
+}
+
+/** The roles of a valid document, parsed once for all callers. */
+export class RoleTable {
+  readonly #roles: ReadonlyMap<string, ParsedRole>;
+  readonly #separators: readonly string[];
+
+  constructor(roles: readonly Role[]) {
+    this.#roles = new Map(roles.map((role) => [role.name, parseRole(role)]));
+    const withClaims = [...this.#roles.values()].flatMap((role) => role.withClaims);
+    this.#separators = [...new Set(['/', ...withClaims.flatMap(separatorsOf)])];
+  }
+
+  has(role: string): boolean {
+    return this.#roles.has(role);
+  }
+
+  /** The text of `${sub}` for these claims, if it is usable. */
+  subOf(claims: Claims): string | undefined {
+    return valuesOf(claims('sub'), this.#separators).usable[0];
+  }
+
+  resolve(user: User | MappedUser, claims: Claims): KnownUser {
+    const isMapped = 'sourceName' in user;
+    const isGuest = user.auth_method === 'none';
+    const bindings = isMapped ? bindingsOf(user) : [bindingOf(user)];
+    const within = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
+    const expansion = new Expansion(claims, this.#separators);
+    const granted = bindings.flatMap(({ roles, namespaces }) =>
+      roles
+        .flatMap((name) => this.#roles.get(name) ?? [])
+        .flatMap((role) => expansion.permissionsOf(role))
+        .filter(({ service }) => service === 'kvstore' || !isGuest)
+        .map((permission) => ({ ...permission, namespaces })),
+    );
+    const inForce = bindings.filter(({ roles }) => !isMapped || roles.some((it) => this.has(it)));
+    const missing = rolesOf(bindings).filter((role) => !this.has(role));
+    return {
+      ...user,
+      roles: rolesOf(bindings).filter((role) => this.has(role)),
+      namespaces: namespacesOf(inForce),
+      isGuest,
+      claimValues: expansion.values.size === 0 ? undefined : Object.fromEntries(expansion.values),
+      allowed: [...new Set(granted.map(({ text }) => text))],
+      grants: granted.flatMap((grant) => narrowed(grant, within) ?? []),
+      warnings: [
+        ...(isMapped && user.warning !== undefined ? [user.warning] : []),
+        ...missing.map((role) => `The role ${role} does not exist.`),
+        ...expansion.warnings,
+      ],
+    };
+  }
+}
+
+/** Inserts the claims of one caller into permissions, and reads each claim once. */
+class Expansion {
+  readonly values = new Map<string, readonly string[]>();
+  readonly warnings = new Set<string>();
+  readonly #claims: Claims;
+  readonly #separators: readonly string[];
+
+  constructor(claims: Claims, separators: readonly string[]) {
+    this.#claims = claims;
+    this.#separators = separators;
+  }
+
+  permissionsOf({ literal, withClaims }: ParsedRole): readonly LiteralPermission[] {
+    return [...literal, ...withClaims.flatMap((permission) => this.#expand(permission))];
+  }
+
+  #expand(permission: ClaimPermission): readonly LiteralPermission[] {
+    const expanded = expand(permission, (name) => this.values.get(name) ?? this.#read(name));
+    if (expanded !== undefined) return expanded;
+    this.warnings.add(
+      `"${permission.text}" grants nothing, because its claims give more than ${RANGES_MAX} ranges.`,
+    );
+    return [];
+  }
+
+  #read(name: string): readonly string[] {
+    const { usable, fault } = valuesOf(this.#claims(name), this.#separators);
+    if (fault !== undefined) this.warnings.add(`The claim ${name} ${fault}, and grants nothing.`);
+    this.values.set(name, usable);
+    return usable;
+  }
+}
+
+function parseRole({ permissions, claim_permissions: withClaims = [] }: Role): ParsedRole {
+  return {
+    literal: permissions.flatMap((text) => {
+      const permission = parsePermission(text);
+      return typeof permission === 'string' ? [] : { ...permission, text };
+    }),
+    withClaims: withClaims.map(parseClaimPermission).filter((each) => typeof each !== 'string'),
+  };
+}
+
+function bindingOf({ roles, namespaces = [] }: User): RoleBinding {
+  return namespaces.length === 0 ? { roles } : { roles, namespaces };
+}
+
+function namespacesOf(bindings: readonly RoleBinding[]): readonly string[] | undefined {
+  if (bindings.some(({ namespaces }) => namespaces === undefined)) return undefined;
+  return [...new Set(bindings.flatMap(({ namespaces = [] }) => namespaces))];
+}
+
+function narrowed(grant: Grant, within: KeyRange): Grant | undefined {
+  const { service, verbs, namespaces } = grant;
+  const keys = service === 'kvstore' ? common(grant.keys, within) : ALL_KEYS;
+  return keys && { service, verbs, keys, namespaces };
+}

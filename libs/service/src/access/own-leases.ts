@@ -1,0 +1,94 @@
+/**
+ * Keeps the leases of strangers apart: people whose roles name claims share a namespace without
+ * trusting each other, and the id of a lease can be guessed. To such a person, the lease of another
+ * owner does not exist. Guests have no leases. `lease-access.ts` has the rules for all other users.
+ *
+ * Invariant: the checks of one caller end in the order in which they began, as pipelined writes need.
+ */
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
+import { type LeaseQuery, partsOf, type Query, type WriteRequest } from '@kvstore/state-machine';
+import { leaseNotFound } from '../kv/rejection.ts';
+import type { KnownUser } from './known-user.ts';
+import { isLeaseChange } from './lease-access.ts';
+import { isIsolated } from './rules.ts';
+
+type LeaseId = LeaseQuery['lease'];
+
+/** The check needs only the owner, so its page of keys begins after them. */
+const AFTER_KEYS = Buffer.from('\u{10ffff}');
+const NOT_FOR_GUESTS = failure(
+  'PERMISSION_DENIED',
+  'Leases and locks need an owner. Send credentials, or give the key a time to live instead.',
+);
+
+export class OwnLeases {
+  readonly #client: KvClient;
+  #lastCheck: Promise<unknown> | undefined;
+
+  constructor(client: KvClient) {
+    this.#client = client;
+  }
+
+  /** Returns undefined if the write can be sent at once. */
+  check(
+    user: KnownUser,
+    request: WriteRequest,
+    timeoutMs: number,
+  ): Promise<Failure | undefined> | undefined {
+    const leases = [...new Set(leasesOf(request))];
+    if (user.isGuest && (leases.length > 0 || request.kind === 'lease-grant')) {
+      return Promise.resolve(NOT_FOR_GUESTS);
+    }
+    if (leases.length === 0 && this.#lastCheck === undefined) return undefined;
+    const refusals = leases.map((lease) => this.#refusal(user, request, lease, timeoutMs));
+    const check = Promise.all([Promise.all(refusals), this.#lastCheck]).then(([all]) =>
+      all.find(isFailure),
+    );
+    const forget = (): void => {
+      if (this.#lastCheck === ended) this.#lastCheck = undefined;
+    };
+    const ended = check.then(forget, forget);
+    this.#lastCheck = ended;
+    return check;
+  }
+
+  async #refusal(
+    { username }: KnownUser,
+    request: WriteRequest,
+    lease: LeaseId,
+    timeoutMs: number,
+  ): Promise<Failure | undefined> {
+    const query = { kind: 'lease', namespace: request.namespace, lease, from: AFTER_KEYS } as const;
+    const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
+    if (isFailure(answer)) return answer;
+    const { lease: found } = answer.result;
+    // Why a put passes without its lease: it may be a retry, which the store answers by its idempotency key.
+    const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
+    return passes ? undefined : leaseNotFound(answer.revision);
+  }
+}
+
+export function refusalOfLeaseQuery(user: KnownUser, { kind }: Query): Failure | undefined {
+  if (kind !== 'lease' && kind !== 'leases') return undefined;
+  if (user.isGuest) return NOT_FOR_GUESTS;
+  if (kind === 'lease' || !isIsolated(user)) return undefined;
+  const detail = `${user.username} may use only its own leases, and cannot list those of a namespace.`;
+  return failure('PERMISSION_DENIED', detail);
+}
+
+function leasesOf(request: WriteRequest): readonly LeaseId[] {
+  switch (request.kind) {
+    case 'transaction':
+      return [...request.success, ...request.failure].flatMap(leaseIn);
+    case 'nested-transaction':
+      return partsOf(request).leaves.flatMap(leaseIn);
+    default:
+      return leaseIn(request);
+  }
+}
+
+/** The id 0 stands for no lease. */
+function leaseIn({ lease }: { kind: string; lease?: LeaseId | undefined }): readonly LeaseId[] {
+  return lease ? [lease] : [];
+}

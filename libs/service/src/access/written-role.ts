@@ -1,0 +1,43 @@
+/** Converts between a role as administrators write it, with one list of permissions, and the stored one (ADR 38). */
+import type { Role } from './access-document.ts';
+import {
+  escapeClaims,
+  namesClaim,
+  parseClaimPermission,
+  separatorsOf,
+  unescapeClaims,
+} from './claim-permission.ts';
+
+type WrittenRole = Pick<Role, 'name' | 'permissions'>;
+
+export function storedRole({ name, permissions }: WrittenRole): Role {
+  const withClaims = permissions.filter(namesClaim);
+  return {
+    name,
+    permissions: permissions.filter((text) => !namesClaim(text)).map(unescapeClaims),
+    ...(withClaims.length > 0 && { claim_permissions: withClaims }),
+  };
+}
+
+export function writtenRole({ name, permissions, claim_permissions = [] }: Role): WrittenRole {
+  return { name, permissions: [...permissions.map(escapeClaims), ...claim_permissions] };
+}
+
+/** Names the valid permissions that may not mean what their author expects. */
+export function warningsOfRole({ permissions }: WrittenRole): string[] {
+  return permissions.flatMap((text) => {
+    const parsed = parseClaimPermission(text);
+    if (typeof parsed === 'string') return [];
+    const literal = parsed.literals.join(' ');
+    const braces = /(?<!\$)\{[^{}\s]+\}/.exec(literal)?.[0];
+    const separator = separatorsOf(parsed).find((each) => each !== '/');
+    return [
+      literal.includes('*') && `In "${text}", a * before the end is literal text, not a wildcard.`,
+      braces && `In "${text}", ${braces} is literal text. Write $${braces} for a claim.`,
+      /(?<!:)\/\//.test(literal) &&
+        `"${text}" has "//". If a shell has removed a claim there, use single quotes.`,
+      separator &&
+        `"${text}" makes "${separator}" a separator: a claim that contains it grants nothing, in any role. Use "/" to avoid that.`,
+    ].filter((warning) => typeof warning === 'string');
+  });
+}
