@@ -23,8 +23,8 @@ import {
 } from './options.ts';
 import { type JsonPage, PAGE_MAX } from './page.ts';
 
-/** Of the type that the index has for its field. */
-export type FieldValue = string | number | bigint | boolean;
+/** A value of the field's type. A `Date` stands for its ISO string, as in stored JSON. */
+export type FieldValue = string | number | bigint | boolean | Date;
 
 /** The value of the first field, the values of the first fields, or these and a range of the next one. */
 export type Match = FieldValue | readonly FieldValue[] | FieldRange;
@@ -48,14 +48,24 @@ const COUNT_RULES = { ...READ_RULES, prefix: checkText };
 const FIND_RULES = { ...LIST_RULES, prefix: checkText };
 
 const checkValue = rule(
-  'a string, a finite number, a BigInt or a boolean',
-  (value) => ['string', 'bigint', 'boolean'].includes(typeof value) || Number.isFinite(value),
+  'a string, a finite number, a BigInt, a boolean or a valid Date',
+  (value) =>
+    ['string', 'bigint', 'boolean'].includes(typeof value) ||
+    Number.isFinite(isDate(value) ? value.getTime() : value),
 );
+
+function isDate(value: unknown): value is Date {
+  return typeOf(value) === 'Date';
+}
+
+function textOf(value: unknown): string {
+  return isDate(value) ? value.toISOString() : String(value);
+}
 
 export function textsOf(values: unknown, name: string): string[] {
   return Array.from(Array.isArray(values) ? values : [values], (value: unknown) => {
     checkValue(value, name);
-    return String(value);
+    return textOf(value);
   });
 }
 
@@ -66,8 +76,8 @@ function fieldsOf(match: Match): { eq: string[]; from?: string; to?: string } {
   return {
     // Why by its presence: `{ eq: user.mail }` must not find everyone if that is undefined.
     eq: 'eq' in range ? textsOf(range.eq, 'eq') : [],
-    ...(range.from !== undefined && { from: String(range.from) }),
-    ...(range.to !== undefined && { to: String(range.to) }),
+    ...(range.from !== undefined && { from: textOf(range.from) }),
+    ...(range.to !== undefined && { to: textOf(range.to) }),
   };
 }
 

@@ -106,6 +106,7 @@ test.each<[string, () => Promise<unknown>]>([
   ['JSON cannot hold a function', () => kv.put('k', { run: () => 1 })],
   ['JSON cannot hold an invalid Date', () => kv.put('k', new Date(NaN))],
   ['JSON cannot hold NaN', () => kv.put('k', Object.assign([], { toJSON: () => NaN }))],
+  ['or a valid Date', () => kv.findOne('at', new Date(NaN))],
   ['circular', () => kv.put('k', circular)],
   ['the value has half of a surrogate pair', () => kv.put('k', '😀'.slice(0, 1))],
   ['undefined is not a value', () => kv.put('k', undefined)],
@@ -144,6 +145,13 @@ test('toJSON, class instances, undefined members and extra options are taken', a
   const options = any({ ttl: undefined, color: 'red', limit: 'x' });
   await kv.put('k', value, options).finally(() => warn.mockRestore());
   expect(sent[0]?.body).toBe(JSON.stringify(value));
+});
+
+test('a Date is matched as the text that JSON stores for it', async () => {
+  const dates = [new Date(0), new Date(1), new Date(2)] as const;
+  await kv.countMatches('at', { eq: dates[0], from: dates[1], to: dates[2] });
+  for (const date of dates)
+    expect(decodeURIComponent(JSON.stringify(sent))).toContain(date.toJSON());
 });
 
 test('null for an optional part of a connection, and a number as a header, are taken', () => {
