@@ -108,9 +108,9 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     'aggregate',
     'count sum min max groups { group count sum min max } skipped { reason keys firstKey } revision nextCursor',
   ),
-  SeriesAppend: mutation('seriesAppend', 'SeriesAppendInput', 'revision keptOthers'),
+  SeriesAppend: mutation('seriesAppend', 'SeriesAppendInput', 'revision keptOthers warning'),
   SeriesDelete: mutation('seriesDelete', 'SeriesDeleteInput', 'deleted revision'),
-  SeriesGet: query('series', 'samples { timeMs value } revision reversed nextCursor'),
+  SeriesGet: query('series', 'samples { timeMs value } revision reversed nextCursor warning'),
   Retention: () => ({
     document: `{ retention { ${RETENTION} } }`,
     variables: {},

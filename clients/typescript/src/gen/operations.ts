@@ -1019,6 +1019,8 @@ export interface SeriesAppendResponse {
   readonly revision?: number;
   /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
   readonly kept_others?: boolean;
+  /** A warning that a time looks like seconds. The sample is stored all the same, in 1970. */
+  readonly warning?: string;
 }
 
 /** One of from and to is needed. */
@@ -1076,6 +1078,8 @@ export interface SeriesGetResponse {
   readonly next_cursor?: string;
   /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
   readonly reversed?: boolean;
+  /** A warning that from or to looks like seconds. It is read as milliseconds all the same. */
+  readonly warning?: string;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */

@@ -1043,6 +1043,8 @@ export interface SeriesAppendResponse {
   readonly revision: number;
   /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
   readonly kept_others: boolean | undefined;
+  /** A warning that a time looks like seconds. The sample is stored all the same, in 1970. */
+  readonly warning: string | undefined;
 }
 
 /** One of from and to is needed. */
@@ -1100,6 +1102,8 @@ export interface SeriesGetResponse {
   readonly next_cursor: string | undefined;
   /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
   readonly reversed: boolean | undefined;
+  /** A warning that from or to looks like seconds. It is read as milliseconds all the same. */
+  readonly warning: string | undefined;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */

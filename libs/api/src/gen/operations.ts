@@ -667,6 +667,7 @@ const SeriesAppendRequest = message('SeriesAppendRequest', [
 const SeriesAppendResponse = message('SeriesAppendResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['kept_others', 2, 'bool', 'optional'],
+  ['warning', 3, 'text', 'optional'],
 ]);
 const SeriesDeleteRequest = message('SeriesDeleteRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -701,6 +702,7 @@ const SeriesGetResponse = message('SeriesGetResponse', [
   ['revision', 2, 'uint64', 'one'],
   ['next_cursor', 3, 'text', 'optional'],
   ['reversed', 4, 'bool', 'optional'],
+  ['warning', 5, 'text', 'optional'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],

@@ -5,6 +5,8 @@ const sample = (ms: number, value: number) => ({ time_ms: T + ms, value });
 const name = 'room/1';
 const one = [sample(0, 1.5)];
 const keeping = [{ time_ms: T, value: 1, keep_others: true }];
+const warning =
+  'The time 1767312000 is read as milliseconds, which is 1970-01-21T10:55:12.000Z. If it is seconds, multiply it by 1000.';
 
 export const seriesAppend: OperationCases = {
   method: 'SeriesAppend',
@@ -27,6 +29,12 @@ export const seriesAppend: OperationCases = {
       },
       { ask: { name, samples: keeping, idempotency_key: 'k' }, reply: { revision: 1 } },
       { ask: { name, samples: keeping }, reply: 'QUOTA_EXCEEDED' },
+    ],
+    'a time in seconds gets a warning': [
+      {
+        ask: { name, samples: [...one, { time_ms: T / 1_000, value: 1 }] },
+        reply: { revision: 1, warning },
+      },
     ],
     'a quota counts blocks': [
       { quota: { keys: 1 } },
@@ -75,6 +83,9 @@ export const seriesGet: OperationCases = {
   method: 'SeriesGet',
   route: 'GET /api/v1/series/{name}',
   cases: {
+    'a bound in seconds gets a warning': [
+      { ask: { name, to: String(T / 1_000) }, reply: { warning } },
+    ],
     'a late sample is counted in its bucket, and pages go on': [
       { series: name, samples: [sample(1_000, 1), sample(61_000, 4), sample(62_000, 0.5)] },
       { series: name, samples: [sample(0, 2)] },

@@ -9,6 +9,7 @@ import type { Operation } from '@kvstore/state-machine';
 import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { appendRefusal } from './refusal.ts';
+import { samplesWarning } from './seconds.ts';
 
 export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, timeoutMs }) => {
   const { samples, retention_seconds: retention } = request;
@@ -45,7 +46,11 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   );
   return isFailure(outcome)
     ? appendRefusal(request.name, outcome)
-    : { revision: outcome.revision, kept_others: keeping.length > 0 || undefined };
+    : {
+        revision: outcome.revision,
+        kept_others: keeping.length > 0 || undefined,
+        warning: samplesWarning(samples),
+      };
 };
 
 function checkSamples(samples: readonly Sample[]): void {

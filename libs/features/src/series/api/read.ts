@@ -25,6 +25,7 @@ import { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';
 import type { Bucketing } from './buckets.ts';
 import { ascendingPage, descendingPage } from './pages.ts';
+import { rangeWarning } from './seconds.ts';
 import { rangeOf, type TimeRange } from './time-range.ts';
 
 const POINTS_DEFAULT = 1_000;
@@ -66,6 +67,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
     next_cursor:
       next === undefined ? undefined : encodeCursor(listing, writePosition(point, next, samples)),
     reversed: reverse || undefined,
+    warning: rangeWarning(request),
   };
 };
 

@@ -71,6 +71,8 @@ type SeriesPage {
   nextCursor: String
   "True if the newest one is first, otherwise null."
   reversed: Boolean
+  "A warning that from or to looks like seconds, otherwise null."
+  warning: String
 }
 
 "A sample, or a bucket."
@@ -87,6 +89,8 @@ type SeriesAppended {
   revision: BigInt!
   "True if a sample had keepOthers, otherwise null."
   keptOthers: Boolean
+  "A warning that a time looks like seconds, otherwise null."
+  warning: String
 }
 
 "Samples for one series."
