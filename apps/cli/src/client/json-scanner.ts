@@ -19,17 +19,25 @@ export class JsonError extends Error {
   }
 }
 
+export interface ScanOptions {
+  /** Also refuses what `JSON.parse` would change. */
+  readonly refusesLoss?: boolean;
+  /** The receiver keeps all digits of an integer, so none is lost. */
+  readonly keepsIntegers?: boolean;
+}
+
 export class JsonScanner {
   readonly #text: string;
   readonly #refusesLoss: boolean;
+  readonly #keepsIntegers: boolean;
   /** Whether it is inside of a member `json`, whose numbers are sent with their digits. */
   #isExact = false;
   at = 0;
 
-  /** `refusesLoss`: also refuse what `JSON.parse` would change. */
-  constructor(text: string, { refusesLoss = false } = {}) {
+  constructor(text: string, { refusesLoss = false, keepsIntegers = false }: ScanOptions = {}) {
     this.#text = text;
     this.#refusesLoss = refusesLoss;
+    this.#keepsIntegers = keepsIntegers;
   }
 
   /** Skips white space. Returns the next character, or '' at the end. */
@@ -56,6 +64,13 @@ export class JsonScanner {
   *members(): Generator<readonly [name: string, source: string]> {
     this.peek();
     for (const _ of this.#elements('}')) yield [this.#name(), this.value()];
+  }
+
+  /** The positions and the source texts of the items of the array that comes next. */
+  *items(): Generator<readonly [position: string, source: string]> {
+    this.peek();
+    let position = 0;
+    for (const _ of this.#elements(']')) yield [String(position++), this.value()];
   }
 
   #object(depth: number): void {
@@ -111,6 +126,7 @@ export class JsonScanner {
     this.at = endOf(SCALAR, this.#text, start);
     if (!this.#refusesLoss || this.#isExact) return;
     const source = this.#text.slice(start, this.at);
+    if (this.#keepsIntegers && /^-?\d+$/.test(source)) return;
     if (isRounded(source)) throw new JsonError(start, `${quoted(source)} would be rounded`);
   }
 }

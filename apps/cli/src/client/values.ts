@@ -6,7 +6,7 @@ import type { Entry } from '@kvstore/client';
 import { decompressParts, joinUpTo, Limits } from '@kvstore/contract';
 import { DecodeError, decodeText, parseExactJson } from '@kvstore/std';
 import { ExitCode } from './exit-codes.ts';
-import { JsonError, JsonScanner, positionAfter } from './json-scanner.ts';
+import { JsonError, JsonScanner, positionAfter, type ScanOptions } from './json-scanner.ts';
 
 export const VALUE_HELP =
   'A value is text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';
@@ -55,12 +55,12 @@ export async function readObject(word: string, what: string): Promise<object> {
 export function jsonIn(
   value: string | Uint8Array,
   what: string,
-  { refusesLoss = false } = {},
+  options: ScanOptions = {},
 ): string {
   let text = '';
   try {
     text = typeof value === 'string' ? value : decodeText(value);
-    const scanner = new JsonScanner(text, { refusesLoss });
+    const scanner = new JsonScanner(text, options);
     const source = scanner.value();
     if (scanner.peek() !== '') throw new JsonError(scanner.at);
     return source;

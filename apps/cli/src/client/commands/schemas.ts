@@ -1,6 +1,6 @@
 /** Schema commands. An empty prefix stands for the whole namespace. */
 import type { ReplyOf } from '@kvstore/client';
-import { parseJsonText } from '@kvstore/std';
+import { parseExactJson } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -60,7 +60,7 @@ const get: ClientCommand = {
     const request = { prefix: given.words[0] ?? '', version: given.number('version') ?? 0 };
     const { schema = {} } = await kv.call('SchemaGet', request);
     if (output.isJson) return output.json(schema);
-    await output.write(`${JSON.stringify(parseJsonText(schema.schema ?? ''), undefined, 2)}\n`);
+    await output.write(`${JSON.stringify(parseExactJson(schema.schema ?? ''), undefined, 2)}\n`);
   },
 };
 
@@ -135,7 +135,10 @@ const remove: ClientCommand = {
 export const schemaCommands: readonly ClientCommand[] = [set, get, list, check, validate, remove];
 
 async function readSchema(word: string): Promise<string> {
-  return jsonIn(await readValue(word, 'the schema'), 'the schema', { refusesLoss: true });
+  return jsonIn(await readValue(word, 'the schema'), 'the schema', {
+    refusesLoss: true,
+    keepsIntegers: true,
+  });
 }
 
 function warn({ warnings = [] }: Pick<Schema, 'warnings'>): void {

@@ -16,6 +16,13 @@ export const set: OperationCases = {
       { ask: of(WITH_AGE), reply: { schema: { version: 2, oldest_version: 1 } } },
       { ask: of(WITH_AGE), reply: { schema: { version: 2 } } },
     ],
+    'an integer above 2^53 is stored and compared with all its digits': [
+      {
+        ask: { prefix, schema: '{"maximum":9007199254740993}' },
+        reply: { schema: { version: 1 } },
+      },
+      { ask: of({ maximum: 2 ** 53 }), reply: 'CONDITION_FAILED', says: /stricter maximum/ },
+    ],
     'an incompatible change needs another rule, which then stays': [
       { schema: USER, prefix },
       { ask: of(STRICTER), reply: 'CONDITION_FAILED', says: /backward.*requires "age"/ },

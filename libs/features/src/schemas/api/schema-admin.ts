@@ -166,7 +166,7 @@ async function warningsOfChange(
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(NONE_STAYS);
-  const raisesDialect = next.dialect > (before?.dialect ?? 1);
+  const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
   if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
     warnings.push(STOPS_OLD_STANDBYS);
   }

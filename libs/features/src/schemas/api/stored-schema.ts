@@ -4,13 +4,15 @@
  *
  * A newest version of dialect 2 says so in its first member, where apply looks for it (`levelOfSchema`). Older versions
  * are only shown, and lose that member: 0.2.0 may get them as a standby, and could not show them with it.
+ *
+ * Dialect 3 is stored as dialect 2 with the member `exact`. Version 0.3.0 ignores that, and compares rounded numbers.
  */
 import {
   DEFINITION_BYTES_MAX,
   type DefinitionId,
   type FoundDefinition,
 } from '@kvstore/state-machine';
-import { parseJsonText } from '@kvstore/std';
+import { parseExactJson } from '@kvstore/std';
 import { SCHEMA_KIND } from '../apply/schema-digests.ts';
 import type { Compatibility, SchemaSource } from '../worker/task.ts';
 
@@ -24,6 +26,7 @@ export interface SchemaVersion extends SchemaSource {
 
 interface StoredVersion extends Omit<SchemaVersion, keyof SchemaSource> {
   readonly dialect?: 2;
+  readonly exact?: true;
   readonly schema: unknown;
 }
 
@@ -41,10 +44,11 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
   const stored = versions
     .slice(0, VERSIONS_MAX)
     .map(({ dialect, version, compatibility, schema }, age) => ({
-      dialect: age === 0 && dialect === 2 ? dialect : undefined,
+      dialect: age === 0 && dialect > 1 ? 2 : undefined,
+      exact: age === 0 && dialect === 3 ? true : undefined,
       version,
       compatibility,
-      schema: parseJsonText(schema),
+      schema: parseExactJson(schema),
     }));
   for (; ; stored.pop()) {
     const body = Buffer.from(JSON.stringify(stored));
@@ -53,8 +57,13 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
 }
 
 export function decodeVersions({ body }: Pick<FoundDefinition, 'body'>): readonly SchemaVersion[] {
-  const stored = parseJsonText(new TextDecoder().decode(body)) as readonly StoredVersion[];
-  return stored.map((each) => ({ dialect: 1, ...each, schema: JSON.stringify(each.schema) }));
+  const stored = parseExactJson(new TextDecoder().decode(body)) as readonly StoredVersion[];
+  return stored.map(({ dialect, exact, version, compatibility, schema }) => ({
+    dialect: exact ? 3 : (dialect ?? 1),
+    version,
+    compatibility,
+    schema: JSON.stringify(schema),
+  }));
 }
 
 export function currentSchema(found: FoundDefinition): CurrentSchema {

@@ -1,6 +1,6 @@
 /** How the store treats the definitions of schemas. */
 import type { DefinitionKind } from '@kvstore/state-machine';
-import { decodeUtf8, parseJsonText } from '@kvstore/std';
+import { decodeUtf8, parseExactJson } from '@kvstore/std';
 import { levelOfSchema, SCHEMA_KIND, SchemaDigests } from './schema-digests.ts';
 
 export const schemaKind: DefinitionKind = {
@@ -33,7 +33,7 @@ export const schemaKind: DefinitionKind = {
 
 /** A body is a JSON list of versions. Only the first one is enforced. */
 function enforcedSchema(body: Uint8Array): unknown {
-  return (parseJsonText(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
+  return (parseExactJson(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
 }
 
 /** The order of an object's members does not matter. */

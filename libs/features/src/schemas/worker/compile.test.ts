@@ -106,7 +106,12 @@ test.each<[Json, Json, Json, string]>([
     '/constructor is not allowed',
   ],
   [{ multipleOf: 0.01 }, 19.99, 19.991, 'the value must be multiple of 0.01'],
-  [{ format: 'email' }, 'a@example.com', 'a', 'the value must match format "email"'],
+  [
+    { format: 'email' },
+    'a@example.com',
+    'jörg@müller.de',
+    'the value must match format "email" (it allows only ASCII; for other addresses, use a pattern)',
+  ],
   [
     { anyOf: [{ type: 'null' }, { type: 'string' }] },
     null,

@@ -1,17 +1,27 @@
 /** Compiles the normal form of a schema with ajv. `keywords/` has the keywords that ajv gets wrong. */
-import { parseJsonText } from '@kvstore/std';
+import { isExactNumber } from '@kvstore/std';
 import type { Options, ValidateFunction } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { below, type Json, type JsonObject, shortName, shortPointer } from './json.ts';
+import {
+  below,
+  type Json,
+  type JsonNumber,
+  type JsonObject,
+  parseStored,
+  shortName,
+  shortPointer,
+} from './json.ts';
+import { boundCheck, BOUNDS } from './keywords/bounds.ts';
 import { duplicateIn, enumCheck } from './keywords/equality.ts';
 import { FORMAT_HINTS, FORMATS } from './keywords/formats.ts';
 import { isMultiple } from './keywords/multiple-of.ts';
 import { compilePattern } from './keywords/pattern.ts';
-import { type Fault, replaceKeyword } from './keywords/replace-keyword.ts';
+import { type Fault, type Place, replaceKeyword } from './keywords/replace-keyword.ts';
 import { Unevaluated } from './keywords/unevaluated.ts';
+import { comparable, rounded } from './large-integers.ts';
 import type { NormalForm } from './normalize/normal-form.ts';
 import { normalize } from './normalize/normalize.ts';
-import type { Mismatch, SchemaSource } from './task.ts';
+import type { Dialect, Mismatch, SchemaSource } from './task.ts';
 
 /** Undefined: the value matches. */
 export type Validate = (value: Json) => Mismatch | undefined;
@@ -47,9 +57,9 @@ const OPTIONS: Options = {
 /** If another version has accepted the schema, and this one cannot compile it, no value matches. */
 export function compileStored({ schema, dialect }: SchemaSource): Compiled {
   try {
-    const form = normalize(parseJsonText(schema) as Json, dialect);
+    const form = normalize(parseStored({ schema, dialect }), dialect);
     const characters = Math.max(schema.length, JSON.stringify([...form.definitions]).length);
-    return { validate: compile(form), characters };
+    return { validate: compile(form, dialect), characters };
   } catch (error) {
     const detail = `the schema cannot be compiled, and has to be set again: ${messageOf(error)}`;
     return { validate: () => ({ pointer: '', detail }), characters: schema.length };
@@ -57,12 +67,13 @@ export function compileStored({ schema, dialect }: SchemaSource): Compiled {
 }
 
 /** Throws if the schema is malformed. */
-export function compile({ root, definitions }: NormalForm): Validate {
+export function compile({ root, definitions }: NormalForm, dialect: Dialect): Validate {
   const compiled = new Map<string, ValidateFunction>();
   const ajv = ajvWith(
     new Unevaluated(definitions, (name, value) =>
       faultOf(compiled.get(name) as ValidateFunction, value),
     ),
+    dialect === 3,
   );
   for (const [name, schema] of definitions) ajv.addSchema(schema, name);
   // Why all at once: the time limit of a value must not end within a compilation.
@@ -79,22 +90,36 @@ export function messageOf(error: unknown): string {
 }
 
 /** Why one for each schema: an instance keeps all that it has compiled. */
-function ajvWith(unevaluated: Unevaluated): Ajv2020 {
+function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   const ajv = new Ajv2020(OPTIONS);
   // The constructor turns ajv's own tracking on, whatever the options say.
   ajv.opts.unevaluated = false;
-  replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) =>
-    enumCheck(schema.enum ?? []),
-  );
+  for (const [keyword, bound] of isExact ? BOUNDS : []) {
+    replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
+      boundCheck(bound, schema[keyword] as JsonNumber),
+    );
+  }
+  replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) => {
+    const check = enumCheck(schema.enum ?? []);
+    return isExact ? check : (value) => check(rounded(value));
+  });
   replaceKeyword(ajv, { keyword: 'uniqueItems', schemaType: 'boolean' }, ({ uniqueItems }) =>
     uniqueItems === true ? duplicateIn : () => undefined,
   );
   replaceKeyword(
     ajv,
-    { keyword: 'multipleOf', type: 'number', schemaType: 'number' },
+    {
+      keyword: 'multipleOf',
+      type: 'number',
+      schemaType: isExact ? ['number', 'object'] : 'number',
+    },
     ({ multipleOf = 1 }) => {
-      const fault = { message: `must be multiple of ${multipleOf}` };
-      return (value) => (isMultiple(value as number, multipleOf) ? undefined : fault);
+      const fault = { message: `must be multiple of ${JSON.stringify(multipleOf)}` };
+      const mayBeRounded = !isExact && comparable(multipleOf) > Number.MAX_SAFE_INTEGER;
+      return (value) =>
+        isMultiple((mayBeRounded ? rounded(value) : value) as JsonNumber, multipleOf)
+          ? undefined
+          : fault;
     },
   );
   replaceKeyword(
@@ -112,7 +137,13 @@ function ajvWith(unevaluated: Unevaluated): Ajv2020 {
 
 /** The last error is the one that decides. Those before it belong to alternatives. */
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
-  return validate(value) ? undefined : (validate.errors?.at(-1) ?? {});
+  // Keywords find the digits of a number through its parent.
+  const place: Partial<Place> | undefined = isExactNumber(value)
+    ? { parentData: [value], parentDataProperty: 0 }
+    : undefined;
+  return validate(rounded(value), place as Place | undefined)
+    ? undefined
+    : (validate.errors?.at(-1) ?? {});
 }
 
 function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }: Fault): Mismatch {

@@ -5,6 +5,7 @@
 import type { AnySchema, Options } from 'ajv';
 import { fullFormats } from 'ajv-formats/dist/formats.js';
 import { hasMember, type Json } from './json.ts';
+import { hasLargeInteger } from './large-integers.ts';
 import { AJV_OF_DRAFT, draftOf } from './normalize/drafts.ts';
 import type { Normalized } from './normalize/normalize.ts';
 import type { Dialect } from './task.ts';
@@ -23,6 +24,7 @@ const OPTIONS_OF_DIALECT_1: Options = {
 };
 
 export function lowestDialect(schema: Json, { hasNewReferences }: Normalized): Dialect {
+  if (hasLargeInteger(schema)) return 3;
   if (hasNewReferences || hasMember(schema, (name) => name === '__proto__')) return 2;
   try {
     const ajv = new AJV_OF_DRAFT[draftOf(schema)](OPTIONS_OF_DIALECT_1);

@@ -1,9 +1,11 @@
 /** Reads JSON strictly. What parsers disagree about is refused, so that every reader sees the value that was validated. */
 import { repeatedName } from '@kvstore/api';
-import { parseJsonText } from '@kvstore/std';
-import type { Mismatch } from './task.ts';
+import { type ExactNumber, isExactNumber, parseJsonText } from '@kvstore/std';
+import { withLargeIntegers } from './large-integers.ts';
+import type { Mismatch, SchemaSource } from './task.ts';
 
-export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
+export type JsonNumber = number | ExactNumber;
+export type Json = null | boolean | JsonNumber | string | readonly Json[] | JsonObject;
 export type JsonObject = { readonly [name: string]: Json | undefined };
 
 const DEPTH_MAX = 64;
@@ -28,12 +30,17 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   const excess = excessOf(json, DEPTH_MAX);
   if (excess !== undefined) return refusal(excess);
   const repeated = repeatedName(text);
-  if (repeated === undefined) return { json };
+  if (repeated === undefined) return { json: withLargeIntegers(json, text) };
   return refusal(`has ${quoted(repeated)} twice in one object`);
 }
 
+export function parseStored({ schema, dialect }: SchemaSource): Json {
+  const json = parseJsonText(schema) as Json;
+  return dialect === 3 ? withLargeIntegers(json, schema) : json;
+}
+
 export function isObject(json: Json | undefined): json is JsonObject {
-  return typeof json === 'object' && json !== null && !Array.isArray(json);
+  return typeof json === 'object' && json !== null && !Array.isArray(json) && !isExactNumber(json);
 }
 
 /** The pointer to a member of what `pointer` points to (RFC 6901). */

@@ -6,8 +6,9 @@ export type Compatibility = (typeof COMPATIBILITIES)[number];
 /**
  * 1: version 0.2.0 can enforce the schema, and keywords beside a `$ref` of draft 7 apply, as they did there.
  * 2: only later versions can, and those keywords are ignored, as draft 7 demands.
+ * 3: like 2, and its integers from 2^53 on are exact. In the other dialects they may have been rounded when they were stored.
  */
-export type Dialect = 1 | 2;
+export type Dialect = 1 | 2 | 3;
 
 export interface SchemaSource {
   /** JSON without white space. */

@@ -1,9 +1,9 @@
 /** Decides whether a schema may be used and may replace the previous one, and what its author should know. */
-import { parseJsonText } from '@kvstore/std';
 import { compare } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
 import { lowestDialect } from './dialect.ts';
-import { type Json, readJson, shortPointer } from './json.ts';
+import { parseStored, readJson, shortPointer } from './json.ts';
+import { rounded } from './large-integers.ts';
 import { checkSyntax } from './normalize/drafts.ts';
 import { normalize, type Normalized } from './normalize/normalize.ts';
 import type { Vetted, VetTask } from './task.ts';
@@ -25,13 +25,16 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
         warnings: warningsOf(normalize(read.json, dialect), []),
       };
     }
-    checkSyntax(read.json);
+    checkSyntax(rounded(read.json));
     const next = normalize(read.json, 2);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
-    compile(next);
-    const { loss, assumed } = compareWith(previous, next);
-    if (loss !== undefined) return { kind: 'incompatible', why: loss };
     const dialect = lowestDialect(read.json, next);
+    compile(next, dialect);
+    // A bound is not stricter than its own rounded form, which an earlier version has stored.
+    const compared =
+      dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
+    const { loss, assumed } = compareWith(previous, compared);
+    if (loss !== undefined) return { kind: 'incompatible', why: loss };
     return { kind: 'accepted', schema, dialect, warnings: warningsOf(next, assumed) };
   } catch (error) {
     return { kind: 'invalid', why: messageOf(error) };
@@ -40,7 +43,7 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
 
 function compareWith(previous: VetTask['previous'], next: Normalized): ReturnType<typeof compare> {
   if (previous === undefined || previous.compatibility === 'none') return { assumed: [] };
-  const before = normalize(parseJsonText(previous.schema) as Json, previous.dialect);
+  const before = normalize(parseStored(previous), previous.dialect);
   return compare(before, next, previous.compatibility);
 }
 

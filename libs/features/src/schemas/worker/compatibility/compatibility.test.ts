@@ -91,6 +91,24 @@ test.each<[string, Json, Json, string]>([
   ],
   ['a pattern is removed', { pattern: 'a' }, {}, 'backward'],
   ['a step becomes finer', { multipleOf: 0.1 }, { multipleOf: 0.01 }, 'backward'],
+  [
+    'an integer bound is respelled',
+    { ...integer, exclusiveMinimum: 0, maximum: 2.5 },
+    { ...integer, minimum: 1, exclusiveMaximum: 3 },
+    'backward forward',
+  ],
+  [
+    'an integer bound moves',
+    { ...integer, exclusiveMinimum: -0.5 },
+    { ...integer, minimum: 1 },
+    'forward',
+  ],
+  [
+    'the bound of any number moves to the next integer',
+    { exclusiveMinimum: 0 },
+    { minimum: 1 },
+    'forward',
+  ],
   ['a bound becomes inclusive', { exclusiveMinimum: 0 }, { minimum: 0 }, 'backward'],
   [
     'an annotation changes below not',
@@ -199,7 +217,7 @@ test('a change that passes without a warning refuses no value that was valid', a
     const { loss, assumed } = compared(previous, next);
     if (loss !== undefined || assumed.length > 0) return;
     compatible += 1;
-    const [before, after] = [compile(normalize(previous, 2)), compile(normalize(next, 2))];
+    const [before, after] = [compile(normalize(previous, 2), 2), compile(normalize(next, 2), 2)];
     const lost = VALUES.filter(
       (value) => before(value) === undefined && after(value) !== undefined,
     );

@@ -199,7 +199,7 @@ class Comparison {
       ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
     );
     // The position after the longest tuple stands for all later ones.
-    const positions = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems'));
+    const positions = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems').map(Number));
     return firstLoss(Array.from({ length: positions }).keys(), (index) => {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
       const place =

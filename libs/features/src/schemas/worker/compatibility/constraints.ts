@@ -2,6 +2,7 @@
  * A schema as a list of constraints that must all hold, with `$ref` and `allOf` resolved. A constraint is one keyword,
  * or a group of keywords that depend on each other.
  */
+import { isExactNumber } from '@kvstore/std';
 import type { Json } from '../json.ts';
 import { canonical } from '../keywords/equality.ts';
 import {
@@ -119,5 +120,5 @@ function declaredTypes(constraints: Constraints): readonly string[] {
 function typeOf(json: Json): string {
   if (json === null) return 'null';
   if (Array.isArray(json)) return 'array';
-  return Number.isInteger(json) ? 'integer' : typeof json;
+  return Number.isInteger(json) || isExactNumber(json) ? 'integer' : typeof json;
 }

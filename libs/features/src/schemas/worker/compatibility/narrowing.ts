@@ -1,7 +1,9 @@
 /** Compares the constraints that have no subschemas. */
-import { type Json, quoted, shortName } from '../json.ts';
+import { isExactNumber } from '@kvstore/std';
+import { type Json, type JsonNumber, quoted, shortName } from '../json.ts';
 import { canonical } from '../keywords/equality.ts';
 import { isMultiple } from '../keywords/multiple-of.ts';
+import { comparable } from '../large-integers.ts';
 import { LOWER_BOUNDS, UPPER_BOUNDS } from '../normalize/normal-form.ts';
 import {
   choicesOf,
@@ -11,6 +13,8 @@ import {
   requiredOf,
   typesOf,
 } from './constraints.ts';
+
+type Size = number | bigint;
 
 /** The kinds that `narrowing` decides. */
 export const ASSERTIONS = new Set([
@@ -84,41 +88,53 @@ export function narrowing(writer: Constraints, reader: Constraint): string | und
     case 'uniqueItems':
       return keywords[kind] === true ? 'requires unique items' : undefined;
     case 'multipleOf':
-      return keepsMultiple(writer, Number(keywords[kind]))
+      return keepsMultiple(writer, keywords[kind] as JsonNumber)
         ? undefined
         : 'has a stricter multipleOf';
     default:
-      return keepsBound(writer, kind, Number(keywords[kind]))
+      return keepsBound(writer, kind, comparable(keywords[kind] as JsonNumber))
         ? undefined
         : `has a stricter ${kind}`;
   }
 }
 
-export function numbersOf(constraints: Constraints, kind: string): readonly number[] {
-  return ofKind(constraints, kind).map((each) => Number(each[kind]));
+export function numbersOf(constraints: Constraints, kind: string): readonly JsonNumber[] {
+  return ofKind(constraints, kind).map((each) => each[kind] as JsonNumber);
 }
 
-function keepsMultiple(writer: Constraints, divisor: number): boolean {
+function keepsMultiple(writer: Constraints, divisor: JsonNumber): boolean {
   if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
 }
 
-function keepsBound(writer: Constraints, kind: string, bound: number): boolean {
+function keepsBound(writer: Constraints, kind: string, bound: Size): boolean {
   const isLower = LOWER_BOUNDS.includes(kind);
-  const isUpTo = (size: number): boolean => (isLower ? size >= bound : size <= bound);
-  const passes = (size: number): boolean =>
-    isUpTo(size) && !(kind.startsWith('exclusive') && size === bound);
+  const isUpTo = (size: Size): boolean => (isLower ? size >= bound : size <= bound);
+  const isWithin = (size: Size): boolean => (isLower ? size > bound : size < bound);
+  const passes = kind.startsWith('exclusive') ? isWithin : isUpTo;
+  const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(comparable);
   if (choicesOf(writer)?.every((each) => passes(sizeOf(each)))) return true;
-  if (!OF_NUMBERS.includes(kind))
-    return (isLower && bound === 0) || numbersOf(writer, kind).some(passes);
+  if (!OF_NUMBERS.includes(kind)) return (isLower && bound === 0) || boundsOf(kind).some(passes);
+  const inclusive = boundsOf(isLower ? 'minimum' : 'maximum');
+  const exclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
+  if (!keepsMultiple(writer, 1)) return inclusive.some(passes) || exclusive.some(isUpTo);
+  // Among integers, `> 0`, `>= 0.5` and `>= 1` are the same bound.
   return (
-    numbersOf(writer, isLower ? 'minimum' : 'maximum').some(passes) ||
-    numbersOf(writer, isLower ? 'exclusiveMinimum' : 'exclusiveMaximum').some(isUpTo)
+    inclusive.some((each) => passes(isLower ? ceil(each) : floor(each))) ||
+    exclusive.some((each) => passes(isLower ? floor(each) + 1n : ceil(each) - 1n))
   );
 }
 
+function floor(size: Size): bigint {
+  return typeof size === 'bigint' ? size : BigInt(Math.floor(size));
+}
+
+function ceil(size: Size): bigint {
+  return -floor(-size);
+}
+
 /** What the bounds of its type measure. */
-function sizeOf(value: Json): number {
-  if (typeof value === 'number') return value;
+function sizeOf(value: Json): Size {
+  if (typeof value === 'number' || isExactNumber(value)) return comparable(value);
   return typeof value === 'string' ? Array.from(value).length : Object.keys(value ?? {}).length;
 }

@@ -26,8 +26,8 @@ export function duplicateIn(value: Json): Fault | undefined {
 
 /** Equal for equal values, whatever the order of their members. */
 export function canonical(json: Json | undefined): string {
-  if (typeof json !== 'object' || json === null) return JSON.stringify(json);
-  if (!isObject(json)) return `[${json.map(canonical).join()}]`;
+  if (Array.isArray(json)) return `[${json.map(canonical).join()}]`;
+  if (!isObject(json)) return JSON.stringify(json);
   const members = Object.keys(json).map(
     (name) => `${JSON.stringify(name)}:${canonical(json[name])}`,
   );

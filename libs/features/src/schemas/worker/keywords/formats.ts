@@ -18,6 +18,8 @@ const PERCENT_ENCODE = 'percent-encode spaces, brackets, | and characters outsid
 export const FORMAT_HINTS: ReadonlyMap<unknown, string> = new Map([
   ['date-time', 'it needs seconds and an offset; the format iso-date-time needs no offset'],
   ['time', 'it needs seconds and an offset; the format iso-time needs no offset'],
+  ['email', 'it allows only ASCII; for other addresses, use a pattern'],
+  ['hostname', 'it allows only ASCII; write other names in Punycode'],
   ['duration', 'such as PT90S, without a sign or a fraction'],
   ['uri', `it needs a scheme; ${PERCENT_ENCODE}`],
   ['uri-reference', PERCENT_ENCODE],

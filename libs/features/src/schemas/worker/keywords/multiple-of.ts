@@ -1,7 +1,9 @@
 /** `multipleOf` in decimal arithmetic, without a tolerance. A number counts as the shortest decimal that denotes its double. */
+import type { ExactNumber } from '@kvstore/std';
 
-export function isMultiple(value: number, divisor: number): boolean {
-  if (Number.isInteger(value) && Number.isSafeInteger(divisor)) {
+export function isMultiple(value: number | ExactNumber, divisor: number | ExactNumber): boolean {
+  const arePlain = typeof value === 'number' && typeof divisor === 'number';
+  if (arePlain && Number.isInteger(value) && Number.isSafeInteger(divisor)) {
     // Beyond 2^53 a double has two readings, and either may have been written: 2^60 prints as 1152921504606847000.
     if (value % divisor === 0) return true;
     if (Number.isSafeInteger(value)) return false;
@@ -19,7 +21,8 @@ interface Decimal {
   readonly exponent: number;
 }
 
-function decimalOf(value: number): Decimal {
+export function decimalOf(value: number | ExactNumber): Decimal {
+  if (typeof value !== 'number') return { digits: BigInt(value.rawJSON), exponent: 0 };
   const [mantissa = '', exponent] = value.toExponential().split('e');
   const [whole = '', fraction = ''] = mantissa.split('.');
   return { digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length };

@@ -1,12 +1,15 @@
 /** Puts a function of ours in the place of one of ajv's keywords. */
-import type { Ajv, ErrorObject, FuncKeywordDefinition } from 'ajv';
+import type { Ajv, ErrorObject, FuncKeywordDefinition, ValidateFunction } from 'ajv';
 import type { Json } from '../json.ts';
+import { unrounded } from '../large-integers.ts';
 import type { Keywords } from '../normalize/normal-form.ts';
 
 /** Its `instancePath` is relative to the value that was checked. */
 export type Fault = Partial<ErrorObject>;
 /** Undefined: the value matches. */
 export type Check = (value: Json) => Fault | undefined;
+/** The position of a value in its document. */
+export type Place = NonNullable<Parameters<ValidateFunction>[1]>;
 
 export function replaceKeyword(
   ajv: Ajv,
@@ -17,8 +20,10 @@ export function replaceKeyword(
     ...definition,
     compile(_: unknown, schema: Keywords) {
       const check = checkFor(schema);
-      const validate = (value: Json, context?: { readonly instancePath: string }): boolean => {
-        const fault = check(value);
+      const validate = (value: Json, context?: Place): boolean => {
+        const fault = check(
+          unrounded(value, context?.parentData, context?.parentDataProperty ?? ''),
+        );
         if (fault === undefined) return true;
         const instancePath = (context?.instancePath ?? '') + (fault.instancePath ?? '');
         Object.assign(validate, { errors: [{ ...fault, instancePath }] });

@@ -2,7 +2,7 @@
  * The one form in which schemas are compiled and compared: JSON Schema 2020-12 with only the keywords that constrain
  * a value. Each `$ref` is the name of a definition, and a schema without constraints is `true`.
  */
-import { isObject, type Json, type JsonObject } from '../json.ts';
+import { isObject, type Json, type JsonNumber, type JsonObject } from '../json.ts';
 
 export type Subschema = boolean | Keywords;
 type ByName = Readonly<Record<string, Subschema>>;
@@ -19,7 +19,7 @@ export type Keywords = JsonObject & {
   readonly dependentSchemas?: ByName;
   readonly type?: readonly string[];
   readonly enum?: readonly Json[];
-  readonly multipleOf?: number;
+  readonly multipleOf?: JsonNumber;
   readonly required?: readonly string[];
   readonly properties?: ByName;
   readonly patternProperties?: ByName;

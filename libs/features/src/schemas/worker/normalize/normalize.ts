@@ -4,6 +4,7 @@
  * Definitions that nothing refers to are left out.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
+import { rounded } from '../large-integers.ts';
 import type { Dialect } from '../task.ts';
 import { checkExpansion } from './expansion.ts';
 import {
@@ -35,6 +36,7 @@ const WITH_SUBSCHEMAS = new Set([
   'dependencies',
   'dependentRequired',
 ]);
+const COUNT = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
 /** `keywords/unevaluated.ts` evaluates the subschemas of these by themselves, so they have to be definitions. */
 const EVALUATED_ALONE = new Set([
   'anyOf',
@@ -122,7 +124,7 @@ class Normalizer implements Normalized {
         scope,
       );
     }
-    if (!WITH_SUBSCHEMAS.has(keyword)) return value;
+    if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT.test(keyword) ? rounded(value) : value;
     const translate = (inner: Located): Json => {
       if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
         return { required: inner.schema };

@@ -1,0 +1,24 @@
+/** The bounds of numbers, for schemas with integers that ajv would round. */
+import type { JsonNumber } from '../json.ts';
+import { comparable } from '../large-integers.ts';
+import type { Check } from './replace-keyword.ts';
+
+type Size = number | bigint;
+
+interface Bound {
+  readonly sign: string;
+  readonly holds: (value: Size, limit: Size) => boolean;
+}
+
+export const BOUNDS = new Map<string, Bound>([
+  ['maximum', { sign: '<=', holds: (value, limit) => value <= limit }],
+  ['minimum', { sign: '>=', holds: (value, limit) => value >= limit }],
+  ['exclusiveMaximum', { sign: '<', holds: (value, limit) => value < limit }],
+  ['exclusiveMinimum', { sign: '>', holds: (value, limit) => value > limit }],
+]);
+
+export function boundCheck({ sign, holds }: Bound, written: JsonNumber): Check {
+  const limit = comparable(written);
+  const fault = { message: `must be ${sign} ${JSON.stringify(written)}` };
+  return (value) => (holds(comparable(value as JsonNumber), limit) ? undefined : fault);
+}

@@ -1,0 +1,71 @@
+/**
+ * Integers that a double would round. In schemas and values they are `ExactNumber`s. ajv knows only doubles, so it gets a
+ * rounded twin of such a document, and our own keywords look up the original.
+ *
+ * Invariant: a plain number stands for its shortest decimal, and no `ExactNumber` equals such a decimal.
+ */
+import { type ExactNumber, isExactNumber, parseExactJson } from '@kvstore/std';
+import { decimalOf } from './keywords/multiple-of.ts';
+
+/** Also matches within some strings. */
+const LONG_INTEGER = /(?:^|[:,[])\s*-?\d{16}/;
+const INTEGER = /^(-?\d{16,})(?:\.0+)?$/;
+
+/** The twins of objects and arrays, in both directions. */
+const roundedTwins = new WeakMap<object, unknown>();
+const exactTwins = new WeakMap<object, unknown>();
+
+/** `parsed` is the text as `parseJsonText` has read it, with finite numbers and a limited depth. */
+export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
+  return LONG_INTEGER.test(text) ? (restored(parsed, parseExactJson(text)) as Value) : parsed;
+}
+
+/** Takes a result of `withLargeIntegers`, or a part of one. */
+export function rounded<Value>(json: Value): Value {
+  if (typeof json !== 'object' || json === null) return json;
+  return (isExactNumber(json) ? Number(json.rawJSON) : (roundedTwins.get(json) ?? json)) as Value;
+}
+
+/** Returns the original of a rounded value, which is the member `name` of `parent`. */
+export function unrounded<Value>(
+  json: Value,
+  parent: object | undefined,
+  name: string | number,
+): Value {
+  if (typeof json === 'object' && json !== null) return (exactTwins.get(json) ?? json) as Value;
+  if (typeof json !== 'number' || parent === undefined) return json;
+  return ((exactTwins.get(parent) ?? parent) as Record<string, Value>)[name] ?? json;
+}
+
+/** Returns a value that `<` and `>` compare exactly with other results. */
+export function comparable(number: number | ExactNumber): number | bigint {
+  if (typeof number === 'number' && Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
+  const { digits, exponent } = decimalOf(number);
+  return digits * 10n ** BigInt(exponent);
+}
+
+/** Whether the document has an integer from 2^53 on that JSON writes without an exponent. */
+export function hasLargeInteger(json: unknown): boolean {
+  if (typeof json === 'number') return !Number.isSafeInteger(json) && INTEGER.test(String(json));
+  if (typeof json !== 'object' || json === null) return false;
+  return isExactNumber(json) || Object.values(json).some(hasLargeInteger);
+}
+
+function restored(parsed: unknown, written: unknown): unknown {
+  if (isExactNumber(written)) {
+    const [, digits] = INTEGER.exec(written.rawJSON) ?? [];
+    if (digits === undefined || BigInt(digits) === BigInt(comparable(parsed as number)))
+      return parsed;
+    return digits === written.rawJSON ? written : parseExactJson(digits);
+  }
+  if (typeof parsed !== 'object' || parsed === null) return parsed;
+  const before = Object.entries(parsed);
+  const after = before.map(
+    ([name, each]) => [name, restored(each, Reflect.get(written as object, name))] as const,
+  );
+  if (after.every(([, each], i) => each === before[i]?.[1])) return parsed;
+  const exact = Array.isArray(parsed) ? after.map(([, each]) => each) : Object.fromEntries(after);
+  roundedTwins.set(exact, parsed);
+  exactTwins.set(parsed, exact);
+  return exact;
+}
