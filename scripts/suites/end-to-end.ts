@@ -6,6 +6,8 @@ export const END_TO_END = [
   'apps/gateway/test/**',
   'apps/gateway/src/{graphql,grpc,http,tls}/**',
   'apps/standalone/src/accept-invitation',
+  // Whole commands on files.
+  'apps/cli/src/client/import/exports',
   // Child processes.
   'apps/recover/**',
   'apps/supervisor/src/{cluster/run-cluster,files/cluster-file,kept-build/*}',

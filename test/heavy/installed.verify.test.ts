@@ -98,25 +98,55 @@ test.each([
     'needs one member',
   ],
   [
-    'a .env file of 2 million names',
-    ['import'],
-    () => times(2_000_000, (n) => `${n.toString(36)}=\n`).join(''),
-    'names: split it',
+    'a row of 5 million short cells',
+    KEYED,
+    () => `id,a\n${'ab,'.repeat(5_000_000)}`,
+    'the row has more than',
+  ],
+  [
+    'a header of a million names',
+    KEYED,
+    () => `id,${times(1_000_000, (n) => `c${n}`).join()}`,
+    'choose some with --columns',
   ],
 ])(
   'the command line in 256 MiB refuses %s',
   async (_title, words, content, cause) => {
-    const file = join(stage.folder(), 'input');
-    writeFileSync(file, content());
-    const { addresses } = await startNode(512);
-    const group = cgroupOf(256);
-    stage.defer(() => group.remove());
-    const [shell, ...launch] = group.launcher;
-    const command = run(shell, [...launch, KVSTORE, ...words, file, '--endpoints', addresses.rest]);
-    await expect(command).rejects.toMatchObject({
+    await expect(cappedDryRun(words, content())).rejects.toMatchObject({
       signal: null,
       stderr: expect.stringContaining(cause),
     });
   },
   TEST_MS,
 );
+
+test.each([
+  [
+    'a .env file of 2 million names',
+    ['import'],
+    () => times(2_000_000, (n) => `${n.toString(36)}=\n`).join(''),
+    2_000_000,
+  ],
+  ['a row that ends with 10 million commas', KEYED, () => `id,a\n1${','.repeat(10_000_000)}\n`, 1],
+  [
+    'a table of 120,000 columns',
+    KEYED,
+    () => `id,${times(120_000, (n) => `c${n}`).join()}\nk${',1'.repeat(120_000)}`,
+    1,
+  ],
+])(
+  'the command line in 256 MiB reads %s',
+  async (_title, words, content, keys) => {
+    expect((await cappedDryRun(words, content())).stderr).toContain(`keys to import: ${keys}\n`);
+  },
+  TEST_MS,
+);
+
+function cappedDryRun(words: readonly string[], content: string) {
+  const file = join(stage.folder(), 'input');
+  writeFileSync(file, content);
+  const group = cgroupOf(256);
+  stage.defer(() => group.remove());
+  const [shell, ...launch] = group.launcher;
+  return run(shell, [...launch, KVSTORE, ...words, file, '--dry-run'], { maxBuffer: Infinity });
+}

@@ -12,11 +12,19 @@ import type { ClientCommand } from '../client-command.ts';
 import { numberText } from '../csv/numbers.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { causeOf } from '../import/checks.ts';
+import { SHOWN_MAX } from '../import/dry-run.ts';
 import { withSource } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
-import { appendsIn, type SampleOptions } from '../series/sample-file.ts';
+import type { Output, Row } from '../output.ts';
+import { type Append, appendsIn, type SampleOptions } from '../series/sample-file.ts';
 import { TimeZone } from '../series/time-zone.ts';
-import { DATE_ORDERS, TIME_UNITS, type TimeOptions, TimeReader } from '../series/times.ts';
+import {
+  DATE_ORDERS,
+  OCCURRENCES,
+  TIME_UNITS,
+  type TimeOptions,
+  TimeReader,
+} from '../series/times.ts';
 import { durationOf, secondsOf } from '../session.ts';
 
 const TIMES = 'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
@@ -35,6 +43,10 @@ const TIME_OPTIONS = {
   },
   'time-zone': { value: 'ZONE', text: 'of times without one: UTC, Europe/Berlin or +01:00' },
   'date-order': { value: 'ORDER', text: 'of dates such as 01/02/2026: dmy or mdy' },
+  'repeated-hour': {
+    value: 'WHICH',
+    text: 'of a local time that occurs twice: first (summer time) or second',
+  },
 };
 
 const append: ClientCommand = {
@@ -61,32 +73,48 @@ const importFile: ClientCommand = {
   usage: 'NAME FILE',
   operations: [],
   summary: 'Appends the samples of a file to a time series',
-  details: `FILE, or - for standard input, is CSV with a column of times and one of values. Its separator, decimal mark, encoding and header are detected. All of it is checked first. ${TIMES}`,
+  details: `FILE, or - for standard input, is CSV with a column of times and one of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. All of it is checked first. ${TIMES}`,
   options: {
     retention: RETENTION,
+    'dry-run': {
+      text: 'checks the file and shows its first samples, without contacting the store',
+    },
     'time-column': {
       value: 'COLUMN',
       text: 'the name or position of the times, or several: DATE,TIME',
     },
     'value-column': { value: 'COLUMN', text: 'the name or position of the values' },
+    'series-column': {
+      value: 'A,B',
+      text: 'appends each row to the series NAME/LABEL, by these columns',
+    },
+    where: { value: 'COLUMN=TEXT', text: 'takes only the rows with this cell', isRepeatable: true },
+    'ignore-labels': { text: 'confirms that rows with different labels belong to one series' },
+    unit: { value: 'TEXT', text: 'is dropped from the values, such as °C' },
+    missing: {
+      value: 'TEXT',
+      text: 'leaves out rows with this value, such as unavailable',
+      isRepeatable: true,
+    },
     'skip-empty': { text: 'leaves out rows whose value is empty, NaN, NULL or N/A' },
     'keep-last': { text: 'of rows with the same millisecond, the last one stays' },
     ...TIME_OPTIONS,
     ...CSV_OPTIONS,
   },
   async run({ kv, output }, given) {
-    const [name = '', file = ''] = given.words;
-    const [series, retention, options] = [
-      kv.series(name),
-      retentionIn(given),
-      sampleOptionsOf(given),
-    ];
+    const [, file = ''] = given.words;
+    const retention = retentionIn(given);
+    const options = sampleOptionsOf(given);
+    const fileName = file === '-' ? 'standard input' : file;
+    if (given.has('dry-run')) {
+      return withSource(file, (source) => showFirst(appendsIn(source, fileName, options), output));
+    }
     let done = { samples: 0, revision: 0 };
     await withSource(file, async (source) => {
-      for await (const part of appendsIn(source, file === '-' ? 'standard input' : file, options)) {
+      for await (const { series, samples: part } of appendsIn(source, fileName, options)) {
         // Why dates: the client would repeat the warning about numbers that look like seconds.
         const samples = part.map(({ time, value }) => ({ time: new Date(time), value }));
-        const { revision } = await series.append(samples, retention);
+        const { revision } = await kv.series(series).append(samples, retention);
         done = { samples: done.samples + samples.length, revision };
       }
     }).catch((error: unknown) => {
@@ -170,6 +198,21 @@ const remove: ClientCommand = {
 
 export const seriesCommands: readonly ClientCommand[] = [append, importFile, get, list, remove];
 
+async function showFirst(appends: AsyncIterable<Append>, output: Output): Promise<void> {
+  const shown: Row[] = [];
+  const names = new Set<string>();
+  let count = 0;
+  for await (const { series, samples } of appends) {
+    for (const { time, value } of samples.slice(0, SHOWN_MAX - shown.length)) {
+      shown.push({ series, time: new Date(time).toISOString(), value });
+    }
+    names.add(series);
+    count += samples.length;
+  }
+  await output.rows(shown);
+  notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
+}
+
 /** `onDoubt` gets the message about a number that does not look like milliseconds. */
 function timesIn(
   given: Arguments,
@@ -193,6 +236,7 @@ function timeOptionsOf(given: Arguments): TimeOptions {
     unit: choiceOf(given, 'time-unit', TIME_UNITS),
     zone: zone === undefined ? undefined : new TimeZone(zone),
     dateOrder: choiceOf(given, 'date-order', DATE_ORDERS),
+    repeatedHour: choiceOf(given, 'repeated-hour', OCCURRENCES),
   };
 }
 
@@ -202,9 +246,21 @@ function sampleOptionsOf(given: Arguments): SampleOptions {
     ...timeOptionsOf(given),
     timeColumn: given.text('time-column'),
     valueColumn: given.text('value-column'),
+    series: given.words[0] ?? '',
+    seriesColumns: given.text('series-column')?.split(','),
+    where: given.all('where').map(filterOf),
+    ignoresLabels: given.has('ignore-labels'),
+    valueUnit: given.text('unit'),
+    missing: given.all('missing'),
     skipsEmpty: given.has('skip-empty'),
     keepsLast: given.has('keep-last'),
   };
+}
+
+function filterOf(text: string): readonly [column: string, cell: string] {
+  const at = text.indexOf('=');
+  if (at < 1) refuse(`--where is COLUMN=TEXT, not ${quoted(text)}`);
+  return [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** One number cannot show whether its comma is a decimal mark. */

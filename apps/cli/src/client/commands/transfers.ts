@@ -7,12 +7,21 @@ import type { ClientCommand } from '../client-command.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { withEtcdSource } from '../from-etcd/command.ts';
 import { checked, type Target } from '../import/checks.ts';
+import type { RecordOptions } from '../import/csv-records.ts';
+import { DryRun } from '../import/dry-run.ts';
 import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
-import { keyedRecords, type RecordOptions } from '../import/keyed-records.ts';
+import type { Imported } from '../import/imported.ts';
+import { keyedRecords } from '../import/keyed-records.ts';
 import { bytesOf, isRegularFile, withSource } from '../import/source.ts';
 import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
+
+/** The writer, or a dry run. */
+interface Destination {
+  add(record: Imported): Promise<void> | void;
+  flush?(): Promise<void>;
+}
 
 const PROGRESS = {
   progress: { text: 'reports progress, even without a terminal' },
@@ -76,8 +85,32 @@ function lineOf(entry: Entry): Row {
 
 const CSV_RECORD_OPTIONS: Options = {
   columns: { value: 'A,B', text: 'stores only these columns of CSV' },
-  'text-columns': { value: 'A,B', text: 'stores these columns of CSV as strings' },
-  'number-columns': { value: 'A,B', text: 'stores these columns of CSV as numbers' },
+  'text-columns': {
+    value: 'A,B',
+    text: 'stores these columns of CSV as strings',
+    isRepeatable: true,
+  },
+  'number-columns': {
+    value: 'A,B',
+    text: 'stores these columns of CSV as numbers',
+    isRepeatable: true,
+  },
+  header: { value: 'A,B', text: 'names the columns of CSV that has no header' },
+  'first-column': {
+    value: 'NAME',
+    text: 'names the unnamed first column of CSV from pandas or R',
+    excludes: ['header'],
+  },
+  missing: {
+    value: 'TEXT',
+    text: 'a cell of CSV that counts as empty, such as NULL',
+    isRepeatable: true,
+  },
+  unit: {
+    value: 'TEXT',
+    text: 'is dropped from the numbers of CSV, such as kg',
+    isRepeatable: true,
+  },
   ...CSV_OPTIONS,
 };
 
@@ -96,10 +129,11 @@ const importKeys: ClientCommand = {
     ...PROGRESS,
     prefix: { value: 'TEXT', text: 'is prepended to each key' },
     'if-absent': { text: 'keys that exist stay as they are' },
+    'dry-run': { text: 'checks the file and shows its first keys, without contacting the store' },
     format: { value: 'NAME', text: `${FORMATS.join(', ')}; by default the content decides` },
     'key-column': {
       value: 'NAME',
-      text: 'the column or member of each record that is its key',
+      text: 'the column, member or JSON pointer of each record that is its key',
       excludes: ['format'],
     },
     ...CSV_RECORD_OPTIONS,
@@ -113,11 +147,19 @@ const importKeys: ClientCommand = {
       namespace,
       isNamespaceGiven: given.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
     };
+    const readInto = (destination: Destination): Promise<void> =>
+      records === undefined
+        ? addKeys(path, format, target, destination)
+        : addRecords(path, records, target, destination);
+    if (given.has('dry-run')) {
+      const dryRun = new DryRun();
+      await readInto(dryRun);
+      return dryRun.report(output);
+    }
     const progress = new Progress('keys written', given.has('progress'));
     const writer = new ImportWriter(kv, given.has('if-absent'), progress);
     try {
-      if (records === undefined) await addKeys(path, format, target, writer);
-      else await addRecords(path, records, target, writer);
+      await readInto(writer);
       await writer.flush();
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
@@ -138,18 +180,18 @@ async function addKeys(
   path: string,
   format: Format | undefined,
   target: Target,
-  writer: ImportWriter,
+  writer: Destination,
 ): Promise<void> {
   const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
   if (await isRegularFile(path)) {
-    const dryRun = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
-    for await (const _ of checked(dryRun.records(), target));
+    const firstPass = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
+    for await (const _ of checked(firstPass.records(), target));
   }
   const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
   try {
     for await (const record of checked(file.records(), target)) await writer.add(record);
   } catch (error) {
-    if (file.hasLines) await writer.flush();
+    if (file.hasLines) await writer.flush?.();
     throw error;
   }
 }
@@ -158,7 +200,7 @@ function addRecords(
   path: string,
   options: RecordOptions,
   target: Target,
-  writer: ImportWriter,
+  writer: Destination,
 ): Promise<void> {
   return withSource(path, async (source) => {
     const records = await keyedRecords(source, options);
@@ -181,9 +223,24 @@ function recordOptionsOf(given: Arguments): RecordOptions | undefined {
     keyColumn,
     csvOption,
     columns: given.text('columns')?.split(','),
-    textColumns: given.text('text-columns')?.split(','),
-    numberColumns: given.text('number-columns')?.split(','),
+    textColumns: given.all('text-columns').flatMap((names) => names.split(',')),
+    numberColumns: given.all('number-columns').flatMap((names) => names.split(',')),
+    header: headerOf(given),
+    firstColumn: given.text('first-column'),
+    missing: given.all('missing'),
+    units: given.all('unit'),
   };
+}
+
+function headerOf(given: Arguments): readonly string[] | undefined {
+  const names = given
+    .text('header')
+    ?.split(',')
+    .map((name) => name.trim());
+  if (names?.includes('') !== true) return names;
+  throw new UsageError(
+    '--header has an empty name: name every column, and choose among them with --columns',
+  );
 }
 
 export const transferCommands: readonly ClientCommand[] = [exportKeys, withEtcdSource(importKeys)];

@@ -1,106 +1,212 @@
 /** A column of records. It has one JSON type: number or boolean if all its cells are, otherwise text. */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
-import type { Row } from './csv-file.ts';
-import { type DecimalSurvey, isNumber, numberForm, numberText } from './numbers.ts';
-import type { Decimal } from './options.ts';
+import { referenceTo, type Row } from './csv-file.ts';
+import {
+  DecimalSurvey,
+  isNumber,
+  NO_VALUE,
+  numberForm,
+  numberText,
+  unitOf,
+  withoutUnit,
+} from './numbers.ts';
+import { advised, type CsvOptions, type Decimal } from './options.ts';
+
+export interface CellOptions extends CsvOptions {
+  readonly separator: string;
+  /** Cells that count as empty. */
+  readonly missing?: readonly string[] | undefined;
+  readonly units?: readonly string[] | undefined;
+}
+
+interface Example {
+  readonly cell: string;
+  readonly line: number;
+}
 
 export type ColumnType = 'text' | 'number' | 'boolean';
 
 /** Numbers in other forms may be codes: `007`, `+4930123`, `555 123 456`, `12e3`, or an id of 16 digits. */
 const PLAIN_NUMBER = /^[−-]?(?:0|[1-9]\d{0,14})(?:[.,]\d+)?(?:e[+-]\d+)?$/i;
 const GROUPED_FRACTION = /^[^.]*[.]\d+$|^[^,]*,\d+$/;
-const UNIT_SIGN = /[\p{Sc}%]/u;
+/** Tells `5 kg` and `$5` from codes such as `12a`. */
+const UNIT_SIGN = /[\p{Sc}%°\s]/u;
+const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
+const ESCAPE = /\\[nrt\\']/;
+const MARKER_CHARS_MAX = 30;
 
 export class Column {
   readonly name: string;
+  readonly index: number;
   readonly decimals: DecimalSurvey;
-  readonly #index: number;
+  readonly #header: Row;
+  readonly #options: CellOptions;
   readonly #isTypeGiven: boolean;
   #type: ColumnType | undefined;
+  /** A column has one unit: 5 g and 5 kg must not become the same number. */
+  #unit: string | undefined;
   #hasNumbers = false;
-  #firstText: string | undefined;
-  #firstRounded: string | undefined;
-  #firstComma: { readonly cell: string; readonly line: number } | undefined;
+  #hasUnquotedText = false;
+  #firstText: Example | undefined;
+  #firstEscape: Example | undefined;
+  #firstNull: Example | undefined;
+  #firstRounded: Example | undefined;
+  #firstComma: Example | undefined;
+  /** The first cell in quotes that needs none. */
+  #firstQuoted: Example | undefined;
 
-  constructor(name: string, index: number, decimals: DecimalSurvey, type: ColumnType | undefined) {
-    this.name = name;
-    this.#index = index;
-    this.decimals = decimals;
+  constructor(header: Row, index: number, type: ColumnType | undefined, options: CellOptions) {
+    this.name = header.cells[index] ?? '';
+    this.index = index;
+    this.decimals = new DecimalSurvey(options.separator, options.decimal);
+    this.#header = header;
+    this.#options = options;
     this.#isTypeGiven = type !== undefined;
     this.#type = type;
   }
 
   /** For the first pass over the file. */
-  note({ cells, line }: Row): void {
-    const cell = cells[this.#index] ?? '';
-    if (cell === '') return;
+  note(row: Row, isQuoted: boolean): void {
+    const { line } = row;
+    const whole = this.#cellOf(row);
+    if (whole === '') return;
+    this.#unit ??= this.#options.units?.find((unit) => withoutUnit(whole, unit) !== whole);
+    const cell = withoutUnit(whole, this.#unit);
     this.decimals.note(cell, line);
+    if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
+    else if (cell === whole && this.#needsNoQuotes(cell)) this.#firstQuoted ??= { cell, line };
+    if (!isQuoted && ESCAPE.test(cell)) this.#firstEscape ??= { cell, line };
     if (this.#isTypeGiven) return;
-    if (cell.includes(',')) this.#firstComma ??= { cell, line };
-    if (isRoundedCode(cell)) this.#firstRounded ??= `${quoted(cell)} in line ${line}`;
-    const type = typeOf(cell);
+    if (cell === whole && cell.includes(',')) this.#firstComma ??= { cell, line };
+    if (isRoundedCode(cell)) this.#firstRounded ??= { cell, line };
+    if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNull ??= { cell, line };
+    const type = cell === whole ? typeOf(cell) : 'number';
     this.#type = (this.#type ?? type) === type ? type : 'text';
-    this.#hasNumbers ||= isNumber(cell.replace(UNIT_SIGN, ''));
-    if (type !== 'number') this.#firstText ??= `${quoted(cell)} in line ${line}`;
+    this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
+    if (type !== 'number') this.#firstText ??= { cell, line };
+  }
+
+  /** The name or the position of the column, for an option. */
+  get reference(): string {
+    return referenceTo(this.#header, this.index);
   }
 
   /** Says why numbers are stored as text, if some are. */
-  get warning(): string | undefined {
+  get textWarning(): string | undefined {
     if (!this.#hasNumbers || this.#firstText === undefined) return undefined;
-    return `the column ${quoted(this.name)} is stored as text, because of ${this.#firstText}: --text-columns or --number-columns sets its type`;
+    const remedy = this.#remedyFor(this.#firstText.cell);
+    return `the column ${quoted(this.name)} is stored as text, because of ${shown(this.#firstText)}: ${remedy}, or confirm text with ${advised('text-columns', this.reference)}`;
+  }
+
+  get nullWarning(): string | undefined {
+    if (this.#firstNull === undefined || this.#hasNumbers) return undefined;
+    return `${shown(this.#firstNull)} is stored as text: ${this.#remedyFor(this.#firstNull.cell)}, or confirm text with ${advised('text-columns', this.reference)}`;
   }
 
   get roundingWarning(): string | undefined {
     if (this.#firstRounded === undefined) return undefined;
-    return `${this.#firstRounded} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with --number-columns`;
+    return `${shown(this.#firstRounded)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${advised('number-columns', this.reference)}`;
+  }
+
+  get decimalWarning(): string | undefined {
+    return this.#type === 'number' ? this.decimals.warning : undefined;
+  }
+
+  /** Many programs write tab-separated text without quoting, so `\n` may be a line break, and `"Heroes"` a title with quotes. */
+  get quoteWarning(): string | undefined {
+    const { separator, quote } = this.#options;
+    if (separator !== '\t' || quote !== undefined || !this.#hasUnquotedText) return undefined;
+    if (this.#firstEscape !== undefined) {
+      return `${shown(this.#firstEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
+    }
+    if (this.#firstQuoted === undefined) return undefined;
+    return `${shown(this.#firstQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
+  }
+
+  /** The first cell that loses its quotes because the column was found to have this type. */
+  quotedCell(type: ColumnType): string | undefined {
+    if (this.#isTypeGiven || this.#type !== type) return undefined;
+    return this.#firstQuoted && shown(this.#firstQuoted);
   }
 
   /**
    * `1,2` may be a list. Throws `Unreadable` if another column has decimal points, and returns a warning if
    * commas also separate the cells.
    */
-  checkCommas(columns: readonly Column[], separator: string): string | undefined {
-    if (this.#firstComma === undefined || !this.#hasMark('comma')) return undefined;
+  checkCommas(withPoints: Column | undefined): string | undefined {
+    if (this.#firstComma === undefined || !this.hasMark('comma')) return undefined;
+    if (withPoints === undefined && this.#options.separator !== ',') return undefined;
     const { cell, line } = this.#firstComma;
-    const remedy = `name ${quoted(this.name)} in --text-columns or --number-columns`;
-    const other = columns.find((each) => each.#hasMark('point'));
-    if (other !== undefined) {
+    const remedy = `add ${advised('text-columns', this.reference)} or ${advised('number-columns', this.reference)}`;
+    if (withPoints !== undefined) {
       throw new Unreadable(
         `line ${line}`,
-        `${quoted(cell)} may be a list, because ${quoted(other.name)} has decimal points: ${remedy}`,
+        `${quoted(cell)} may be a list, because ${quoted(withPoints.name)} has decimal points: ${remedy}`,
       );
     }
-    if (separator !== ',') return undefined;
-    return `${quoted(cell)} in line ${line} is read as a number with a decimal comma, but may be a list: ${remedy}`;
+    return `${shown(this.#firstComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
   }
 
-  #hasMark(mark: Decimal): boolean {
+  hasMark(mark: Decimal): boolean {
     return this.#type === 'number' && this.decimals.mark === mark;
   }
 
   /** `"name":value`. Undefined for an empty cell. Throws `Unreadable`. */
-  member({ cells, line }: Row): string | undefined {
-    const cell = cells[this.#index] ?? '';
+  member(row: Row): string | undefined {
+    const cell = this.#cellOf(row);
     if (cell === '') return undefined;
-    if (this.name !== '') return `${JSON.stringify(this.name)}:${this.#json(cell, line)}`;
+    if (this.name !== '') return `${JSON.stringify(this.name)}:${this.#json(cell, row.line)}`;
     throw new Unreadable(
-      `line ${line}`,
-      `column ${this.#index + 1} has no name: give it one, or choose the others with --columns`,
+      `line ${row.line}`,
+      `column ${this.index + 1} has no name: choose the others with --columns, or name all with --skip-lines ${this.#header.line} --header A,B`,
     );
+  }
+
+  #cellOf({ cells }: Row): string {
+    const cell = cells[this.index] ?? '';
+    return this.#options.missing?.includes(cell) === true ? '' : cell;
+  }
+
+  #needsNoQuotes(cell: string): boolean {
+    return !cell.includes(this.#options.separator) && !/["\r\n]|^\s|\s$/.test(cell);
   }
 
   #json(cell: string, line: number): string {
     if (this.#type === 'boolean') return cell.toLowerCase();
     if (this.#type !== 'number') return JSON.stringify(cell);
     const decimal = this.decimals.result();
-    const text = numberText(cell, decimal);
+    const number = withoutUnit(cell, this.#unit);
+    const text = numberText(number, decimal);
     if (text !== undefined) return text;
+    const remedy = isNumber(number) ? `write ${numberForm(decimal)}` : this.#remedyFor(cell);
     throw new Unreadable(
       `line ${line}`,
-      `${quoted(this.name)} is ${quoted(cell)}: write ${numberForm(decimal)}, or name the column in --text-columns`,
+      `${quoted(this.name)} is ${quoted(cell)}: ${remedy}, or name the column in --text-columns`,
     );
   }
+
+  /** Says how a column with this cell can have numbers. */
+  #remedyFor(cell: string): string {
+    if (isNumber(cell)) return `store numbers with ${advised('number-columns', this.reference)}`;
+    return remedyForText(cell, this.#unit) ?? 'correct the cell';
+  }
+}
+
+/** Names the option for a cell that stands in the place of a number. `unitInUse` is that of the other cells. */
+export function remedyForText(cell: string, unitInUse: string | undefined): string | undefined {
+  const unit = unitOf(cell);
+  if (unit !== undefined) {
+    return unitInUse === undefined
+      ? `drop the unit with ${advised('unit', unit)}`
+      : `convert it to ${quoted(unitInUse)}`;
+  }
+  const isMarker = cell.length <= MARKER_CHARS_MAX && !/[1-9\p{Cc}]/u.test(cell) && !isNumber(cell);
+  return isMarker ? `leave out such values with ${advised('missing', cell)}` : undefined;
+}
+
+function shown({ cell, line }: Example): string {
+  return `${quoted(cell)} in line ${line}`;
 }
 
 /** Spreadsheets save an integer of twelve or more digits as `1.23457E+15`. */

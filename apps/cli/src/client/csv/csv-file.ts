@@ -9,12 +9,14 @@ import { decoded } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import { encodingOf } from './encoding.ts';
-import type { CsvOptions } from './options.ts';
+import { type CsvOptions, hasQuoting } from './options.ts';
 
 export interface Row {
   /** Where it begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
+  /** The text of the row with its quotes. Only `rawRows` sets it. */
+  readonly raw?: string | undefined;
 }
 
 export interface Preview {
@@ -22,15 +24,26 @@ export interface Preview {
   readonly rows: readonly Row[];
 }
 
+/** The line of a header that `--header` gives. */
+export const GIVEN_HEADER_LINE = 0;
+
 /** The comma is last, because the cells of the other files often have one. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
-/** A preview of very long rows ends sooner, once its cells and their characters are this many. */
-const PREVIEW_SIZE = 1_000_000;
-/** An empty cell takes memory too, but the parser does not count it for the size of its row. */
-const CELLS_MAX = 100_000;
+/** Bounds the raw text of a row, in which the parser counts neither spaces nor quotes. */
+const RAW_CHARS_PER_CELL = 16;
 /** Parsed at once. A preview needs little more. */
 const PIECE_BYTES = 8_192;
+const PLAIN_QUOTES = 'if quotes are plain text, add --quote none';
+const ESCAPES: Readonly<Record<string, string>> = {
+  0: '\0',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
 const LINE_BREAK = /\r\n|\r|\n/g;
 
 export class CsvFile {
@@ -50,18 +63,19 @@ export class CsvFile {
 
   /** The first rows, for each separator that the file may have. */
   async previews(): Promise<readonly Preview[]> {
-    const { separator: given, skipLines = 0 } = this.#options;
+    const { separator: given, skipLines = 0, cellsMax } = this.#options;
     const previews: Preview[] = [];
     for (const separator of given === undefined ? SEPARATORS : [given]) {
       const rows: Row[] = [];
       let size = 0;
       try {
-        const lenient = { delimiter: separator, relax_quotes: true };
-        for await (const part of this.#parse(skipLines + 1, lenient)) {
+        const lenient = { relax_quotes: true };
+        for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
           if (rows.push(...part.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
           for (const { cells } of part)
             size += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
-          if (size > PREVIEW_SIZE && rows.length > 1) break;
+          // A preview of very long rows ends early.
+          if (size > cellsMax && rows.length > 1) break;
         }
       } catch (error) {
         // Either the separator is wrong, or `rows` will report the error.
@@ -74,30 +88,48 @@ export class CsvFile {
 
   /** Throws `Unreadable`, after the rows before the mistake. */
   rows(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
-    return this.#parse(firstLine, { delimiter: separator });
+    return this.#parse(separator, firstLine, {});
   }
 
-  async *#parse(firstLine: number, options: Options): AsyncGenerator<readonly Row[], void> {
+  /** Like `rows`, with the member `raw`. */
+  rawRows(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
+    return this.#parse(separator, firstLine, { raw: true });
+  }
+
+  async *#parse(
+    separator: string,
+    firstLine: number,
+    options: Options,
+  ): AsyncGenerator<readonly Row[], void> {
+    const { quote, cellsMax, skipFooter = 0 } = this.#options;
+    const rawCharsMax =
+      options.raw === true ? Limits.valueBytesMax + RAW_CHARS_PER_CELL * cellsMax : Infinity;
     const rows: Row[] = [];
+    const takeRows = () => rows.splice(0, rows.length - skipFooter);
     let line = firstLine;
+    let rawChars = 0;
     const parser = parse({
       ...options,
+      delimiter: separator,
+      quote: hasQuoting(this.#options) ? '"' : null,
+      escape: quote === 'backslash' ? '\\' : '"',
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_column_count: true,
       trim: true,
       max_record_size: Limits.valueBytesMax,
-      // Further separators become the text of one last cell.
-      ignore_last_delimiters: CELLS_MAX + 1,
-      on_record(cells) {
-        if (cells.length > CELLS_MAX) {
-          throw new Unreadable(
-            `line ${line}`,
-            `the row has more than ${CELLS_MAX} cells: check its line breaks and --separator`,
-          );
-        }
-        if (cells.some((cell) => cell !== '')) rows.push({ line, cells });
+      // The parser does not count empty cells for the size of a row. Further separators become the text of one last cell.
+      ignore_last_delimiters: cellsMax + 1,
+      on_record(parsed: string[] | { record: string[]; raw: string }) {
+        const { record: cells, raw } = Array.isArray(parsed)
+          ? { record: parsed, raw: undefined }
+          : parsed;
+        if (cells.length > cellsMax && !isPadding(cells.pop() ?? '', separator))
+          throw tooLong(line, `${cellsMax} cells`);
+        if (cells.some((cell) => cell !== ''))
+          rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, raw });
         for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
         line += 1;
+        rawChars = 0;
         return undefined;
       },
     });
@@ -106,15 +138,35 @@ export class CsvFile {
     let error: unknown;
     const texts = decoded(inPieces(this.#source()), this.#encoding);
     for await (const text of fromLine(texts, firstLine)) {
+      rawChars += text.length;
+      if (rawChars > rawCharsMax) throw tooLong(line, `${rawCharsMax} characters`);
       error = await new Promise((resolve) => parser.write(text, resolve));
       if (error) break;
-      yield rows.splice(0);
+      yield takeRows();
     }
     error ||= await new Promise((resolve) => parser.end(resolve));
-    yield rows;
+    yield takeRows();
     if (error instanceof CsvError) throw new Unreadable(`line ${line}`, causeOf(error));
     if (error instanceof Error) throw error;
   }
+}
+
+/** Reads a cell in the text format of PostgreSQL, MySQL and ClickHouse, in which `\N` is null. */
+function unescaped(cell: string): string {
+  if (cell === '\\N') return '';
+  return cell.replaceAll(/\\([0bfnrtv\\'])/g, (_, char: string) => ESCAPES[char] ?? char);
+}
+
+function isPadding(text: string, separator: string): boolean {
+  for (const char of text) if (char !== separator && char !== ' ') return false;
+  return true;
+}
+
+function tooLong(line: number, limit: string): Unreadable {
+  return new Unreadable(
+    `line ${line}`,
+    `the row has more than ${limit}: check its line breaks and --separator, or give the command more memory`,
+  );
 }
 
 async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -140,11 +192,11 @@ async function* fromLine(texts: AsyncIterable<string>, firstLine: number): Async
 }
 
 function causeOf({ code }: CsvError): string {
-  if (code === 'CSV_QUOTE_NOT_CLOSED') return 'a quote is opened and never closed';
+  if (code === 'CSV_QUOTE_NOT_CLOSED') return `a quote is opened and never closed: ${PLAIN_QUOTES}`;
   if (code === 'CSV_MAX_RECORD_SIZE') {
-    return `the row has more than ${Limits.valueBytesMax} bytes, or a quote that is not closed`;
+    return `the row has more than ${Limits.valueBytesMax} bytes, or a quote that is not closed: ${PLAIN_QUOTES}`;
   }
-  return 'a quote is misplaced: put the whole cell in quotes, and double each quote within it';
+  return `a quote is misplaced: ${PLAIN_QUOTES}; if they are escaped as \\", add --quote backslash; otherwise put the whole cell in quotes, and double each quote within it`;
 }
 
 /** The number of cells, without the empty ones at the end. */
@@ -156,13 +208,16 @@ export function widthOf({ cells }: Row): number {
 export function checkWidth(row: Row, first: Row, widthMin = 0): void {
   const width = Math.max(widthOf(first), widthMin);
   if (row.cells.length >= width && widthOf(row) <= width) return;
-  const remedy =
+  const remedies = [
     row.cells.length < width
-      ? 'complete or remove the row'
-      : 'put cells that contain the separator in quotes, or leave out a title with --skip-lines';
+      ? 'complete or remove the row, or leave out the last row with --skip-footer 1'
+      : 'put cells that contain the separator in quotes, or leave out a title with --skip-lines',
+  ];
+  if (row.cells.some((cell) => /[\r\n]/.test(cell))) remedies.push(PLAIN_QUOTES);
+  const origin = first.line === GIVEN_HEADER_LINE ? '--header' : `line ${first.line}`;
   throw new Unreadable(
     `line ${row.line}`,
-    `the number of cells is ${row.cells.length}, but ${width} in line ${first.line}: ${remedy}`,
+    `the number of cells is ${row.cells.length}, but ${width} in ${origin}: ${remedies.join('; ')}`,
   );
 }
 
@@ -177,7 +232,13 @@ export function isRule(row: Row): boolean {
 export function isHeader(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
   if (row.line === header.line + 1 && isRule(row)) return true;
-  return widthOf(header) > 1 && header.cells.every((name, i) => name === (row.cells[i] ?? ''));
+  if (widthOf(header) < 2) return false;
+  return isBorder(row) || header.cells.every((name, i) => name === (row.cells[i] ?? ''));
+}
+
+/** A line such as `----+----`, as psql and mysql draw it. */
+export function isBorder({ cells }: Row): boolean {
+  return cells.length === 1 && /^\+?-+\+[-+]+$/.test(cells[0] ?? '');
 }
 
 /** An exact match, or else one without regard to case. -1: there is none. */
@@ -187,16 +248,30 @@ export function columnNamed({ cells }: Row, name: string): number {
   return cells.findIndex((cell) => fold(cell) === fold(name));
 }
 
-/** Throws `Unreadable` unless exactly one column has the name. */
+/** Throws unless exactly one column has the name, or else that position from 1. */
 export function requireColumn(header: Row, name: string): number {
   const column = columnNamed(header, name);
+  if (column < 0 && /^[1-9]\d*$/.test(name) && Number(name) <= header.cells.length)
+    return Number(name) - 1;
   const count = header.cells.filter((cell) => cell === header.cells[column]).length;
   if (count === 1) return column;
   const cause =
     count === 0
       ? `there is no column ${quoted(name)} among ${listOf(header)}`
-      : `several columns are named ${quoted(name)}: rename one`;
-  throw new Unreadable(`line ${header.line}`, cause);
+      : `several columns are named ${quoted(name)}: rename one, or give its position`;
+  throw new Unreadable(placeOf(header), cause);
+}
+
+export function placeOf({ line }: Row): string {
+  return line === GIVEN_HEADER_LINE ? '--header' : `line ${line}`;
+}
+
+/** Names a column for an option that takes a list: by its position if its name would not work there. */
+export function referenceTo({ cells }: Row, column: number): string {
+  const name = cells[column] ?? '';
+  const isUsable =
+    /^[^,=\p{Cc}]{1,60}$/u.test(name) && cells.indexOf(name) === cells.lastIndexOf(name);
+  return isUsable ? name : String(column + 1);
 }
 
 export function listOf({ cells }: Row): string {
@@ -204,6 +279,8 @@ export function listOf({ cells }: Row): string {
 }
 
 export function warnOfTitle({ rows }: Preview, first: Row, { warn }: CsvOptions): void {
-  if (rows[0]?.line === first.line) return;
-  warn(`the table begins in line ${first.line}: the lines above it are left out`);
+  if (rows.find((row) => !isBorder(row))?.line === first.line) return;
+  warn(
+    `the table begins in line ${first.line}: the lines above it are left out, which --skip-lines ${first.line - 1} confirms`,
+  );
 }

@@ -27,6 +27,29 @@ export function isNumber(cell: string): boolean {
   return (numberText(cell, 'point') ?? numberText(cell, 'comma')) !== undefined;
 }
 
+/** The usual spellings of a missing number. */
+export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
+
+const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})$/u;
+
+/** Returns the unit of a cell such as `21.5 °C` or `$5`. */
+export function unitOf(cell: string): string | undefined {
+  const [, before, after] = UNIT.exec(cell) ?? [];
+  const unit = before ?? after;
+  return unit !== undefined && withoutUnit(cell, unit) !== cell ? unit : undefined;
+}
+
+/** Returns the cell as it is, unless it is a number with this unit before or after it. */
+export function withoutUnit(cell: string, unit: string | undefined): string {
+  if (unit === undefined) return cell;
+  const sign = /^[−-]/.exec(cell)?.[0] ?? '';
+  let number = cell;
+  if (cell.endsWith(unit)) number = cell.slice(0, -unit.length).trim();
+  else if (cell.startsWith(unit, sign.length))
+    number = sign + cell.slice(sign.length + unit.length).trim();
+  return isNumber(number) ? number : cell;
+}
+
 /** Describes the expected format in the error for a non-numeric cell. */
 export function numberForm(decimal: Decimal): string {
   return `a number such as ${decimal === 'point' ? '21.5' : '21,5'}`;
@@ -37,7 +60,9 @@ export class DecimalSurvey {
   #doubtsPoints: boolean;
   #decimal: Decimal | undefined;
   #hasCommas = false;
-  #doubt: Unreadable | undefined;
+  #trustsPoints = false;
+  /** The first cell with two readings. */
+  #doubt: { readonly cell: string; readonly line: number } | undefined;
 
   constructor(separator: string, given: Decimal | undefined) {
     this.#doubtsPoints = separator === ';';
@@ -53,9 +78,7 @@ export class DecimalSurvey {
     else if (point === undefined) this.#decimal = 'comma';
     else {
       this.#hasCommas ||= cell.includes(',');
-      if (this.#doubt !== undefined) return;
-      const cause = `${quoted(cell)} is ${point} with --decimal point, and ${comma} with --decimal comma: add one of them`;
-      this.#doubt = new Unreadable(`line ${line}`, cause);
+      this.#doubt ??= { cell, line };
     }
   }
 
@@ -64,15 +87,36 @@ export class DecimalSurvey {
     return this.#decimal;
   }
 
-  /** A point is also in doubt if another column of the file has decimal commas. */
-  compareWith(others: readonly DecimalSurvey[]): void {
-    this.#doubtsPoints ||= others.some((other) => other.#decimal === 'comma');
+  /** Takes the marks of the file's other columns as evidence for or against a decimal point. */
+  compareWith(others: { readonly hasPoints: boolean; readonly hasCommas: boolean }): void {
+    this.#doubtsPoints ||= others.hasCommas;
+    this.#trustsPoints = others.hasPoints;
   }
 
-  /** Throws `Unreadable` if the column can be read in both ways. */
+  /** Reports that `result` takes the point, although each one may separate thousands. */
+  get warning(): string | undefined {
+    if (
+      this.#doubt === undefined ||
+      this.#decimal !== undefined ||
+      this.#trustsPoints ||
+      this.#isOpen
+    )
+      return undefined;
+    const { cell, line } = this.#doubt;
+    return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${numberText(cell, 'comma')}, and --decimal point confirms ${numberText(cell, 'point')}`;
+  }
+
+  /** Throws `Unreadable` if neither reading of the column is the likely one. */
   result(): Decimal {
-    const isOpen = this.#decimal === undefined && (this.#doubtsPoints || this.#hasCommas);
-    if (isOpen && this.#doubt !== undefined) throw this.#doubt;
-    return this.#decimal ?? 'point';
+    if (!this.#isOpen || this.#doubt === undefined) return this.#decimal ?? 'point';
+    const { cell, line } = this.#doubt;
+    throw new Unreadable(
+      `line ${line}`,
+      `${quoted(cell)} is ${numberText(cell, 'point')} with --decimal point, and ${numberText(cell, 'comma')} with --decimal comma: add one of them`,
+    );
+  }
+
+  get #isOpen(): boolean {
+    return this.#decimal === undefined && (this.#doubtsPoints || this.#hasCommas);
   }
 }

@@ -1,15 +1,29 @@
 /** The options of every command that reads CSV. Without one, the content decides. */
+import { totalmem } from 'node:os';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import { quoted } from '../json-scanner.ts';
 
 export type Decimal = 'point' | 'comma';
 
+const QUOTE_STYLES = ['double', 'backslash', 'none', 'escapes'] as const;
+const FOOTER_ROWS_MAX = 100;
+/** A cell is in memory several times: in a preview, in the parser, and as garbage. */
+const MEMORY_BYTES_PER_CELL = 256;
+/** V8 aborts when an array grows much longer. */
+const ARRAY_LENGTH_MAX = 100_000_000;
+
 export interface CsvOptions {
   readonly separator?: string | undefined;
   readonly decimal?: Decimal | undefined;
   readonly encoding?: string | undefined;
   readonly skipLines?: number | undefined;
+  readonly skipFooter?: number | undefined;
+  readonly quote?: (typeof QUOTE_STYLES)[number] | undefined;
+  /** An option that was given, and has a meaning only for CSV. */
+  readonly csvOption?: string | undefined;
+  /** The most cells of one row that fit into memory. */
+  readonly cellsMax: number;
   readonly warn: (message: string) => void;
 }
 
@@ -18,17 +32,35 @@ export const CSV_OPTIONS: Options = {
   decimal: { value: 'MARK', text: 'of the numbers in CSV: point or comma' },
   encoding: { value: 'NAME', text: 'of CSV, such as windows-1250 or shift_jis' },
   'skip-lines': { value: 'N', text: 'leaves out so many lines at the start of CSV' },
+  'skip-footer': { value: 'N', text: 'leaves out so many rows at the end of CSV' },
+  quote: {
+    value: 'STYLE',
+    text: 'of CSV: double (""), backslash (\\"), none, or escapes (no quotes, but \\t and \\n)',
+  },
 };
 
 export function csvOptionsOf(given: Arguments): CsvOptions {
   const [separator, encoding] = [given.text('separator'), given.text('encoding')];
+  const skipFooter = given.number('skip-footer', 0);
+  if ((skipFooter ?? 0) > FOOTER_ROWS_MAX)
+    throw new UsageError(`--skip-footer is at most ${FOOTER_ROWS_MAX}`);
+  const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
   return {
     separator: separator && separatorOf(separator),
     decimal: choiceOf(given, 'decimal', ['point', 'comma']),
     encoding: encoding && encodingNamed(encoding),
     skipLines: given.number('skip-lines', 0),
+    skipFooter,
+    quote: choiceOf(given, 'quote', QUOTE_STYLES),
+    // A string in JSON may have a decimal comma, too.
+    csvOption: Object.keys(CSV_OPTIONS).find((option) => option !== 'decimal' && given.has(option)),
+    cellsMax: Math.min(Math.floor(memoryBytes / MEMORY_BYTES_PER_CELL), ARRAY_LENGTH_MAX),
     warn: notice,
   };
+}
+
+export function hasQuoting({ quote }: CsvOptions): boolean {
+  return quote !== 'none' && quote !== 'escapes';
 }
 
 export function choiceOf<const Name extends string>(
@@ -40,6 +72,14 @@ export function choiceOf<const Name extends string>(
   const name = names.find((each) => each === text);
   if (text === undefined || name !== undefined) return name;
   throw new UsageError(`--${option} is one of ${names.join(', ')}, not ${quoted(text)}`);
+}
+
+/** An option for a message, written so that it can be pasted into a shell. */
+export function advised(option: string, value: string): string {
+  const word = /^[\p{L}\d_.,/:=%°+-]+$/u.test(value)
+    ? value
+    : `'${value.replaceAll("'", String.raw`'\''`)}'`;
+  return `--${option}${/^-\D/.test(value) ? '=' : ' '}${word}`;
 }
 
 function separatorOf(text: string): string {

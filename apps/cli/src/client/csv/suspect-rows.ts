@@ -2,7 +2,7 @@
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import { isRoundedCode } from './column.ts';
-import type { Row } from './csv-file.ts';
+import { placeOf, type Row } from './csv-file.ts';
 
 export class SuspectRows {
   readonly #header: Row;
@@ -35,11 +35,11 @@ export class SuspectRows {
     if (this.#names.length > 1 && this.#names.every((name) => texts.includes(name))) {
       throw new Unreadable(
         `line ${line}`,
-        `this header differs from that of line ${this.#header.line} in order or spelling: import each table separately`,
+        `this header differs from that of ${placeOf(this.#header)} in order or spelling: import each table separately`,
       );
     }
     // It may be a record: `id` is also the code of Indonesia.
-    this.#otherHeader ??= `line ${line} may be the header of another table, and is imported as a record`;
+    this.#otherHeader ??= `line ${line} may be the header of another table, and is imported as a record: if it is a header, import each table separately`;
   }
 }
 

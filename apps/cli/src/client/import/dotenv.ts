@@ -4,12 +4,11 @@
  */
 import { positionAfter } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
+import { LastAssignments } from './last-assignments.ts';
 
 const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])[^\S\n]*/y;
 const UNQUOTED = /[^#\n]*/y;
-/** All names are kept until the end of the file, because a later line may assign one again. */
-const NAMES_MAX = 200_000;
 const QUOTES = new Set(['"', "'", '`']);
 
 export interface DotenvOptions {
@@ -19,20 +18,40 @@ export interface DotenvOptions {
   readonly warn: (message: string) => void;
 }
 
-/** Of a name that is assigned twice, the last value counts. */
-export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Imported> {
+interface Assignment {
+  readonly place: string;
+  readonly key: string;
+  /** The offset of its line in the text. */
+  readonly start: number;
+  readonly source: string;
+}
+
+/** Checks the whole file before the first record. If a name is assigned twice, the last value counts. */
+export function* dotenvRecords(file: string, options: DotenvOptions): Generator<Imported, void> {
   const text = file.replaceAll(/\r\n?/g, '\n');
-  const records = new Map<string, Imported>();
+  const last = new LastAssignments(text.length, (start) => matchAt(ASSIGNMENT, text, start)?.[1]);
+  for (const { key, start } of assignments(text, options)) last.set(key, start);
+  for (const { place, key, start, source } of assignments(text, {
+    ...options,
+    warn: () => undefined,
+  })) {
+    if (last.get(key) === start)
+      yield { place, key, value: valueOf(source), contentType: 'text/plain' };
+  }
+}
+
+function* assignments(text: string, options: DotenvOptions): Generator<Assignment, void> {
+  let isFirst = true;
   for (let [at, line] = [0, options.firstLine]; at < text.length;) {
     const start = at;
     if (matchAt(BLANK_LINE, text, at) === null) {
       const place = `line ${line}`;
-      if (records.size === 0 && /^(?:\/[/*]|```|[{]|\[\s*[{])/.test(text.slice(at, at + 80))) {
+      if (isFirst && /^(?:\/[/*]|```|[{]|\[\s*[{])/.test(text.slice(at, at + 80))) {
         throw new Unreadable(place, 'JSON cannot have comments or other text before it');
       }
       const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
       if (key === undefined || (colon !== undefined && !options.isDeclared)) {
-        const cause = records.size > 0 || options.isDeclared ? 'not' : 'neither JSON nor';
+        const cause = !isFirst || options.isDeclared ? 'not' : 'neither JSON nor';
         throw new Unreadable(
           place,
           `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,
@@ -44,15 +63,12 @@ export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Im
       if (text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1))) {
         options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
       }
-      records.set(key, { place, key, value: valueOf(source), contentType: 'text/plain' });
-      if (records.size > NAMES_MAX) {
-        throw new Unreadable(place, `a .env file has at most ${NAMES_MAX} names: split it`);
-      }
+      yield { place, key, start, source };
+      isFirst = false;
     }
     at += matchAt(BLANK_LINE, text, at)?.[0].length ?? 0;
     line += positionAfter(text.slice(start, at)).line - 1;
   }
-  return records.values();
 }
 
 function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

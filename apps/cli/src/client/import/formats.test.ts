@@ -127,12 +127,12 @@ test('a .env file has the values that dotenv reads', async () => {
     expect((await read(lines.join(end))).map(([key, value]) => [key, value])).toEqual([
       ['PLAIN', 'a b'],
       ['EMPTY', ''],
-      ['TWICE', '2'],
       ['DOUBLE', 'a\n#\\"b\\"'],
       ['SINGLE', ' $PLAIN\\n '],
       ['LINES', '1\nNOT=2'],
       ['OPEN', '"a'],
       ['db.url-1', 'x://y?a=b'],
+      ['TWICE', '2'],
     ]);
     expect(warnings.splice(0)).toEqual([
       expect.stringMatching(/^line 10: .*db.url-1 ends at its #/),

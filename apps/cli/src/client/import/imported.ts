@@ -18,6 +18,9 @@ export interface Imported {
   readonly isLeased?: boolean;
 }
 
+/** Each call reads the file again. */
+export type Records = () => AsyncIterable<Imported>;
+
 export class Unreadable extends CommandError {
   constructor(place: string, cause: string) {
     super(`${place}: ${cause}`);

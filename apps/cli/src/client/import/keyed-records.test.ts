@@ -1,11 +1,13 @@
 import { forSeeds } from '@kvstore/testing';
 import { saved, sourceOf } from '../csv/saved.test-support.ts';
-import { keyedRecords, type RecordOptions } from './keyed-records.ts';
+import type { RecordOptions } from './csv-records.ts';
+import { keyedRecords } from './keyed-records.ts';
 import type { Source } from './source.ts';
 
 async function read(source: Source, options: Partial<RecordOptions> = {}) {
   const records = await keyedRecords(source, {
     keyColumn: 'id',
+    cellsMax: 1_000,
     warn: () => undefined,
     ...options,
   });
@@ -57,7 +59,7 @@ test('JSON records keep their numbers, in an array and in lines', async () => {
 test.each([
   ['sku;n\n1;2', 'no column "id" among "sku", "n"'],
   ['id,n,n\n1,2,3', 'several columns are named "n"'],
-  [',id\n0,a', 'line 2: column 1 has no name'],
+  ['id,,n\na,0,1', 'line 2: column 2 has no name'],
   ['id,n\r\na,"1\r\n2"\r\n\r\nb', 'line 5: the number of cells is 1'],
   ['id,n\na,"x\nb,"y"', 'line 2: a quote is misplaced'],
   ['id,n\n,1', 'line 2: the key "id" is empty'],
@@ -106,7 +108,20 @@ test('the type of a column decides between a list and a decimal comma', async ()
   expect(await read(file, { numberColumns: ['b'] })).toEqual(['k={"id":"k","a":1.5,"b":1.2}']);
 });
 
-test('a row of too many empty cells is refused', async () => {
-  const file = sourceOf(`id,a\n1${','.repeat(100_000)}\n`);
-  await expect(read(file, { separator: ',' })).rejects.toThrow('more than 100000 cells');
+test('the limit of cells does not count the empty ones at the end of a row', async () => {
+  const padded = `id,a\n1${','.repeat(2_000)}`;
+  expect(await read(sourceOf(padded))).toEqual(['1={"id":1}']);
+  await expect(read(sourceOf(`${padded}x`))).rejects.toThrow('more than 1000 cells');
+});
+
+test.each([
+  'id,a,b\nk,1.002,0.5',
+  'id,n\n"1a","1,234.5"',
+  'id,note,n\na,"one, two\nthree",1',
+  'id,n\n"a ""1"", b",1',
+  'id\tname\n"a"\t"Ann"',
+])('%j has one reading, and gets no warning', async (text) => {
+  const warn = jest.fn();
+  await read(sourceOf(text), { warn });
+  expect(warn).not.toHaveBeenCalled();
 });

@@ -5,6 +5,7 @@
  */
 import {
   columnNamed,
+  isBorder,
   isRule,
   listOf,
   type Preview,
@@ -13,15 +14,18 @@ import {
   warnOfTitle,
   widthOf,
 } from '../csv/csv-file.ts';
-import { isNumber } from '../csv/numbers.ts';
+import { isNumber, NO_VALUE } from '../csv/numbers.ts';
 import { Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
 import { checkTimeParts, type TimePartOptions, timeParts } from './time-parts.ts';
+import { isWeekday, respelled } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
 export interface LayoutOptions extends TimePartOptions {
   /** A name, or a position from 1. */
   readonly valueColumn?: string | undefined;
+  readonly seriesColumns?: readonly string[] | undefined;
+  readonly where?: readonly (readonly [column: string, cell: string])[] | undefined;
 }
 
 export interface Layout {
@@ -32,9 +36,11 @@ export interface Layout {
   /** The cells of these columns are joined with spaces. */
   readonly time: readonly number[];
   readonly value: number;
+  /** The cells of these columns name the series of a row. */
+  readonly labels: readonly number[];
+  /** Whether `--where` takes the row. */
+  readonly isChosen: (row: Row) => boolean;
 }
-
-export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 
 const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
 const VALUE_NAME = /^_?value$/i;
@@ -47,7 +53,8 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
     previews.find(({ rows }) => rows.some(isSample)) ??
     previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasData(row))) ??
     previews.at(-1);
-  const table = preview && tableOf(preview.rows.map(splitPair), options);
+  const table =
+    preview && tableOf(preview.rows.filter((row) => !isBorder(row)).map(splitPair), options);
   if (preview === undefined || table === undefined) return undefined;
   const { first, hasHeader } = table;
   warnOfTitle(preview, first, options);
@@ -57,18 +64,40 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
       `${listOf(first)} is one cell: write TIME,VALUE, or add --separator`,
     );
   }
+  const body = hasHeader ? table.body.map((row) => joinWeekday(row, first)) : table.body;
+  return layoutOfTable({ ...table, body }, preview.separator, options);
+}
+
+/** Throws `Unreadable`. */
+export function layoutOfTable(table: Table, separator: string, options: LayoutOptions): Layout {
+  const { first, hasHeader } = table;
+  const labels = options.seriesColumns?.flatMap((name) => givenColumn(table, name) ?? []) ?? [];
+  const filters = [
+    ...Map.groupBy(options.where ?? [], ([name]) => givenColumn(table, name) as number),
+  ];
+  const isChosen = ({ cells }: Row): boolean =>
+    filters.every(([column, wanted]) => wanted.some(([, cell]) => cell === (cells[column] ?? '')));
+  const taken = [...new Set([...labels, ...filters.map(([column]) => column)])];
   const given = givenColumn(table, options.valueColumn);
   const time = timeColumns(table, given, options);
-  const value = given ?? valueColumn(table, time);
+  const value = given ?? valueColumn(table, [...time, ...taken]);
   if (time.includes(value))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, time, value, options);
-  if (given === undefined && widthOf(first) > time.length + 1) {
+  if (given === undefined && widthOf(first) > time.length + taken.length + 1) {
     options.warn(
       `of ${listOf(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
     );
   }
-  return { separator: preview.separator, first, hasHeader, time, value };
+  return { separator, first, hasHeader, time, value, labels, isChosen };
+}
+
+/** Without quotes, the comma of `Sun, 27 Dec 2026` gives a row one cell more than its header. */
+export function joinWeekday(row: Row, header: Row): Row {
+  if (widthOf(row) !== widthOf(header) + 1) return row;
+  const { line, cells } = row;
+  const at = cells.findIndex((cell, i) => isWeekday(cell) && isDate(cells[i + 1] ?? ''));
+  return at < 0 ? row : { line, cells: cells.toSpliced(at, 2, `${cells[at]}, ${cells[at + 1]}`) };
 }
 
 /** In a line without the separator, a comma or else the last space ends the time. `series get` prints such lines. */
@@ -90,7 +119,7 @@ function isAlignedByTabs({ separator, rows }: Preview): boolean {
 
 /** A cell that ends with a comma is of a line such as `1,<tab>2`. */
 function isData(cell: string): boolean {
-  return (isNumber(cell) || isDate(cell)) && !cell.endsWith(',');
+  return (isNumber(cell) || isDate(respelled(cell))) && !cell.endsWith(',');
 }
 
 function hasData({ cells }: Row): boolean {
@@ -177,13 +206,14 @@ function timeColumn(table: Table, value: number | undefined): number {
     dates,
     named,
     table.hasHeader ? withCell((cell) => /^\d{8}/.test(cell)) : all.slice(0, 1),
+    withCell((cell) => isDate(respelled(cell))),
     all.filter((column) => !VALUE_NAME.test(nameOf(table, column))),
   ];
   return onlyColumn(table, rules, 'time');
 }
 
-function valueColumn(table: Table, time: readonly number[]): number {
-  const all = columnsOf(table).filter((column) => !time.includes(column));
+function valueColumn(table: Table, taken: readonly number[]): number {
+  const all = columnsOf(table).filter((column) => !taken.includes(column));
   const isLabel = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
   const rules = [
     all.filter((column) => VALUE_NAME.test(nameOf(table, column))),

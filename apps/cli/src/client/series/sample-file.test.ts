@@ -15,11 +15,16 @@ let warnings: string[];
 function appends(file: string | Source, options: Options = {}) {
   warnings = [];
   const source = typeof file === 'string' ? sourceOf(file) : file;
-  return appendsIn(source, 'f', { ...options, warn: (text) => warnings.push(text) });
+  return appendsIn(source, 'f', {
+    series: 's',
+    cellsMax: 100_000,
+    ...options,
+    warn: (text) => warnings.push(text),
+  });
 }
 
 const read = async (file: string | Source, options?: Options) =>
-  (await Array.fromAsync(appends(file, options))).flat();
+  (await Array.fromAsync(appends(file, options))).flatMap(({ samples }) => samples);
 
 test('a table reads alike however it was saved', () =>
   forSeeds(25, async (dice) => {
@@ -66,6 +71,16 @@ test.each<[string, Options]>([
   ['Date;Time;kW\n27.12.2026;13:00;5,0', { zone }],
   ['12/27/2026 1:00 PM,5', { zone, dateOrder: 'mdy' }],
   ['"Dec 27, 2026 12:00 PM UTC",5', {}],
+  ['Sun, 27 Dec 2026 13:00:00 +0100 (CET);5,0', {}],
+  ['sent,n\nSun, 27 Dec 2026 07:00 EST,5', {}],
+  ['Sun Dec 27 12:00:00 UTC 2026,5', {}],
+  ['Sun Dec 27 2026 13:00:00 GMT+0100 (Central European Standard Time),5', {}],
+  ['[27/Dec/2026:13:00:00 +0100],5', {}],
+  ['2026-12-27 13:00:00 +0100 CET,5', {}],
+  ['2026-12-27T13:00+01:00[Europe/Berlin],5', {}],
+  [`time,sent,value\n${NOON},"Sat, 26 Dec 2026 12:00:00 GMT",5`, {}],
+  [`{"rate": 1}\ntime,value\n${ISO},5`, {}],
+  [`[{"at":[${NOON}],"a/b":{"c":"5"}}]`, { timeColumn: '/at/0', valueColumn: '/a~1b/c' }],
   ['1798372800,5', { unit: 's' }],
   ['1798372800000999999,5', { unit: 'ns' }],
   ['202612271300,5', { unit: 'date', zone }],
@@ -126,6 +141,13 @@ test.each<[string, string | RegExp, Options]>([
   ['2026-02-03 13,1', 'with a colon', { zone }],
   ['2026-07-01 12:00 BST,1', 'not an offset', {}],
   ['1969-07-20T20:17Z,1', 'after 1970', {}],
+  ['1,5 W\n2,5 kW', 'convert it to "W"', { valueUnit: 'W' }],
+  ['1,a,5', 'no row matches', { where: [['2', 'A']] }],
+  ['1,a,5\n2,,5', 'line 2: the cell of --series-column', { seriesColumns: ['2'] }],
+  ['1,a,5\n2,@samples,5', 'cannot name a series', { seriesColumns: ['2'] }],
+  ['{"time":1,"value":1}\n{"time":2,', 'ends in the middle', {}],
+  ['{"time":1,"value":1,"value":2}', 'given twice', {}],
+  ['{"samples":[{"time_ms":1,"value":1}],"revision":4}', 'jq .samples', {}],
   ['1.79837E+12,1', 'rounded', {}],
 ])('%j is refused before the first append', async (text, cause, options) => {
   const first = appends(text, options).next();
@@ -153,10 +175,45 @@ test('local times beside a change of the clocks have the offset of their side', 
   ]);
 });
 
+test('the order of the rows decides the repeated hour of each series, in both directions', () =>
+  forSeeds(12, async (dice) => {
+    const [timeZone, change] = dice.pick([
+      ['Europe/Berlin', Date.UTC(2026, 9, 25, 1)],
+      ['America/New_York', Date.UTC(2026, 10, 1, 6)],
+    ] as const);
+    const clock = new Intl.DateTimeFormat('sv', {
+      timeZone,
+      dateStyle: 'short',
+      timeStyle: 'medium',
+    });
+    const stepMs = dice.pick([7, 15, 30, 60]) * 60_000;
+    const samples = Array.from({ length: 24 }, (_, i) => ({
+      time: change + (i - 12) * stepMs,
+      value: i,
+    }));
+    const rows = samples.flatMap(({ time, value }) =>
+      ['a', 'b'].map((label) => `${clock.format(time)},${label},${value}`),
+    );
+    if (dice.oneIn(2)) rows.reverse();
+    const options = { zone: new TimeZone(timeZone), seriesColumns: ['2'] };
+    expect(await read(rows.join('\n'), options)).toEqual([...samples, ...samples]);
+  }));
+
+test.each([
+  '01:30 02:10 02:40 03:30',
+  '02:10 02:40',
+  '01:30 02:00 02:00 02:30 02:30 03:00',
+  '02:30 02:00 04:00 02:15',
+  '01:00 02:30 02:00 01:30',
+])('the order %s does not decide the repeated hour', async (clocks) => {
+  const rows = clocks.split(' ').map((clock) => `2026-10-25 ${clock},1`);
+  await expect(read(rows.join('\n'), { zone })).rejects.toThrow('--repeated-hour first');
+});
+
 test('samples are cut at both limits of an append', async () => {
   const sizes = (count: number, stepMs: number) => {
     const lines = Array.from({ length: count }, (_, i) => `${(count - i) * stepMs},${i}`);
-    return Array.fromAsync(appends(lines.join('\n')), ({ length }) => length);
+    return Array.fromAsync(appends(lines.join('\n')), ({ samples }) => samples.length);
   };
   expect(await sizes(20_001, 1)).toEqual([10_000, 10_000, 1]);
   expect(await sizes(1_001, 3_600_000)).toEqual([500, 500, 1]);

@@ -1,31 +1,49 @@
 /**
- * The samples of a CSV file, in three passes. The first one checks the times and finds the decimal mark,
+ * The samples of a file, in three passes. The first one checks the times and finds the decimal mark,
  * the second one checks the values and looks for repeated times, and the third one yields the appends.
  */
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
-import { checkWidth, CsvFile, isHeader, widthOf } from '../csv/csv-file.ts';
-import { DecimalSurvey, numberForm, numberText } from '../csv/numbers.ts';
+import { remedyForText } from '../csv/column.ts';
+import { type Row, widthOf } from '../csv/csv-file.ts';
+import { DecimalSurvey, NO_VALUE, numberForm, numberText, withoutUnit } from '../csv/numbers.ts';
 import type { Decimal } from '../csv/options.ts';
+import { SwallowedRows } from '../csv/quotes.ts';
 import { Unreadable } from '../import/imported.ts';
 import { Repeats } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
-import { type Layout, layoutOf, type LayoutOptions, NO_VALUE, splitPair } from './layout.ts';
-import { type TimeOptions, TimeReader } from './times.ts';
+import { type LabelOptions, Labels } from './labels.ts';
+import type { LayoutOptions } from './layout.ts';
+import { RepeatedHours } from './repeated-hours.ts';
+import { type SampleRows, sampleRows } from './sample-rows.ts';
+import { type Instants, type TimeOptions, TimeReader } from './times.ts';
 
-export interface SampleOptions extends LayoutOptions, TimeOptions {
+export interface SampleOptions extends LayoutOptions, LabelOptions, TimeOptions {
   readonly skipsEmpty?: boolean;
+  /** Values whose rows are left out. */
+  readonly missing?: readonly string[];
+  readonly valueUnit?: string | undefined;
   readonly keepsLast?: boolean;
+}
+
+export interface Append {
+  readonly series: string;
+  readonly samples: readonly Sample[];
 }
 
 interface SampleRow {
   readonly line: number;
+  readonly series: string;
   readonly time: number;
   readonly value: string;
 }
 
+type SeriesSample = Sample & { readonly series: string };
+
+/** Not a heading or a footer, such as `UTC`, `Total` or `(3 rows)`. */
+const MAY_BE_TIME = /^[^(]*\d/;
 const HOUR_MS = 3_600_000;
 /** Samples that are sorted together, so that a file in another order still gives large blocks. */
 const SORTED_MAX = 100_000;
@@ -35,12 +53,11 @@ export async function* appendsIn(
   source: Source,
   name: string,
   options: SampleOptions,
-): AsyncGenerator<readonly Sample[], void> {
+): AsyncGenerator<Append, void> {
   let hasSamples = false;
   try {
-    const file = await CsvFile.open(source, options);
-    const layout = layoutOf(await file.previews(), options);
-    if (layout !== undefined) hasSamples = yield* new SampleFile(file, layout, options).appends();
+    const table = await sampleRows(source, options);
+    if (table !== undefined) hasSamples = yield* new SampleFile(table, options).appends();
   } catch (error) {
     const isOfFile = error instanceof Unreadable || error instanceof UsageError;
     throw isOfFile ? new UsageError(`${name}: ${error.message}`) : error;
@@ -52,61 +69,83 @@ export async function* appendsIn(
 }
 
 class SampleFile {
-  readonly #file: CsvFile;
-  readonly #layout: Layout;
+  readonly #table: SampleRows;
   readonly #options: SampleOptions;
   readonly #times: TimeReader;
+  readonly #labels: Labels;
+  readonly #hours = new RepeatedHours();
   readonly #repeats = new Repeats<number>();
-  #skipped = 0;
+  /** The first line whose instant the order of the rows has decided. */
+  #orderedLine: number | undefined;
 
-  constructor(file: CsvFile, layout: Layout, options: SampleOptions) {
-    this.#file = file;
-    this.#layout = layout;
+  constructor(table: SampleRows, options: SampleOptions) {
+    this.#table = table;
     this.#options = options;
     this.#times = new TimeReader(options);
+    this.#labels = new Labels(table.layout, options);
   }
 
   /** Returns whether there was one. */
-  async *appends(): AsyncGenerator<readonly Sample[], boolean> {
+  async *appends(): AsyncGenerator<Append, boolean> {
     const decimal = await this.#survey();
     await this.#check(decimal);
-    const samples: Sample[] = [];
+    this.#warnOfTimes();
+    const samples: SeriesSample[] = [];
     for await (const rows of this.#rows()) {
       for (const row of rows) {
         if (samples.length === SORTED_MAX) yield* appendsOf(samples.splice(0));
-        samples.push({ time: row.time, value: valueOf(row, decimal) });
+        samples.push({ series: row.series, time: row.time, value: this.#numberOf(row, decimal) });
       }
     }
-    if (samples.length > 0) yield* appendsOf(samples);
+    yield* appendsOf(samples);
     return samples.length > 0;
   }
 
   async #survey(): Promise<Decimal> {
-    const { decimal, warn } = this.#options;
-    const decimals = new DecimalSurvey(this.#layout.separator, decimal);
-    for await (const rows of this.#rows()) {
-      for (const { line, time, value } of rows) {
-        decimals.note(value, line);
-        this.#repeats.note(String(time));
+    const { decimal, where = [], warn } = this.#options;
+    const { layout, isCsv } = this.#table;
+    const decimals = new DecimalSurvey(layout.separator, decimal);
+    const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
+    let position = 0;
+    let skipped = 0;
+    for await (const rows of this.#table.read()) {
+      for (const row of rows) {
+        swallowed.note(row);
+        if (!layout.isChosen(row)) continue;
+        const instants = this.#instantsOf(row, ++position);
+        const series = this.#labels.seriesOf(row);
+        this.#hours.note(series, instants, position);
+        const value = this.#valueOf(row);
+        if (value === undefined) {
+          skipped += 1;
+          continue;
+        }
+        decimals.note(value, row.line);
+        this.#labels.note(series, row);
+        // The instant is not decided yet. Noting both only adds a suspect.
+        for (const time of instants)
+          if (time !== undefined) this.#repeats.note(identityOf({ series, time }));
       }
     }
-    const { doubt, unused, hasTruncated } = this.#times;
-    if (doubt !== undefined) warn(doubt);
-    if (unused !== undefined) warn(unused);
-    if (hasTruncated) warn('times are cut to whole milliseconds');
-    if (this.#skipped > 0) warn(`left out ${this.#skipped} rows without a value`);
+    if (position === 0 && where.length > 0)
+      throw new UsageError('no row matches --where, which compares whole cells with their case');
+    const doubts = isCsv ? [swallowed.warning, decimals.warning] : [];
+    for (const doubt of [...doubts, this.#labels.warning, this.#times.doubt])
+      if (doubt !== undefined) warn(doubt);
+    if (this.#times.hasTruncated) warn('times are cut to whole milliseconds');
+    if (skipped > 0) warn(`left out ${skipped} rows without a value`);
     return decimals.result();
   }
 
   async #check(decimal: Decimal): Promise<void> {
     let isRepeatKnown = this.#options.keepsLast === true;
-    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#timeTexts());
+    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#identities());
     for await (const rows of this.#rows()) {
       for (const row of rows) {
-        valueOf(row, decimal);
+        this.#numberOf(row, decimal);
         const earlier = isRepeatKnown
           ? undefined
-          : this.#repeats.earlier(String(row.time), row.line);
+          : this.#repeats.earlier(identityOf(row), row.line);
         if (earlier === undefined) continue;
         this.#reportRepeat(row.line, earlier);
         isRepeatKnown = true;
@@ -114,57 +153,111 @@ class SampleFile {
     }
   }
 
+  #warnOfTimes(): void {
+    const { warn } = this.#options;
+    const { unused } = this.#times;
+    if (unused !== undefined) warn(unused);
+    if (this.#orderedLine !== undefined) {
+      warn(
+        `the clocks repeat the hour of line ${this.#orderedLine}: the order of the rows decides which of its samples are summer time`,
+      );
+    }
+  }
+
   /** In plain pairs a repeated time is a correction. Otherwise the rows may be of different sensors or instants. */
   #reportRepeat(line: number, earlier: number): void {
     const cause = `line ${line} has the same millisecond as line ${earlier}`;
-    if (widthOf(this.#layout.first) > 2 || this.#times.hasTruncated) {
+    if (widthOf(this.#table.layout.first) > 2 || this.#times.hasTruncated) {
       throw new UsageError(
-        `${cause}, and would replace it: name all columns of the time in --time-column, split the file into several series, or discard the earlier sample with --keep-last`,
+        `${cause}, and would replace it: name all columns of the time in --time-column, separate sensors with --series-column or --where, or discard the earlier sample with --keep-last`,
       );
     }
-    this.#options.warn(`${cause}: of equal times, only the last sample stays`);
+    this.#options.warn(
+      `${cause}: of equal times, only the last sample stays, which --keep-last confirms`,
+    );
   }
 
-  async *#timeTexts(): AsyncGenerator<string, void> {
-    for await (const rows of this.#rows()) yield* rows.map(({ time }) => String(time));
+  async *#identities(): AsyncGenerator<string, void> {
+    for await (const rows of this.#rows()) yield* rows.map(identityOf);
   }
 
+  /** For the passes after the first one. */
   async *#rows(): AsyncGenerator<readonly SampleRow[], void> {
-    const { separator, first, hasHeader, time: timeColumns, value: valueColumn } = this.#layout;
-    for await (const rows of this.#file.rows(separator, first.line)) {
-      yield rows.map(splitPair).flatMap((row) => {
-        if (hasHeader && isHeader(row, first)) return [];
-        checkWidth(row, first, valueColumn + 1);
-        const { line, cells } = row;
-        const parts = timeColumns.map((column) => cells[column] ?? '');
-        if (parts.length > 1 && parts.includes(''))
-          throw new Unreadable(
-            `line ${line}`,
-            'a part of the time is empty: complete or remove the row',
-          );
-        const time = this.#times.read(parts.join(' '), `line ${line}: the time`);
-        const value = cells[valueColumn] ?? '';
-        if (this.#options.skipsEmpty !== true || !NO_VALUE.test(value))
-          return { line, time, value };
-        this.#skipped++;
-        return [];
+    let position = 0;
+    for await (const rows of this.#table.read()) {
+      yield [...rows].filter(this.#table.layout.isChosen).flatMap((row) => {
+        position += 1;
+        const value = this.#valueOf(row);
+        if (value === undefined) return [];
+        const series = this.#labels.seriesOf(row);
+        return { line: row.line, series, time: this.#timeOf(row, series, position), value };
       });
     }
   }
+
+  #timeOf(row: Row, series: string, position: number): number {
+    const instants = this.#instantsOf(row, position);
+    if (instants[1] === undefined) return instants[0];
+    const time = this.#hours.instantOf(series, instants, position);
+    if (time === undefined)
+      return this.#times.choose(instants, this.#timeText(row), `line ${row.line}: the time`);
+    this.#orderedLine ??= row.line;
+    return time;
+  }
+
+  #instantsOf(row: Row, position: number): Instants {
+    const text = this.#timeText(row);
+    if (!this.#table.isCsv || MAY_BE_TIME.test(text))
+      return this.#times.instants(text, `line ${row.line}: the time`);
+    const remedy =
+      position === 1
+        ? `if the samples begin below it, add --skip-lines ${row.line} and name columns by position`
+        : 'if it is the last row, leave it out with --skip-footer 1';
+    throw new Unreadable(
+      `line ${row.line}`,
+      `the time is ${quoted(text)}: correct the row, or check --time-column; ${remedy}`,
+    );
+  }
+
+  #timeText({ line, cells }: Row): string {
+    const parts = this.#table.layout.time.map((column) => cells[column] ?? '');
+    if (parts.length === 1 || !parts.includes('')) return parts.join(' ');
+    throw new Unreadable(`line ${line}`, 'a part of the time is empty: complete or remove the row');
+  }
+
+  /** Undefined: the row is left out. */
+  #valueOf({ cells }: Row): string | undefined {
+    const { skipsEmpty = false, missing = [], valueUnit } = this.#options;
+    const cell = cells[this.#table.layout.value] ?? '';
+    if ((skipsEmpty && NO_VALUE.test(cell)) || missing.includes(cell)) return undefined;
+    return withoutUnit(cell, valueUnit);
+  }
+
+  #numberOf({ line, value }: SampleRow, decimal: Decimal): number {
+    const text = numberText(value, decimal);
+    if (text !== undefined) return Number(text);
+    const remedy = NO_VALUE.test(value)
+      ? 'leave out such rows with --skip-empty'
+      : remedyForText(value, this.#options.valueUnit);
+    const cause = `the value is ${quoted(value)}: write ${numberForm(decimal)}`;
+    throw new Unreadable(`line ${line}`, remedy === undefined ? cause : `${cause}, or ${remedy}`);
+  }
 }
 
-function valueOf({ line, value }: SampleRow, decimal: Decimal): number {
-  const text = numberText(value, decimal);
-  if (text !== undefined) return Number(text);
-  const remedy = NO_VALUE.test(value) ? ', or leave out such rows with --skip-empty' : '';
-  throw new Unreadable(
-    `line ${line}`,
-    `the value is ${quoted(value)}: write ${numberForm(decimal)}${remedy}`,
-  );
+/** A sample replaces an earlier one with the same identity. */
+function identityOf({ series, time }: Pick<SampleRow, 'series' | 'time'>): string {
+  return `${time} ${series}`;
+}
+
+function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
+  for (const [series, own] of Map.groupBy(all, (sample) => sample.series)) {
+    for (const part of partsOf(own))
+      yield { series, samples: part.map(({ time, value }) => ({ time, value })) };
+  }
 }
 
 /** In order of time, cut at the limits of an append. Samples with the same time keep their order. */
-function* appendsOf(samples: readonly Sample[]): Generator<readonly Sample[], void> {
+function* partsOf(samples: readonly Sample[]): Generator<readonly Sample[], void> {
   let [part, hours] = [[] as Sample[], new Set<number>()];
   for (const sample of samples.toSorted((a, b) => a.time - b.time)) {
     const hour = Math.floor(sample.time / HOUR_MS);

@@ -8,7 +8,7 @@ export interface Table {
   readonly body: readonly Row[];
 }
 
-export function nameOf({ first, hasHeader }: Table, column: number): string {
+export function nameOf({ first, hasHeader }: Omit<Table, 'body'>, column: number): string {
   return hasHeader ? (first.cells[column] ?? '') : '';
 }
 

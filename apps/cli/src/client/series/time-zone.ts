@@ -38,6 +38,12 @@ export class TimeZone {
       : instants.filter((time) => time + this.#offsetAt(time) === local);
   }
 
+  /** The offset without summer time, such as `+01:00`, for a local time near a change of the clocks. */
+  standardOffset(local: number): string {
+    const offset = Math.min(...this.#offsetsAround(Math.floor(local / DAY_MS)));
+    return (offset < 0 ? '-' : '+') + new Date(Math.abs(offset)).toISOString().slice(11, 16);
+  }
+
   #offsetsAround(day: number): readonly number[] {
     let offsets = this.#offsets.get(day);
     if (offsets === undefined) {

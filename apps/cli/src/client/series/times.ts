@@ -3,15 +3,21 @@ import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { parseTime } from '@kvstore/options';
 import { quoted } from '../json-scanner.ts';
+import { respelled } from './time-spellings.ts';
 import { offsetMs, type TimeZone } from './time-zone.ts';
 
 export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
 export const DATE_ORDERS = ['dmy', 'mdy'] as const;
+export const OCCURRENCES = ['first', 'second'] as const;
+
+/** A local time has a second instant if the clocks were put back over it. */
+export type Instants = readonly [first: number, second?: number | undefined];
 
 export interface TimeOptions {
   readonly unit?: (typeof TIME_UNITS)[number] | undefined;
   readonly zone?: TimeZone | undefined;
   readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined;
+  readonly repeatedHour?: (typeof OCCURRENCES)[number] | undefined;
 }
 
 /** By how many places the decimal mark moves to the right, to give milliseconds. */
@@ -63,17 +69,32 @@ export class TimeReader {
 
   /** Milliseconds since 1970. `what` names the text in messages. Throws `UsageError`. */
   read(text: string, what: string): number {
+    return this.choose(this.instants(text, what), text, what);
+  }
+
+  /** Decides between two instants by `--repeated-hour`. Throws `UsageError` without it. */
+  choose([first, second]: Instants, text: string, what: string): number {
+    if (second === undefined) return first;
+    const occurrence = this.#option('repeatedHour');
+    if (occurrence !== undefined) return occurrence === 'first' ? first : second;
+    throw new UsageError(
+      `${what} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(first)}, or --repeated-hour second for ${isoOf(second)}`,
+    );
+  }
+
+  /** Like `read`, but leaves the choice between two instants to the caller. */
+  instants(text: string, what: string): Instants {
     try {
       const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
-      const time =
+      const instants =
         whole === undefined
-          ? this.#date(this.#withSeparators(text.trim()))
+          ? this.#date(this.#withSeparators(respelled(text.trim())))
           : this.#number(whole, fraction, what);
-      if (time > 0 && time < Limits.seriesTimeEndMs) return time;
+      if (instants[0] > 0 && instants[0] < Limits.seriesTimeEndMs) return instants;
       throw new BadTime(
         whole === undefined
           ? 'a series holds only times after 1970-01-01T00:00Z and before the year 10000'
-          : `${FORM}, or name its unit with --time-unit`,
+          : `${FORM}, or name its unit with --time-unit${likelyUnitOf(whole)}`,
       );
     } catch (error) {
       throw error instanceof BadTime
@@ -106,17 +127,17 @@ export class TimeReader {
     return `${year}-${month}-${day} ${isCompact ? clock.replaceAll(/\d\d(?!$)/g, '$&:') : clock}`;
   }
 
-  #number(whole: string, fraction: string, what: string): number {
+  #number(whole: string, fraction: string, what: string): Instants {
     const unit = this.#option('unit');
     if (unit === undefined) {
       this.doubt ??= doubtAbout(whole, what);
-      return Number(fraction) === 0 ? Number(whole) : NaN;
+      return [Number(fraction) === 0 ? Number(whole) : NaN];
     }
     if (unit === 'excel') {
       const days = Number(`${whole}.${fraction}`) - EXCEL_EPOCH_DAYS;
       return this.#local(Math.round(days * DAY_MS));
     }
-    if (unit !== 'date') return this.#shifted(whole, fraction, SHIFTS[unit]);
+    if (unit !== 'date') return [this.#shifted(whole, fraction, SHIFTS[unit])];
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
       COMPACT_DATE.exec(whole) ?? [];
     if (year === undefined || fraction !== '')
@@ -132,7 +153,7 @@ export class TimeReader {
     return Number(digits.slice(0, end));
   }
 
-  #date(text: string): number {
+  #date(text: string): Instants {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
     const clock = date && CLOCK.exec(text.slice(date[0].length) || 'T00:00');
     if (!clock) throw new BadTime(remedyFor(text));
@@ -151,7 +172,7 @@ export class TimeReader {
     }
     const local = whole + this.#shifted('0', fraction, SHIFTS.s);
     if (offset === '') return this.#local(local);
-    if (OFFSET.test(offset)) return local - offsetMs(offset);
+    if (OFFSET.test(offset)) return [local - offsetMs(offset)];
     throw new BadTime(
       `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
     );
@@ -163,7 +184,7 @@ export class TimeReader {
       const order = this.#option('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
       if (order === undefined)
         throw new BadTime(
-          'say whether the day or the month is first, with --date-order dmy or mdy',
+          'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
         );
       if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
     }
@@ -172,16 +193,15 @@ export class TimeReader {
     return `${year}-${padded(number)}-${padded(day)}`;
   }
 
-  #local(local: number): number {
-    if (!(local < Limits.seriesTimeEndMs)) return NaN;
+  #local(local: number): Instants {
+    if (!(local < Limits.seriesTimeEndMs)) return [NaN];
     const zone = this.#option('zone');
     if (zone === undefined)
       throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');
     const [time, other] = zone.instantsOf(local);
-    if (time !== undefined && other === undefined) return time;
-    const change = time === undefined ? 'skip' : 'repeat';
+    if (time !== undefined) return [time, other];
     throw new BadTime(
-      `the clocks of that zone ${change} this time, so write it with its offset, or give --time-zone a fixed one such as +01:00`,
+      `the clocks of that zone skip this time, so correct it; only if no time of the input is summer time, use --time-zone ${zone.standardOffset(local)}`,
     );
   }
 }
@@ -196,11 +216,25 @@ function remedyFor(text: string): string {
 function doubtAbout(number: string, what: string): string | undefined {
   if (number.length === MILLISECOND_DIGITS || Number(number) >= Limits.seriesTimeEndMs)
     return undefined;
-  const read = new Date(Number(number)).toISOString();
+  const read = isoOf(Number(number));
   return `${what} is ${number}, which as milliseconds is ${read}: ${lookalikeOf(number)}, or confirm it with --time-unit ms`;
 }
 
+function isoOf(time: number): string {
+  return new Date(time).toISOString();
+}
+
+/** Returns the unit in which the number is a time of our decades, after a space. */
+function likelyUnitOf({ length }: string): string {
+  const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];
+  return unit === undefined ? '' : ` ${unit}`;
+}
+
 function lookalikeOf(number: string): string {
+  if (number.length === 10 && COMPACT_DATE.test(number)) {
+    const date = number.replace(COMPACT_DATE, '$1-$2-$3 $4:00');
+    return `add --time-unit date with --time-zone for ${date}, or --time-unit s for ${isoOf(1_000 * Number(number))}`;
+  }
   if (/^\d{9,10}$/.test(number)) return 'it looks like seconds, so add --time-unit s';
   if (COMPACT_DATE.test(number)) return 'it looks like a date, so add --time-unit date';
   return /^4\d{4}$/.test(number)

@@ -1,0 +1,146 @@
+/** Finds the header of a table of records, or makes it from the options. */
+import { UsageError } from '@kvstore/config';
+import { Unreadable } from '../import/imported.ts';
+import { quoted } from '../json-scanner.ts';
+import {
+  columnNamed,
+  GIVEN_HEADER_LINE,
+  isHeader,
+  listOf,
+  type Preview,
+  type Row,
+  warnOfTitle,
+  widthOf,
+} from './csv-file.ts';
+import { isNumber } from './numbers.ts';
+import { advised, type CsvOptions } from './options.ts';
+
+export interface HeaderOptions extends CsvOptions {
+  readonly keyColumn: string;
+  /** The names of the columns, for a file without a header. */
+  readonly header?: readonly string[] | undefined;
+  /** The name of a first column that the header does not name. */
+  readonly firstColumn?: string | undefined;
+}
+
+export interface Heading {
+  readonly separator: string;
+  /** The names of all columns. */
+  readonly header: Row;
+  /** The header as the file has it, and may repeat it. */
+  readonly written: Row;
+  readonly firstLine: number;
+}
+
+const NO_HEADER = 'if the file has no header, name its columns with --header A,B';
+const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
+
+/** The header is the first row that has the key column, with the separator that gives it the most cells. */
+export function findHeader(previews: readonly Preview[], options: HeaderOptions): Heading {
+  if (options.header !== undefined) return givenHeader(previews, options.header, options);
+  const { keyColumn, firstColumn } = options;
+  const candidates = previews.flatMap((preview) => {
+    const written = preview.rows.find((row) =>
+      keyColumn === firstColumn
+        ? row.cells[0] === '' || lacksFirstCell(row, preview)
+        : columnNamed(row, keyColumn) >= 0,
+    );
+    return written === undefined ? [] : { preview, written };
+  });
+  const best = candidates.toSorted((a, b) => widthOf(a.written) - widthOf(b.written)).at(-1);
+  if (best === undefined) throw noHeader(previews, keyColumn);
+  const { preview, written } = best;
+  const header = withFirstColumn(written, preview, firstColumn);
+  warnOfRecord(written, preview, options);
+  return { separator: preview.separator, header, written, firstLine: written.line };
+}
+
+function givenHeader(
+  previews: readonly Preview[],
+  cells: readonly string[],
+  { skipLines = 0, warn }: HeaderOptions,
+): Heading {
+  const widthIn = ({ rows }: Preview): number => rows[0]?.cells.length ?? 0;
+  const fitting = previews.filter(
+    ({ rows }) => rows.length > 0 && rows.every((row) => row.cells.length === cells.length),
+  );
+  const { separator = ',' } =
+    fitting[0] ?? previews.toSorted((a, b) => widthIn(a) - widthIn(b)).at(-1) ?? {};
+  if (cells.length > 1 && fitting[1] !== undefined) {
+    warn(
+      `the cells are split at ${quoted(separator)}: --separator '${fitting[1].separator}' fits too`,
+    );
+  }
+  const header = { line: GIVEN_HEADER_LINE, cells };
+  return { separator, header, written: header, firstLine: skipLines + 1 };
+}
+
+/** R's `write.table` has no cell in the header for the names of its rows. */
+function lacksFirstCell(header: Row, { rows }: Preview): boolean {
+  const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
+  const width = header.cells.length + 1;
+  // A preview splits a cell after `\"`. The parser names that cause later.
+  if (body.some(({ cells }) => cells.some((cell) => cell.endsWith('\\') || cell.includes('\\"'))))
+    return false;
+  return (
+    body.every(({ cells }) => cells.length === width) && body.some((row) => widthOf(row) === width)
+  );
+}
+
+function withFirstColumn(written: Row, preview: Preview, name: string | undefined): Row {
+  const { line, cells } = written;
+  if (lacksFirstCell(written, preview)) {
+    if (name !== undefined) return { line, cells: [name, ...cells] };
+    throw new Unreadable(
+      `line ${line}`,
+      `the number of cells is ${cells.length}, but ${cells.length + 1} in the rows below: if they begin with their name or number, add --first-column row; if this is a title, add --skip-lines ${line}; otherwise put cells that contain the separator in quotes`,
+    );
+  }
+  if (name === undefined) return written;
+  if (cells[0] === '') return { line, cells: cells.with(0, name) };
+  throw new UsageError(
+    `--first-column has no effect: that column is named ${quoted(cells[0] ?? '')}`,
+  );
+}
+
+/** A record may have the name of the key column as a value: `id` is also the code of Indonesia. */
+function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): void {
+  const { line, cells } = header;
+  const { keyColumn, skipLines, warn } = options;
+  if (skipLines === line - 1) return;
+  const taken = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
+  const confirmation = `--skip-lines ${line - 1} confirms this header`;
+  const earlier = preview.rows.find((row) => row.line < line && widthOf(row) >= widthOf(header));
+  if (earlier !== undefined) {
+    warn(
+      `${taken}, and the rows above it are left out: if line ${earlier.line} is the header, choose --key-column among ${listOf(earlier)}; ${NO_HEADER}; ${confirmation}`,
+    );
+    return;
+  }
+  warnOfTitle(preview, header, options);
+  const next = preview.rows.find((row) => row.line > line && !isHeader(row, header));
+  const value = cells.find(
+    (cell, i) =>
+      isNumber(cell) || DATE_OR_ADDRESS.test(cell) || (cell !== '' && cell === next?.cells[i]),
+  );
+  if (value !== undefined)
+    warn(`${taken}, but ${quoted(value)} looks like a value: ${NO_HEADER}; ${confirmation}`);
+}
+
+function noHeader(previews: readonly Preview[], keyColumn: string): Unreadable {
+  const json = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
+  if (json !== undefined)
+    return new Unreadable(`line ${json.line}`, 'JSON cannot have comments or other text before it');
+  const [widest] = previews.flatMap(({ rows }) => rows).toSorted((a, b) => widthOf(b) - widthOf(a));
+  const found = widest === undefined ? '' : ` among ${listOf(widest)}`;
+  const hasUnnamed =
+    widest?.cells[0] === '' ||
+    previews.some((each) => each.rows[0] !== undefined && lacksFirstCell(each.rows[0], each));
+  const remedy = hasUnnamed
+    ? `if it is the unnamed first one, add ${advised('first-column', keyColumn)}`
+    : NO_HEADER;
+  return new Unreadable(
+    `line ${widest?.line ?? 1}`,
+    `there is no column ${quoted(keyColumn)}${found}: check --key-column and --separator; ${remedy}`,
+  );
+}

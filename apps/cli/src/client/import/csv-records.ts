@@ -1,0 +1,184 @@
+/** The rows of CSV as JSON records. A first pass finds the types of the columns, and warns of each doubtful reading. */
+import { UsageError } from '@kvstore/config';
+import { type CellOptions, Column, type ColumnType } from '../csv/column.ts';
+import {
+  checkWidth,
+  columnNamed,
+  CsvFile,
+  GIVEN_HEADER_LINE,
+  isHeader,
+  placeOf,
+  requireColumn,
+  type Row,
+  widthOf,
+} from '../csv/csv-file.ts';
+import { findHeader, type HeaderOptions, type Heading } from '../csv/header.ts';
+import { advised } from '../csv/options.ts';
+import { quotedCells, SwallowedRows } from '../csv/quotes.ts';
+import { SuspectRows } from '../csv/suspect-rows.ts';
+import { quoted } from '../json-scanner.ts';
+import { type Records, Unreadable } from './imported.ts';
+import type { Repeats } from './repeats.ts';
+import type { Source } from './source.ts';
+
+export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing' | 'units'> {
+  readonly columns?: readonly string[] | undefined;
+  readonly textColumns?: readonly string[] | undefined;
+  readonly numberColumns?: readonly string[] | undefined;
+}
+
+const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
+/** A stored column takes the memory of several cells. */
+const CELLS_PER_COLUMN = 8;
+const COLUMNS_NAMED_MAX = 50;
+
+export async function surveyCsv(
+  source: Source,
+  options: RecordOptions,
+  repeats: Repeats<string>,
+): Promise<Records> {
+  const file = await CsvFile.open(source, options);
+  const heading = findHeader(await file.previews(), options);
+  const { separator, header, written, firstLine } = heading;
+  const keyAt = keyColumnOf(header, options.keyColumn);
+  const columns = columnsOf(heading, keyAt, options);
+  const suspects = new SuspectRows(header, keyAt);
+  const swallowed = new SwallowedRows(header, separator, options);
+  let last: Row | undefined;
+  let hasFirstCells = false;
+  for await (const rows of file.rawRows(separator, firstLine)) {
+    for (const row of rows.filter((each) => !isHeader(each, written))) {
+      checkWidth(row, header);
+      suspects.note(row);
+      swallowed.note(row);
+      repeats.note(row.cells[keyAt] ?? '');
+      const quotes = quotedCells(row, separator, options);
+      for (const column of columns) column.note(row, quotes[column.index] === 1);
+      hasFirstCells ||= row.cells[0] !== '';
+      last = row;
+    }
+  }
+  const warnings = [
+    swallowed.warning,
+    ...suspects.warnings,
+    ...warningsOf(columns, keyAt, options),
+  ];
+  if (hasFirstCells && header.cells[0] === '' && options.columns === undefined) {
+    warnings.push(
+      'the first column has no name, and is left out: --first-column row stores it as "row"',
+    );
+  }
+  if (options.skipFooter !== 0 && last?.cells.some((cell) => TOTAL.test(cell)) === true) {
+    warnings.push(
+      `line ${last.line} looks like a row of totals, and is imported as a record: --skip-footer ${(options.skipFooter ?? 0) + 1} leaves it out`,
+    );
+  }
+  for (const warning of warnings) if (warning !== undefined) options.warn(warning);
+  return async function* () {
+    for await (const rows of file.rows(separator, firstLine)) {
+      for (const row of rows.filter((each) => !isHeader(each, written))) {
+        const members = columns.flatMap((column) => column.member(row) ?? []);
+        const value = Buffer.from(`{${members.join(',')}}`);
+        yield {
+          place: `line ${row.line}`,
+          key: row.cells[keyAt] ?? '',
+          value,
+          contentType: 'application/json',
+        };
+      }
+    }
+  };
+}
+
+/** Compares the columns after the first pass. Throws `Unreadable`. */
+function* warningsOf(
+  columns: readonly Column[],
+  keyAt: number,
+  options: RecordOptions,
+): Generator<string | undefined> {
+  const withPoints = columns.find((column) => column.hasMark('point'));
+  const hasCommas = columns.some(({ decimals }) => decimals.mark === 'comma');
+  for (const column of columns) {
+    column.decimals.compareWith({ hasPoints: withPoints !== undefined, hasCommas });
+    yield column.textWarning;
+    if (column.index !== keyAt) yield* [column.nullWarning, column.roundingWarning];
+    if (options.decimal === undefined) yield column.checkCommas(withPoints);
+  }
+  yield columns.find((column) => column.decimalWarning)?.decimalWarning;
+  yield columns.find((column) => column.quoteWarning)?.quoteWarning;
+  for (const type of ['number', 'boolean'] as const) {
+    const affected = columns
+      .filter((column) => column.quotedCell(type))
+      .slice(0, COLUMNS_NAMED_MAX);
+    if (affected[0] === undefined) continue;
+    const names = affected.map(({ reference }) => reference).join(',');
+    const confirmation =
+      type === 'number' ? `, and ${advised('number-columns', names)} confirms numbers` : '';
+    yield `${affected[0].quotedCell(type)} is in quotes, but is stored as a ${type}: ${advised('text-columns', names)} keeps such cells as text${confirmation}`;
+  }
+}
+
+function columnsOf(
+  { header, separator }: Heading,
+  keyAt: number,
+  options: RecordOptions,
+): readonly Column[] {
+  const indexOf = (name: string): number => requireColumn(header, name);
+  const stored = new Set(options.columns?.map(indexOf) ?? allColumns(header, options));
+  checkNames(header, stored);
+  const types = new Map<number, ColumnType>();
+  for (const type of ['text', 'number'] as const) {
+    for (const name of options[`${type}Columns`] ?? []) {
+      const index = indexOf(name);
+      if ((types.get(index) ?? type) !== type)
+        throw new UsageError(`the type of ${quoted(name)} is given twice`);
+      if (!stored.has(index))
+        throw new UsageError(`--${type}-columns has ${quoted(name)}, which --columns leaves out`);
+      types.set(index, type);
+    }
+  }
+  const ofValues = { ...options, separator };
+  // `NA` as a key is Namibia.
+  const ofKey = { ...ofValues, missing: undefined };
+  return Array.from(
+    stored,
+    (index) => new Column(header, index, types.get(index), index === keyAt ? ofKey : ofValues),
+  );
+}
+
+/** Leaves out an unnamed first column, in which pandas and R number their rows. */
+function allColumns(header: Row, { cellsMax }: RecordOptions): readonly number[] {
+  const length = widthOf(header);
+  const max = Math.floor(cellsMax / CELLS_PER_COLUMN);
+  if (length > max) {
+    throw new Unreadable(
+      placeOf(header),
+      `the table has more than ${max} columns: choose some with --columns, or give the command more memory`,
+    );
+  }
+  return Array.from({ length }, (_, index) => index).slice(header.cells[0] === '' ? 1 : 0);
+}
+
+function keyColumnOf(header: Row, name: string): number {
+  const column = columnNamed(header, name);
+  if (column >= 0 && header.cells.includes(header.cells[column] ?? '', column + 1))
+    throw repeatedName(header, name);
+  return requireColumn(header, name);
+}
+
+function checkNames(header: Row, stored: ReadonlySet<number>): void {
+  const names = new Set<string>();
+  for (const index of stored) {
+    const name = header.cells[index] ?? '';
+    if (name !== '' && names.has(name)) throw repeatedName(header, name);
+    names.add(name);
+  }
+}
+
+function repeatedName(header: Row, name: string): Unreadable {
+  const remedy =
+    header.line === GIVEN_HEADER_LINE
+      ? 'rename one'
+      : `replace the header with --skip-lines ${header.line} --header A,B`;
+  return new Unreadable(placeOf(header), `several columns are named ${quoted(name)}: ${remedy}`);
+}

@@ -1,0 +1,99 @@
+/** The objects of a JSON array or of JSON lines, and their members by name or by JSON pointer (RFC 6901). */
+import { JsonScanner } from '../json-scanner.ts';
+import { Unreadable } from './imported.ts';
+import { Input } from './input.ts';
+import type { Source } from './source.ts';
+
+export interface JsonRecord {
+  readonly line: number;
+  readonly place: string;
+  readonly text: string;
+}
+
+const LEAF_DEPTH_MAX = 4;
+
+export async function isJson(source: Source): Promise<boolean> {
+  const input = new Input(source());
+  try {
+    if (await input.takes('[')) return /^[[{\]]$/.test(await input.peek());
+    return (await input.peek()) === '{';
+  } catch (error) {
+    // CSV has more encodings.
+    if (error instanceof Unreadable) return false;
+    throw error;
+  } finally {
+    await input.close();
+  }
+}
+
+/** Throws `Unreadable`. */
+export async function* jsonRecords(source: Source): AsyncGenerator<JsonRecord, void> {
+  const input = new Input(source());
+  try {
+    if ((await input.peek()) === '[') {
+      for await (const item of input.elements(['[', ']'])) yield await nextRecord(input, item);
+      await input.expect('');
+    } else {
+      for (let item = 1; (await input.peek()) !== ''; item++) yield await nextRecord(input, item);
+    }
+  } finally {
+    await input.close();
+  }
+}
+
+async function nextRecord(input: Input, item: number): Promise<JsonRecord> {
+  const { line } = input;
+  const place = `line ${line}, item ${item}`;
+  const text = await input.value();
+  if (!text.startsWith('{')) throw new Unreadable(place, 'this is not an object');
+  return { line, place, text };
+}
+
+/** Returns the JSON of the member with this name, or else at this pointer. Undefined unless there is exactly one. */
+export function memberAt(record: string, name: string): string | undefined {
+  const named = onlyChild(record, name);
+  if (named !== undefined || !name.startsWith('/')) return named;
+  let json: string | undefined = record;
+  for (const step of name.slice(1).split('/')) {
+    json &&= onlyChild(json, step.replaceAll('~1', '/').replaceAll('~0', '~'));
+  }
+  return json;
+}
+
+function onlyChild(json: string, wanted: string): string | undefined {
+  if (!/^[[{]/.test(json)) return undefined;
+  const scanner = new JsonScanner(json);
+  let found: string | undefined;
+  for (const [name, value] of json.startsWith('{') ? scanner.members() : scanner.items()) {
+    if (name !== wanted) continue;
+    if (found !== undefined) return undefined;
+    found = value;
+  }
+  return found;
+}
+
+/** The members of an object and of the objects within it, each with the names that lead to it. */
+export function* leavesOf(
+  object: string,
+  above: readonly string[] = [],
+): Generator<readonly [path: readonly string[], json: string], void> {
+  for (const [name, json] of new JsonScanner(object).members()) {
+    const path = [...above, name];
+    if (json.startsWith('{') && path.length < LEAF_DEPTH_MAX) yield* leavesOf(json, path);
+    else yield [path, json];
+  }
+}
+
+export function pointerTo(path: readonly string[]): string {
+  return path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
+}
+
+/** Many APIs wrap their records in one object. Returns the advice for that, if the object has a list of objects. */
+export function unwrappingAdvice(object: string): string | undefined {
+  for (const [path, json] of leavesOf(object)) {
+    if (/^\[\s*\{/.test(json) && path.every((name) => /^[a-z_]\w{0,60}$/i.test(name))) {
+      return `if the records are in ${pointerTo(path)}, pass the file through jq .${path.join('.')}`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,36 @@
+/**
+ * The offset of the last assignment of each name in a text: a hash table with linear probing.
+ * A `Map` of three million names would not fit a small container, so the names stay in the text.
+ */
+import { crc32 } from 'node:zlib';
+
+/** `a=` and a line break. So the table always has a free slot. */
+const ASSIGNMENT_CHARS_MIN = 3;
+const FREE = -1;
+
+export class LastAssignments {
+  readonly #offsets: Int32Array;
+  readonly #nameAt: (offset: number) => string | undefined;
+
+  constructor(textLength: number, nameAt: (offset: number) => string | undefined) {
+    this.#offsets = new Int32Array(Math.ceil(textLength / ASSIGNMENT_CHARS_MIN) + 1).fill(FREE);
+    this.#nameAt = nameAt;
+  }
+
+  set(name: string, offset: number): void {
+    this.#offsets[this.#slotOf(name)] = offset;
+  }
+
+  /** Returns -1 for a name that was not set. */
+  get(name: string): number {
+    return this.#offsets[this.#slotOf(name)] ?? FREE;
+  }
+
+  #slotOf(name: string): number {
+    const { length } = this.#offsets;
+    for (let slot = crc32(name) % length; ; slot = (slot + 1) % length) {
+      const offset = this.#offsets[slot] ?? FREE;
+      if (offset === FREE || this.#nameAt(offset) === name) return slot;
+    }
+  }
+}

@@ -1,0 +1,120 @@
+/** A file may have the samples of several sensors. Columns of labels then choose the rows, or name their series. */
+import { crc32 } from 'node:zlib';
+import { UsageError } from '@kvstore/config';
+import { referenceTo, type Row, widthOf } from '../csv/csv-file.ts';
+import { isNumber, NO_VALUE, unitOf } from '../csv/numbers.ts';
+import { advised } from '../csv/options.ts';
+import { Unreadable } from '../import/imported.ts';
+import { quoted } from '../json-scanner.ts';
+import type { Layout } from './layout.ts';
+import { nameOf } from './table.ts';
+import { isWeekday, respelled } from './time-spellings.ts';
+import { isDate } from './times.ts';
+
+export interface LabelOptions {
+  /** The name of the series, or the start of all names. */
+  readonly series: string;
+  readonly ignoresLabels?: boolean;
+}
+
+const SERIES_MAX = 100_000;
+const NAME_BYTES_MAX = 256;
+/** The search for unused labels compares so many columns, within so many series. */
+const COMPARED_MAX = 500;
+const LABEL_CHARS_MAX = 256;
+/** Under such a name, an integer is a label too. */
+const LABEL_NAME =
+  /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
+const FRACTION = /^-?\d+[.,]\d+$/;
+const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
+
+export class Labels {
+  readonly #layout: Layout;
+  readonly #name: string;
+  readonly #unused: readonly number[];
+  readonly #names = new Set<string>();
+  /** By series, the checksum of the first label in each unused column. */
+  readonly #firstLabels = new Map<string, number[]>();
+  /** By column, the first label that differs from an earlier one of its series. */
+  readonly #changes = new Map<number, { readonly cell: string; readonly line: number }>();
+
+  constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
+    this.#layout = layout;
+    this.#name = series;
+    const used = new Set([...layout.time, layout.value, ...layout.labels]);
+    const length = ignoresLabels ? 0 : Math.min(widthOf(layout.first), COMPARED_MAX);
+    this.#unused = Array.from({ length }, (_, column) => column).filter(
+      (column) => !used.has(column),
+    );
+  }
+
+  /** Throws `Unreadable`. */
+  seriesOf({ cells, line }: Row): string {
+    const labels = this.#layout.labels.map((column) => cells[column] ?? '');
+    if (labels.length === 0) return this.#name;
+    if (labels.includes(''))
+      throw new Unreadable(
+        `line ${line}`,
+        'the cell of --series-column is empty: complete the row, or choose others with --where',
+      );
+    const name = [this.#name.replace(/\/$/, ''), ...labels].join('/');
+    if (this.#names.has(name)) return name;
+    if (Buffer.byteLength(name) > NAME_BYTES_MAX || `${name}/`.includes('/@samples/')) {
+      throw new Unreadable(
+        `line ${line}`,
+        `${quoted(name)} cannot name a series: use at most ${NAME_BYTES_MAX} bytes, and no /@samples`,
+      );
+    }
+    if (this.#names.add(name).size <= SERIES_MAX) return name;
+    throw new UsageError(
+      `--series-column gives more than ${SERIES_MAX} series: choose another column, or split the file`,
+    );
+  }
+
+  /** For the first pass. */
+  note(series: string, { cells, line }: Row): void {
+    if (!this.#firstLabels.has(series) && this.#firstLabels.size < COMPARED_MAX)
+      this.#firstLabels.set(series, []);
+    const firstLabels = this.#firstLabels.get(series);
+    if (firstLabels === undefined) return;
+    for (const column of this.#unused) {
+      const cell = cells[column] ?? '';
+      if (this.#changes.has(column) || FRACTION.test(cell)) continue;
+      const sum = crc32(cell);
+      if (sum === firstLabels[column] || !this.#isLabel(cell, column)) continue;
+      firstLabels[column] ??= sum;
+      if (firstLabels[column] !== sum) this.#changes.set(column, { cell, line });
+    }
+  }
+
+  /** Names a column whose labels differ within one series, and the options that separate them. */
+  get warning(): string | undefined {
+    // An id that counts the rows is no label.
+    const changes = [...this.#changes].filter(
+      ([column]) => !ROW_NUMBER_NAME.test(nameOf(this.#layout, column)),
+    );
+    const change = changes.find(([column]) => this.#hasLabelName(column)) ?? changes[0];
+    if (change === undefined) return undefined;
+    const [column, { cell, line }] = change;
+    const { first, hasHeader, labels } = this.#layout;
+    const reference = (each: number): string =>
+      hasHeader ? referenceTo(first, each) : String(each + 1);
+    const split = advised('series-column', [...labels, column].map(reference).join(','));
+    const filter = advised('where', `${reference(column)}=${cell}`);
+    return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${split} makes a series for each label, ${filter} takes one label, and --ignore-labels confirms one series`;
+  }
+
+  #isLabel(cell: string, column: number): boolean {
+    if (/^\d{1,20}$/.test(cell)) return this.#hasLabelName(column);
+    if (cell.length > LABEL_CHARS_MAX || NO_VALUE.test(cell)) return false;
+    if (this.#hasLabelName(column)) return true;
+    const isTime =
+      isDate(respelled(cell)) || isWeekday(cell) || /^\d\d?:\d\d(?::[\d.]+)?$/.test(cell);
+    const isMeasured = isNumber(cell) || (unitOf(cell) !== undefined && !/^\w+$/.test(cell));
+    return !isTime && !isMeasured;
+  }
+
+  #hasLabelName(column: number): boolean {
+    return LABEL_NAME.test(nameOf(this.#layout, column));
+  }
+}

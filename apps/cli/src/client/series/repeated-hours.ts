@@ -1,0 +1,90 @@
+/**
+ * When summer time ends, an hour of local times occurs twice. In rows that are in order of time, the clock
+ * jumps back once within that hour, and the jump separates the two occurrences.
+ *
+ * Invariant: an hour is decided only if its rows are consecutive within their series, and have exactly one jump.
+ */
+import type { Instants } from './times.ts';
+
+const DAY_MS = 86_400_000;
+/** Further hours stay undecided. */
+const HOURS_MAX = 200_000;
+
+export class RepeatedHours {
+  readonly #hours = new Map<string, Hour>();
+  /** The previous row of each series. */
+  readonly #previous = new Map<
+    string,
+    { readonly time: number; readonly hour: Hour | undefined }
+  >();
+
+  /** For the first pass. `position` counts the rows. */
+  note(series: string, [time, second]: Instants, position: number): void {
+    const hour = second === undefined ? undefined : this.#hourOf(series, time);
+    const previous = this.#previous.get(series);
+    this.#previous.set(series, { time, hour });
+    const step = Math.sign(time - (previous?.time ?? time));
+    if (hour === previous?.hour) {
+      hour?.advance(step, position);
+    } else {
+      previous?.hour?.leave(step);
+      hour?.enter(step);
+    }
+  }
+
+  /** Returns the instant of a row in a repeated hour, if the order decides it. */
+  instantOf(series: string, [first, second]: Instants, position: number): number | undefined {
+    const isSecond = this.#hours.get(keyOf(series, first))?.isSecond(position);
+    if (isSecond === undefined) return undefined;
+    return isSecond ? second : first;
+  }
+
+  #hourOf(series: string, time: number): Hour | undefined {
+    const key = keyOf(series, time);
+    if (!this.#hours.has(key) && this.#hours.size < HOURS_MAX) this.#hours.set(key, new Hour());
+    return this.#hours.get(key);
+  }
+}
+
+function keyOf(series: string, time: number): string {
+  return `${Math.floor(time / DAY_MS)} ${series}`;
+}
+
+/** The rows of one series in one repeated hour. A step is the sign of the change of the clock from the row before. */
+class Hour {
+  #entries = 0;
+  #mayAscend = true;
+  #mayDescend = true;
+  readonly #back = { count: 0, position: 0 };
+  readonly #forward = { count: 0, position: 0 };
+  readonly #equal = { count: 0, position: 0 };
+
+  enter(step: number): void {
+    this.#entries += 1;
+    this.leave(step);
+  }
+
+  /** The rows around the hour show the direction of the file. */
+  leave(step: number): void {
+    this.#mayAscend &&= step >= 0;
+    this.#mayDescend &&= step <= 0;
+  }
+
+  advance(step: number, position: number): void {
+    const unequal = step < 0 ? this.#back : this.#forward;
+    const steps = step === 0 ? this.#equal : unequal;
+    steps.count += 1;
+    steps.position = position;
+  }
+
+  isSecond(position: number): boolean | undefined {
+    if (this.#entries > 1) return undefined;
+    // Hourly samples show the same time twice.
+    const isHourly = this.#back.count + this.#forward.count === 0;
+    const ascending = isHourly ? this.#equal : this.#back;
+    const descending = isHourly ? this.#equal : this.#forward;
+    if (this.#mayAscend && ascending.count === 1) return position >= ascending.position;
+    const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
+    return isDescending && descending.count === 1 ? position < descending.position : undefined;
+  }
+}

@@ -1,0 +1,146 @@
+/** A file of samples as a table. The columns of JSON records are their members, and nested ones are named by pointers. */
+import { UsageError } from '@kvstore/config';
+import { checkWidth, CsvFile, isHeader, type Row } from '../csv/csv-file.ts';
+import { Unreadable } from '../import/imported.ts';
+import {
+  isJson,
+  type JsonRecord,
+  jsonRecords,
+  leavesOf,
+  memberAt,
+  pointerTo,
+  unwrappingAdvice,
+} from '../import/json-records.ts';
+import type { Source } from '../import/source.ts';
+import { quoted } from '../json-scanner.ts';
+import {
+  joinWeekday,
+  type Layout,
+  layoutOf,
+  layoutOfTable,
+  type LayoutOptions,
+  splitPair,
+} from './layout.ts';
+
+export interface SampleRows {
+  readonly layout: Layout;
+  readonly isCsv: boolean;
+  /** Reads the rows below the header again. Throws `Unreadable`. */
+  read(): AsyncIterable<Iterable<Row>>;
+}
+
+const PREVIEW_RECORDS = 200;
+const PREVIEW_CHARS = 1_000_000;
+/** Further members are columns only if an option names them by a pointer. */
+const MEMBERS_MAX = 1_000;
+
+/** Undefined: no row looks like a sample. Throws `Unreadable`. */
+export async function sampleRows(
+  source: Source,
+  options: LayoutOptions,
+): Promise<SampleRows | undefined> {
+  if (options.skipLines || !(await isJson(source))) return csvRows(source, options);
+  let preview: readonly JsonRecord[];
+  try {
+    preview = await firstRecords(source);
+  } catch (error) {
+    // A logger may write its settings as JSON above a table.
+    const rows = await csvRows(source, options).catch(() => undefined);
+    if (rows === undefined || /^[[{]/.test(rows.layout.first.cells[0] ?? '')) throw error;
+    return rows;
+  }
+  return jsonRows(source, preview, options);
+}
+
+async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRows | undefined> {
+  const file = await CsvFile.open(source, options);
+  const layout = layoutOf(await file.previews(), options);
+  if (layout === undefined) return undefined;
+  const { separator, first, hasHeader, value } = layout;
+  function* checked(rows: readonly Row[]): Generator<Row> {
+    for (const written of rows.map(splitPair)) {
+      if (hasHeader && isHeader(written, first)) continue;
+      const row = hasHeader ? joinWeekday(written, first) : written;
+      checkWidth(row, first, value + 1);
+      yield row;
+    }
+  }
+  return {
+    layout,
+    isCsv: true,
+    async *read() {
+      for await (const rows of file.rows(separator, first.line)) yield checked(rows);
+    },
+  };
+}
+
+async function firstRecords(source: Source): Promise<readonly JsonRecord[]> {
+  const records: JsonRecord[] = [];
+  let chars = 0;
+  for await (const record of jsonRecords(source)) {
+    chars += record.text.length;
+    if (records.push(record) === PREVIEW_RECORDS || chars > PREVIEW_CHARS) break;
+  }
+  return records;
+}
+
+function jsonRows(
+  source: Source,
+  preview: readonly JsonRecord[],
+  options: LayoutOptions,
+): SampleRows | undefined {
+  const { csvOption, timeColumn, valueColumn, seriesColumns = [], where = [] } = options;
+  if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
+  const [start] = preview;
+  if (start === undefined) return undefined;
+  const advice = preview.length === 1 && valueColumn === undefined && unwrappingAdvice(start.text);
+  if (advice)
+    throw new Unreadable(
+      start.place,
+      `this is one object: ${advice}; if it is a sample, add --value-column`,
+    );
+  const given = [
+    ...(timeColumn?.split(',') ?? []),
+    valueColumn ?? '',
+    ...seriesColumns,
+    ...where.map(([name]) => name),
+  ];
+  const pointers = new Set(given.filter((name) => name.startsWith('/')));
+  const found = new Set(preview.flatMap((record) => [...membersOf(record).keys()]));
+  const names = [...new Set([...[...found].slice(0, MEMBERS_MAX), ...pointers])];
+  const rowOf = (record: JsonRecord): Row => {
+    const members = membersOf(record);
+    const cells = names.map((name) =>
+      cellOf(pointers.has(name) ? memberAt(record.text, name) : members.get(name)),
+    );
+    return { line: record.line, cells };
+  };
+  const table = {
+    first: { line: start.line, cells: names },
+    hasHeader: true,
+    body: preview.map(rowOf),
+  };
+  return {
+    layout: layoutOfTable(table, ',', options),
+    isCsv: false,
+    async *read() {
+      for await (const record of jsonRecords(source)) yield [rowOf(record)];
+    },
+  };
+}
+
+function membersOf({ place, text }: JsonRecord): ReadonlyMap<string, string> {
+  const members = new Map<string, string>();
+  for (const [path, json] of leavesOf(text)) {
+    if (members.size === MEMBERS_MAX) break;
+    const name = path.length === 1 ? path.join() : pointerTo(path);
+    if (members.has(name)) throw new Unreadable(place, `${quoted(name)} is given twice`);
+    if (!/^[[{]/.test(json)) members.set(name, json);
+  }
+  return members;
+}
+
+function cellOf(json = 'null'): string {
+  if (json === 'null') return '';
+  return json.startsWith('"') ? (JSON.parse(json) as string) : json;
+}
