@@ -38,9 +38,9 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     ],
     data: [
       'libs/features/src/sinks/worker/**',
-      'apps/gateway/test/{scans,service}/*',
+      'apps/gateway/test/{scans,service,watch}/*',
       'test/{e2e,integration}/indexes*',
-      'test/e2e/{delete-range,large-values-failover,listings,live-views,sink*,spark,watches}',
+      'test/e2e/{delete-range,large-values-failover,listings,live-*,sink*,spark,watches}',
     ],
     regions: [
       'libs/features/src/regions/worker/failover/**',

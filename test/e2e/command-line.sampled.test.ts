@@ -625,6 +625,25 @@ longTest()('an import that was killed is repeated', async () => {
   expect(await kv.count()).toBe(20_000);
 });
 
+test('index watch prints the keys that enter and leave a query', async () => {
+  await kv.addIndex('age', { prefix: 'aged/', fields: ['number:/age'] });
+  const { revision } = await kv.put('aged/ann', { age: 17 });
+  for (const age of [18, 65]) await kv.put('aged/ann', { age });
+  const { out } = kvstore(
+    `index watch age --from 18 --to 65 --from-revision ${revision - 1} --count 2 -o json`,
+  );
+  await kv.call('IndexRemove', { name: 'age' });
+  expect(
+    out
+      .trim()
+      .split('\n')
+      .map((line): unknown => JSON.parse(line)),
+  ).toMatchObject([
+    { type: 'put', revision: revision + 1 },
+    { type: 'delete', key: 'aged/ann', left: true },
+  ]);
+});
+
 longTest()('a watch goes on when the store was killed', async () => {
   const watch = started(['watch', 'w/', '-o', 'json']);
   await until(async () => {

@@ -164,7 +164,7 @@ export class Collection<Schema extends StandardSchema> {
       this.#checked(entry).catch((thrown: unknown) => entry.unreadable(key, thrown));
     const before = event.previous && { previous: await checked(event.previous) };
     if (event.type !== 'put') return { ...event, key, ...before };
-    return putEvent(await checked(event.entry), event.revision, before);
+    return putEvent(await checked(event.entry), event.revision, before, event.order);
   }
 
   #keyOf(key: string): string {

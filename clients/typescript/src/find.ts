@@ -47,7 +47,7 @@ export type CountMatchesOptions = ReadOptions & Pick<FindOptions, 'prefix'>;
 const COUNT_RULES = { ...READ_RULES, prefix: checkText };
 const FIND_RULES = { ...LIST_RULES, prefix: checkText };
 
-const checkValue = rule(
+export const checkValue = rule(
   'a string, a finite number, a BigInt, a boolean or a valid Date',
   (value) =>
     ['string', 'bigint', 'boolean'].includes(typeof value) ||
@@ -69,7 +69,7 @@ export function textsOf(values: unknown, name: string): string[] {
   });
 }
 
-function fieldsOf(match: Match): { eq: string[]; from?: string; to?: string } {
+export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: string } {
   if (typeOf(match) !== 'Object') return { eq: textsOf(match, 'the value to find') };
   checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
   const range = match as FieldRange;

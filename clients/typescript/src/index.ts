@@ -20,7 +20,7 @@ export type { CallOptions } from './http/transport.ts';
 export { KvClient } from './kv-client.ts';
 export type { KvClientOptions } from './kv-client.ts';
 export { Lease } from './lease.ts';
-export type { LeaseOptions } from './lease.ts';
+export type { GrantOptions, LeaseOptions } from './lease.ts';
 export { Lock } from './lock.ts';
 export type { LockOptions } from './lock.ts';
 export type {
@@ -38,7 +38,7 @@ export type { MergePatch, PatchOptions } from './patch.ts';
 export type { KeyRange, Range } from './range.ts';
 export { Series } from './series.ts';
 export type { AppendOptions, NewSample, Sample, SeriesReadOptions, TimeRange } from './series.ts';
-export type { PutEvent, RemovalEvent, WatchEvent } from './watch/events.ts';
+export type { PutEvent, RemovalEvent, WatchBatch, WatchEvent } from './watch/events.ts';
 export { Watch } from './watch/watch.ts';
 export type { WatchOptions } from './watch/watch.ts';
 export type { Written } from './written.ts';

@@ -38,7 +38,7 @@ import {
   type RequestOf,
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
-import { Lease, type LeaseOptions } from './lease.ts';
+import { Lease, type GrantOptions } from './lease.ts';
 import {
   checkSelective,
   countMatches,
@@ -404,8 +404,12 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Is kept alive until it is released. */
-  lease(ttl: Duration, options?: LeaseOptions): Promise<Lease> {
-    return this.#connection.keep(() => Lease.grant(this.#call, ttl, options));
+  lease(ttl: Duration, options?: GrantOptions): Promise<Lease> {
+    const connect = () => {
+      const { socket, transport } = this.#connection;
+      return { socket, namespace: this.#namespace, timeoutMs: transport.timeoutMs };
+    };
+    return this.#connection.keep(() => Lease.grant(this.#call, ttl, options, connect));
   }
 
   /** `await using lock = await kv.lock('report')` releases it at the end of the block. */

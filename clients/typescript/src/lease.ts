@@ -2,8 +2,9 @@
  * A lease that is kept alive until it is released: keys that are written with it expire when this program exits. `signal` aborts
  * when it may have ended: what depends on it has to stop then.
  */
-import { checkOptions, type Rules } from './checks.ts';
+import { checkOptions, invalid, rule, type Rules } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
+import { deferred } from './deferred.ts';
 import { checkDuration, type Duration, wholeSeconds } from './duration.ts';
 import { KvError } from './errors.ts';
 import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
@@ -11,6 +12,7 @@ import { sleep, unref } from './http/timer.ts';
 import type { CallOptions } from './http/transport.ts';
 import { CALL_RULES, callOptionsOf } from './options.ts';
 import { rethrow } from './rethrow.ts';
+import type { WatchSocket } from './watch/watch-socket.ts';
 
 export type Call = <Name extends OperationName>(
   name: Name,
@@ -23,7 +25,29 @@ export interface LeaseOptions extends CallOptions {
   readonly margin?: Duration;
 }
 
+export interface GrantOptions extends LeaseOptions {
+  /**
+   * With 'connection', the gateway renews the lease while the WebSocket of this client is open, also in a background tab whose
+   * timers are throttled. `signal` may then abort after the lease has expired, so use it for presence, and not for mutual
+   * exclusion. Default: 'timer'.
+   */
+  readonly keepAlive?: 'timer' | 'connection';
+}
+
+interface LeaseClient {
+  readonly socket: WatchSocket;
+  readonly namespace: string;
+  readonly timeoutMs: number;
+}
+
 export const LEASE_RULES: Rules = { ...CALL_RULES, margin: checkDuration };
+const GRANT_RULES: Rules = {
+  ...LEASE_RULES,
+  keepAlive: rule(
+    "'timer' or 'connection'",
+    (value) => value === 'timer' || value === 'connection',
+  ),
+};
 
 /** It is asked for more time so often within its time to live: two requests may be lost. */
 const RENEWALS = 3;
@@ -39,18 +63,31 @@ export class Lease implements AsyncDisposable {
   #endsAt: number;
   #limitTimer: ReturnType<typeof setTimeout> | undefined;
 
-  static async grant(call: Call, ttl: Duration, given: LeaseOptions = {}): Promise<Lease> {
-    checkOptions(given, LEASE_RULES);
-    const { margin = 0 } = given;
+  static async grant(
+    call: Call,
+    ttl: Duration,
+    given: GrantOptions = {},
+    connect?: () => LeaseClient,
+  ): Promise<Lease> {
+    checkOptions(given, GRANT_RULES);
+    const { margin = 0, keepAlive = 'timer' } = given;
     const marginMs = checkDuration(margin, 'margin');
+    if (keepAlive === 'connection' && marginMs > 0)
+      throw invalid(
+        "margin needs keepAlive: 'timer', because only then the client knows when the lease expires",
+      );
     const ttl_seconds = wholeSeconds(ttl);
     if (marginMs > ttl_seconds * 500) {
       const message = `the time to stop, ${margin}, is at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);
     }
+    const client = keepAlive === 'connection' ? connect?.() : undefined;
     const startedAt = nowMs();
-    const { lease = 0 } = await call('LeaseGrant', { ttl_seconds }, callOptionsOf(given));
-    return new Lease(call, lease, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
+    const { lease: id = 0 } = await call('LeaseGrant', { ttl_seconds }, callOptionsOf(given));
+    const lease = new Lease(call, id, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
+    if (client !== undefined) await lease.#handOver(client, given);
+    else lease.#keepAlive().catch(rethrow);
+    return lease;
   }
 
   private constructor(
@@ -65,7 +102,6 @@ export class Lease implements AsyncDisposable {
     this.#ttlMs = ttlMs;
     this.#marginMs = marginMs;
     this.#endsAt = startedAt + ttlMs - marginMs;
-    this.#keepAlive().catch(rethrow);
   }
 
   /** Ends the lease at once, and its keys and locks with it. */
@@ -99,6 +135,59 @@ export class Lease implements AsyncDisposable {
         if (KvError.is(thrown, 'LEASE_NOT_FOUND')) this.#lose('the lease has ended');
       }
     }
+  }
+
+  /** Gives the lease up if the call is aborted or runs out of time first. */
+  async #handOver(client: LeaseClient, { signal, timeout }: CallOptions): Promise<void> {
+    const timeoutMs = timeout === undefined ? client.timeoutMs : checkDuration(timeout, 'timeout');
+    const late = 'no WebSocket to the store has opened in time, so nothing keeps the lease alive';
+    const timer = setTimeout(
+      () => this.#end.abort(new KvError('DEADLINE_EXCEEDED', late)),
+      timeoutMs,
+    );
+    const abort = (): void => this.#end.abort(signal?.reason);
+    signal?.addEventListener('abort', abort);
+    try {
+      await this.#followConnection(client);
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  /** Resolves when a gateway has taken over. A timer runs only while no gateway renews the lease. */
+  #followConnection({ socket, namespace }: LeaseClient): Promise<void> {
+    const started = deferred<void>();
+    let isRenewed = false;
+    this.#limit();
+    const id = socket.add({
+      selector: { lease: this.id, lease_only: true },
+      namespace,
+      previous: false,
+      from: undefined,
+      store: undefined,
+      hasBegun: false,
+      subscribed: () => {
+        isRenewed = true;
+        clearTimeout(this.#limitTimer);
+        started.resolve();
+      },
+      interrupted: () => {
+        if (!isRenewed) return;
+        isRenewed = false;
+        this.#endsAt = nowMs() + this.#ttlMs;
+        this.#limit();
+      },
+      changed: () => undefined,
+      progressed: () => undefined,
+      failed: (error) => this.#end.abort(error),
+    });
+    this.signal.addEventListener('abort', () => {
+      clearTimeout(this.#limitTimer);
+      socket.remove(id);
+      started.reject(this.signal.reason);
+    });
+    return started.promise;
   }
 
   /** By this machine's clock, from before the request that gave the lease its time. */

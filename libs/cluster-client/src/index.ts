@@ -10,11 +10,22 @@ export type { ClusterClientOptions } from './cluster-client.ts';
 export { Definitions } from './definitions.ts';
 export { levelRequirement, needsUpgrade } from './feature-view.ts';
 export type { ChangeSource, FeedSource, NextChanges } from './watch/change-source.ts';
-export { STALLED_MS_MAX, stalledReader, WatchHub } from './watch/watch-hub.ts';
+export { type IndexMatch, matchedChange, type WatchedIndex } from './watch/live/index-match.ts';
+export {
+  STALLED_MS_MAX,
+  stalledReader,
+  tooManyWatchers,
+  WATCHERS_MAX,
+  WatchHub,
+} from './watch/watch-hub.ts';
 export type { WatchHubOptions } from './watch/watch-hub.ts';
-export { boundsOf, rangeName } from './watch/watch-range.ts';
+export { boundsOf, matchOf, rangeName } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
-export { type SnapshotMarks, WatchedRevision } from './watch/watched-revision.ts';
+export {
+  type SnapshotMarks,
+  type WatchedChange,
+  WatchedRevision,
+} from './watch/watched-revision.ts';
 export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 export { followUp, LINEARIZABLE } from './kv-client.ts';
 export type {

@@ -19,6 +19,7 @@ import type { TraitsByOperation } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 import type { Relatives } from './status/store-identity.ts';
 import type { WatchExpiryLimit } from './watch/region-watch.ts';
+import type { LiveQueryResolver } from './watch/watch-target.ts';
 
 export interface ApiFeature extends StatusSource {
   readonly handlers: Partial<Handlers>;
@@ -83,6 +84,8 @@ export interface ApiHooks {
   readonly relatives?: Relatives;
   /** Only one feature may have this. */
   readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
+  /** Only one feature may have this. */
+  readonly resolveLiveQuery?: LiveQueryResolver;
   /** Called after the gateway's last request has ended. */
   close?(): Promise<void>;
   /** Wraps the handler of each operation that our API declares. */

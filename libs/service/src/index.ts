@@ -169,6 +169,6 @@ export { isOutage } from './watch/outage.ts';
 export type { WatchExpiryLimit } from './watch/region-watch.ts';
 export { asJson, asMessage, eventOf, eventsOf } from './watch/shown-revision.ts';
 export type { WatchConnection, WatchOutput } from './watch/watch-output.ts';
-export { watchBoundOf, type WatchCall } from './watch/watch-target.ts';
+export { type LiveQueryResolver, watchBoundOf, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';

@@ -78,6 +78,7 @@ export class Service {
       answers,
       audit: parts.audit,
       expiryLimit: soleHook(hooks, 'watchExpiryLimit'),
+      resolveLiveQuery: soleHook(hooks, 'resolveLiveQuery'),
       failureOf: (error, requestId) => this.calls.failureOf(error, requestId, 'Watch'),
     });
     const restoreAccess = new RestoreAccess(parts);

@@ -102,6 +102,13 @@ export {
   type IndexField,
   type IndexSpec,
 } from './formats/index-spec.ts';
+export type {
+  IndexBuild,
+  IndexChangesQuery,
+  IndexTermsQuery,
+  KeyVersion,
+  TermRange,
+} from './formats/live-query.ts';
 export { violatedIndex } from './formats/index-violation.ts';
 export type { MirrorApplyCommand } from './formats/mirror-apply.ts';
 export type {
@@ -190,7 +197,13 @@ export {
   type TransactionOutcome,
   type UploadOutcome,
 } from './outcome.ts';
-export type { Change, ChangePosition, ChangesQuery, ChangesResult } from './queries/changes.ts';
+export {
+  type Change,
+  type ChangePosition,
+  type ChangesQuery,
+  type ChangesResult,
+  runChanges,
+} from './queries/changes.ts';
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
 export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
@@ -211,6 +224,7 @@ export {
   encodeQuery,
   type Query,
   type ResultOf,
+  type QueryRun,
   revisionNeededBy,
 } from './queries/query.ts';
 export { RangeItems, type RangeResult } from './queries/range-result.ts';

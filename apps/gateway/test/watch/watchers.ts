@@ -4,7 +4,6 @@ import { createInterface } from 'node:readline';
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 
 export interface Request {
@@ -14,6 +13,13 @@ export interface Request {
   readonly previous?: boolean;
   readonly from?: number;
   readonly authorization?: string;
+  readonly lease?: number;
+  readonly live?: {
+    readonly index?: string;
+    readonly eq?: readonly string[];
+    readonly from?: string;
+    readonly to?: string;
+  };
 }
 
 export interface Message {
@@ -23,6 +29,8 @@ export interface Message {
     readonly type: string;
     readonly key: string;
     readonly version?: number;
+    readonly order?: string | null;
+    readonly left?: boolean;
   }[];
   readonly snapshot?: { readonly first?: boolean; readonly last?: boolean } | null;
 }
@@ -33,13 +41,30 @@ interface Receiver {
   message(message: Message): void;
   /** With an error code, a close code or a status. It may be called more than once. */
   end(why: string): void;
+  /** A stream of server-sent events has closed. */
+  closed?(): void;
+}
+
+export interface Ports {
+  readonly httpPort: number;
+  readonly grpcPort: number;
 }
 
 /** Returns a function that disconnects. */
-type Connect = (harness: GatewayHarness, request: Request, receiver: Receiver) => () => void;
+type Connect = (
+  harness: { readonly gateway: Ports },
+  request: Request,
+  receiver: Receiver,
+) => () => void;
 
-const sse: Connect = ({ gateway }, { prefix = '', from, authorization, ...rest }, receiver) => {
-  const query = Object.entries(rest).map(([name, value]) => `${name}=${value}`);
+const sse: Connect = (
+  { gateway },
+  { prefix = '', from, authorization, live, ...rest },
+  receiver,
+) => {
+  const query = Object.entries({ ...rest, ...live }).flatMap(([name, values]) =>
+    [values].flat().map((value) => `${name}=${encodeURIComponent(value)}`),
+  );
   const path = `/api/v1/watch/${prefix}?${query.join('&')}`;
   const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
   if (from !== undefined) headers['last-event-id'] = String(from);
@@ -56,17 +81,20 @@ const sse: Connect = ({ gateway }, { prefix = '', from, authorization, ...rest }
         else receiver.end(data.code);
       });
   });
-  request.on('error', () => undefined);
+  request.on('error', () => undefined).on('close', () => receiver.closed?.());
   return () => request.destroy();
 };
 
-const websocket: Connect = ({ gateway }, { from, authorization, ...rest }, receiver) => {
+const websocket: Connect = ({ gateway }, { from, authorization, live, ...rest }, receiver) => {
   const headers = authorization === undefined ? {} : { authorization };
   const socket = new WebSocket(`ws://127.0.0.1:${gateway.httpPort}/api/v1/watch`, [], { headers });
   socket
     .on('open', () =>
-      socket.send(JSON.stringify({ op: 'subscribe', id: 1, from_revision: from, ...rest })),
+      socket.send(
+        JSON.stringify({ op: 'subscribe', id: 1, from_revision: from, ...rest, ...live }),
+      ),
     )
+    .on('error', () => undefined)
     .on('close', (code) => receiver.end(`close ${code}`))
     .on('message', (text: Buffer) => {
       const data = JSON.parse(text.toString()) as JsonMessage;
@@ -76,13 +104,16 @@ const websocket: Connect = ({ gateway }, { from, authorization, ...rest }, recei
   return () => socket.terminate();
 };
 
-const QUERY = `subscription ($prefix: String, $key: String, $current: Boolean, $previous: Boolean, $from: BigInt) {
-  watch(prefix: $prefix, key: $key, current: $current, previous: $previous, fromRevision: $from) {
-    revision snapshot { first last } events { type key version }
+const QUERY = `subscription ($prefix: String, $key: String, $current: Boolean, $previous: Boolean, $after: BigInt,
+  $lease: BigInt, $index: String, $eq: [String!], $from: String, $to: String) {
+  watch(prefix: $prefix, key: $key, current: $current, previous: $previous, fromRevision: $after,
+    lease: $lease, index: $index, eq: $eq, from: $from, to: $to) {
+    revision snapshot { first last } events { type key version order left }
   }
 }`;
 
-const graphql: Connect = ({ gateway }, { authorization, ...variables }, receiver) => {
+const graphql: Connect = ({ gateway }, { authorization, from: after, live, ...rest }, receiver) => {
+  const variables = { after, ...rest, ...live };
   const client = createClient({
     url: `ws://127.0.0.1:${gateway.httpPort}/graphql`,
     webSocketImpl: WebSocket,
@@ -102,11 +133,11 @@ const graphql: Connect = ({ gateway }, { authorization, ...variables }, receiver
   );
 };
 
-const grpc: Connect = ({ gateway }, { from, authorization, ...rest }, receiver) => {
+const grpc: Connect = ({ gateway }, { from, authorization, live, ...rest }, receiver) => {
   const client = new GrpcTestClient(gateway.grpcPort);
   const metadata = new Metadata();
   if (authorization !== undefined) metadata.set('authorization', authorization);
-  const call = client.stream('Watch', { from_revision: from, ...rest }, metadata);
+  const call = client.stream('Watch', { from_revision: from, ...rest, ...live }, metadata);
   call.on('data', (data: Partial<Message>) =>
     receiver.message({ ...data, revision: Number(data.revision ?? 0) }),
   );

@@ -78,7 +78,7 @@ type KVStoreClient interface {
 	// COMMIT_UNKNOWN, send the request again.
 	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
 	SeriesDelete(ctx context.Context, in *SeriesDeleteRequest, opts ...grpc.CallOption) (*SeriesDeleteResponse, error)
-	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
+	// Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
 	// Example: {"prefix": "gr"}
@@ -1279,7 +1279,7 @@ type KVStoreServer interface {
 	// COMMIT_UNKNOWN, send the request again.
 	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
 	SeriesDelete(context.Context, *SeriesDeleteRequest) (*SeriesDeleteResponse, error)
-	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
+	// Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
 	// Example: {"prefix": "gr"}

@@ -396,6 +396,10 @@ export interface Change {
   readonly lease?: number;
   /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
   readonly key_base64?: string;
+  /** Set on the puts of a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  readonly order?: string;
+  /** True on a delete of a live query if the key still exists, but no longer matches. */
+  readonly left?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }

@@ -8,12 +8,16 @@ export interface PutEvent<Value = unknown> {
   readonly revision: number;
   readonly value: Value;
   readonly entry: Entry<Value>;
+  /** Set in a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  readonly order?: string;
   /** The entry before, for a watch that asks for it; undefined when there was none. */
   readonly previous?: Entry<Value> | undefined;
 }
 
 export interface RemovalEvent<Value = unknown> {
   readonly type: 'delete' | 'expire';
+  /** Set in a live query if the key still exists, but no longer matches. */
+  readonly left?: true;
   readonly key: string;
   readonly revision: number;
   readonly previous?: Entry<Value> | undefined;
@@ -21,16 +25,25 @@ export interface RemovalEvent<Value = unknown> {
 
 export type WatchEvent<Value = unknown> = PutEvent<Value> | RemovalEvent<Value>;
 
+/** The events that lead from one state of the store to a later one. */
+export interface WatchBatch<Value = unknown> {
+  /** The revision of the later state. */
+  readonly revision: number;
+  readonly events: readonly WatchEvent<Value>[];
+}
+
 export interface JsonEvent extends JsonEntry {
   readonly type: WatchEvent['type'];
   readonly previous?: JsonEntry;
+  readonly order?: string;
+  readonly left?: boolean;
 }
 
 export function eventOf(json: JsonEvent, revision: number): WatchEvent {
-  const { type, key, previous } = json;
+  const { type, key, previous, order, left } = json;
   const before = previous && { previous: new Entry(previous) };
-  if (type !== 'put') return { type, key, revision, ...before };
-  return putEvent(new Entry(json), revision, before);
+  if (type !== 'put') return { type, key, revision, ...before, ...(left && { left }) };
+  return putEvent(new Entry(json), revision, before, order);
 }
 
 /** The same event with the values that were too large for it. */
@@ -42,7 +55,7 @@ export async function completed<Value>(
   const before = previous && { previous: (await complete(previous)) as Entry<Value> };
   if (event.type !== 'put') return { ...event, ...before };
   const entry = (await complete(event.entry)) as Entry<Value>;
-  return putEvent(entry, event.revision, before);
+  return putEvent(entry, event.revision, before, event.order);
 }
 
 export function isComplete(event: WatchEvent): boolean {
@@ -53,6 +66,7 @@ export function putEvent<Value>(
   entry: Entry<Value>,
   revision: number,
   before?: Pick<PutEvent<Value>, 'previous'>,
+  order?: string,
 ): PutEvent<Value> {
   return {
     type: 'put',
@@ -64,5 +78,6 @@ export function putEvent<Value>(
       return entry.value;
     },
     ...before,
+    ...(order !== undefined && { order }),
   };
 }

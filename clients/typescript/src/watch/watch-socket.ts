@@ -10,24 +10,33 @@ import type { Endpoint, Endpoints } from '../http/endpoints.ts';
 import { unref } from '../http/timer.ts';
 import { currentToken, protocolOf, type Token } from '../http/token.ts';
 import type { Transport } from '../http/transport.ts';
-import type { Range } from '../range.ts';
 import type { JsonEvent } from './events.ts';
 import { socketRefusal } from './socket-refusal.ts';
 import { rethrow } from '../rethrow.ts';
 
+export interface SnapshotMarks {
+  readonly first?: boolean;
+  readonly last?: boolean;
+}
+
 export interface Subscription {
-  readonly range: Range;
+  /** The fields of the request that say what is watched. */
+  readonly selector: object;
   readonly namespace: string;
   readonly previous: boolean;
   /** Changes above it follow; undefined: those from now on. */
   from: number | undefined;
   /** The id of the store that `from` belongs to. Released gateways name none. */
   store: string | undefined;
+  /** True once a gateway has accepted the watch. */
+  hasBegun: boolean;
   /** It has begun, or gone on after this revision. */
   subscribed(revision: number): void;
-  changed(revision: number, events: readonly JsonEvent[]): void;
+  changed(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotMarks): void;
   /** Nothing else has happened up to this revision. */
   progressed(revision: number): void;
+  /** The subscription is not served until the next `subscribed`. May be called repeatedly. */
+  interrupted?(): void;
   /** With a `KvError`, or what the function for the token has thrown. */
   failed(error: unknown): void;
 }
@@ -37,6 +46,7 @@ interface Message {
   readonly id?: number;
   readonly revision?: number;
   readonly events?: readonly JsonEvent[];
+  readonly snapshot?: SnapshotMarks;
   readonly oldest?: number;
   readonly code?: string;
   readonly detail?: string;
@@ -49,6 +59,7 @@ const PROGRESS_MS = 5_000;
 const SILENCE_MS = 4 * PROGRESS_MS;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const REFUSED_PAUSE_MS_MIN = 1_000;
+const LIMITED_PAUSE_MS = 500;
 /** The store closes with it what it will not take back, such as a page of another origin. */
 const POLICY_VIOLATION = 1_008;
 /** In a row, for each gateway. One that starts just then refuses a socket and answers the next request. */
@@ -78,10 +89,11 @@ export class WatchSocket {
     this.#WebSocket = webSocket;
   }
 
-  /** Its id. */
-  add(subscription: Subscription): number {
+  /** Returns its id. The subscription `replaced` ends first, so that both never count for a limit together. */
+  add(subscription: Subscription, replaced?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
+    if (replaced !== undefined) this.remove(replaced);
     if (this.#socket === undefined && this.#timer === undefined) this.#open();
     else if (this.#isOpen()) this.#subscribe(id, subscription);
     return id;
@@ -186,6 +198,7 @@ export class WatchSocket {
 
   #reopen(pauseMsMin = 0): void {
     this.#abandon();
+    for (const subscription of this.#subscriptions.values()) subscription.interrupted?.();
     const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
@@ -210,11 +223,11 @@ export class WatchSocket {
     return this.#socket?.readyState === this.#WebSocket.OPEN;
   }
 
-  #subscribe(id: number, { range, namespace, previous, from }: Subscription): void {
+  #subscribe(id: number, { selector, namespace, previous, from }: Subscription): void {
     this.#send({
       op: 'subscribe',
       id,
-      ...range,
+      ...selector,
       namespace,
       previous,
       progress_ms: PROGRESS_MS,
@@ -245,7 +258,17 @@ export class WatchSocket {
     for (const id of this.#subscriptions.keys()) this.#end(id, error);
   }
 
-  #take({ op, id, revision = 0, events = [], oldest, store, code, detail }: Message): void {
+  #take({
+    op,
+    id,
+    revision = 0,
+    events = [],
+    snapshot,
+    oldest,
+    store,
+    code,
+    detail,
+  }: Message): void {
     if (op === 'error' && code === 'UNAUTHENTICATED') {
       this.#refused(String(detail)).catch(rethrow);
       return;
@@ -258,19 +281,30 @@ export class WatchSocket {
       subscription.store = store;
     }
     if (op === 'subscribed' || op === 'progress' || op === 'change') subscription.from = revision;
+    subscription.hasBegun ||= op === 'subscribed';
     if (op === 'subscribed') subscription.subscribed(revision);
     else if (op === 'progress') subscription.progressed(revision);
-    else if (op === 'change') subscription.changed(revision, events);
+    else if (op === 'change') subscription.changed(revision, events, snapshot);
     else if (op === 'compacted') {
       const message = `changes are missing: history begins at revision ${oldest}`;
       this.#end(id, new KvError('REVISION_COMPACTED', message, { problem: { oldest } }));
     } else if (op === 'error' && isPassing(code)) {
-      setTimeout(() => {
-        if (this.#subscriptions.has(id) && this.#isOpen()) this.#subscribe(id, subscription);
-      }, RETRY.pauseMsMin);
+      this.#subscribeLater(id, subscription, RETRY.pauseMsMin);
+    } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
+      // The watch of a lost connection counts for the user's limit until the gateway notices the loss.
+      this.#subscribeLater(id, subscription, withJitter(LIMITED_PAUSE_MS));
     } else if (op === 'error') {
       this.#end(id, new KvError(code as KvError['code'], String(detail)));
     }
+  }
+
+  #subscribeLater(id: number, subscription: Subscription, pauseMs: number): void {
+    const socket = this.#socket;
+    subscription.interrupted?.();
+    setTimeout(() => {
+      // A new socket has subscribed by itself.
+      if (this.#subscriptions.has(id) && socket === this.#socket) this.#subscribe(id, subscription);
+    }, pauseMs);
   }
 
   #end(id: number, error: unknown): void {

@@ -15,13 +15,15 @@ import {
   eventOf,
   isComplete,
   type JsonEvent,
-  putEvent,
+  type WatchBatch,
   type WatchEvent,
 } from './events.ts';
-import type { Subscription, WatchSocket } from './watch-socket.ts';
+import { KnownKeys } from './known-keys.ts';
+import { LIVE_QUERY_RULES, liveQueryFields, type LiveQueryOptions } from './live-query.ts';
+import type { SnapshotMarks, Subscription, WatchSocket } from './watch-socket.ts';
 import { rethrow } from '../rethrow.ts';
 
-export interface WatchOptions {
+export interface WatchOptions extends LiveQueryOptions {
   /**
    * First the entries that are there, as puts, then what changes. When the program was away for longer than history is kept, it is
    * told what is there then, and which keys are gone: it misses states in between, and never the last one.
@@ -50,6 +52,7 @@ export interface WatchOf {
 }
 
 const RULES: Rules = {
+  ...LIVE_QUERY_RULES,
   current: checkBoolean,
   fromRevision: checkCount,
   previous: checkBoolean,
@@ -72,9 +75,12 @@ export class Watch<Value = unknown>
   readonly #options: WatchOptions;
   readonly #ready = deferred<number>();
   readonly #subscription: Subscription;
-  /** With `current`, the keys that the program has received, each with the revision of its value. */
-  readonly #known: Map<string, number> | undefined;
-  #hasListed = false;
+  /** Set with `current`. */
+  readonly #known: KnownKeys | undefined;
+  /** A live query gets its snapshots from the store, because a listing lacks `order`. Other watches list their keys. */
+  readonly #getsSnapshots: boolean;
+  /** The revision of the last change or snapshot that the socket has brought. */
+  #newest = 0;
   #extraMs = 0;
   /** The store has accepted the range since the last failure. */
   #wasAccepted = false;
@@ -93,28 +99,34 @@ export class Watch<Value = unknown>
     checkOptions(options, RULES);
     this.#of = of;
     this.#options = options;
-    this.#known = options.current === true ? new Map() : undefined;
+    this.#known = options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
+    const liveQuery = liveQueryFields(options);
+    this.#getsSnapshots = liveQuery !== undefined && options.current === true;
     this.ready = this.#ready.promise;
     // Why: a program that does not wait for it hears of a failure as it reads.
     this.ready.catch(() => undefined);
     this.#subscription = {
-      range: of.range,
+      selector: { ...of.range, ...liveQuery, ...(this.#getsSnapshots && { current: true }) },
       namespace: of.namespace,
       previous: options.previous === true,
-      from: options.fromRevision,
+      from: this.#getsSnapshots ? undefined : options.fromRevision,
+      hasBegun: false,
       store: undefined,
       subscribed: (revision) => {
         this.#wasAccepted = true;
-        this.#ready.resolve(revision);
+        if (!this.#getsSnapshots) this.#ready.resolve(revision);
+        // The store has no position for the watch, so a snapshot follows.
+        else if (revision === 0) this.#known?.beginSnapshot();
       },
-      changed: (revision, events) => this.#changed(revision, events),
+      changed: (revision, events, snapshot) =>
+        snapshot ? this.#snapshotPage(revision, events, snapshot) : this.#changed(revision, events),
       progressed: () => undefined,
       failed: (error) => this.#failed(error),
     };
     const ends = [of.closing, options.signal];
     for (const signal of ends) signal?.addEventListener('abort', this.#abort, { once: true });
     if (ends.some((signal) => signal?.aborted)) this.close();
-    else if (this.#known === undefined) this.#subscribe();
+    else if (this.#known === undefined || this.#getsSnapshots) this.#subscribe();
     else this.#beginListing();
   }
 
@@ -141,13 +153,47 @@ export class Watch<Value = unknown>
       if (event !== undefined) {
         this.#next++;
         if (this.#next === this.#queue.length) this.#drained();
-        const value = isComplete(event) ? event : await this.#completed(event);
-        return { value: this.#convert ? await this.#convert(value) : value, done: false };
+        const isReady = isComplete(event) && this.#convert === undefined;
+        return { value: isReady ? event : await this.#prepared(event), done: false };
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
+  }
+
+  /**
+   * Delivers all events that have arrived at once, for a view that must never show half of a transaction or of a snapshot.
+   * With `current`, the first batch is the whole snapshot, even an empty one. Use it instead of iterating over the watch.
+   */
+  async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
+    let events: WatchEvent<Value>[] = [];
+    let owesSnapshot = this.#known !== undefined;
+    try {
+      for (;;) {
+        const arrived = this.#queue.slice(this.#next);
+        const isWhole = this.#known?.isPartial !== true;
+        this.#drained();
+        const { revision } = this;
+        for (const event of arrived) events.push(await this.#prepared(event));
+        if (isWhole && (owesSnapshot || events.length > 0)) {
+          yield { revision, events };
+          events = [];
+          owesSnapshot = false;
+        } else if (arrived.length === 0) {
+          if (this.#error !== undefined) throw this.#error;
+          if (this.#isDone) return;
+          await new Promise<void>((resolve) => this.#waiting.push(resolve));
+        }
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  async #prepared(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
+    const whole = isComplete(event) ? event : await this.#completed(event);
+    return this.#convert ? this.#convert(whole) : whole;
   }
 
   /** Why no error of the watch: a large value may be replaced, and its history dropped, before it can be read. */
@@ -199,9 +245,7 @@ export class Watch<Value = unknown>
   }
 
   #replaceSubscription(subscription: Subscription): void {
-    const former = this.#id;
-    this.#id = this.#of.socket.add(subscription);
-    if (former !== undefined) this.#of.socket.remove(former);
+    this.#id = this.#of.socket.add(subscription, this.#id);
   }
 
   /** Keeps the place in the store's history instead of what is in it. */
@@ -222,12 +266,39 @@ export class Watch<Value = unknown>
   }
 
   #changed(revision: number, events: readonly JsonEvent[]): void {
-    for (const event of events) {
-      if (event.type === 'put') this.#known?.set(event.key, revision);
-      else this.#known?.delete(event.key);
-      this.#queue.push(eventOf(event, revision) as WatchEvent<Value>);
+    this.#newest = revision;
+    for (const event of events) this.#known?.changed(event, revision);
+    this.#enqueue(events.map((event) => eventOf(event, revision)));
+    this.#pauseAt(this.#queue.length - this.#next);
+  }
+
+  #snapshotPage(
+    revision: number,
+    events: readonly JsonEvent[],
+    { first, last }: SnapshotMarks,
+  ): void {
+    const known = this.#known as KnownKeys;
+    if (last && revision < this.#newest) return this.#startInOtherHistory();
+    if (first) known.beginSnapshot();
+    this.#enqueue(known.takePage(events));
+    if (last) {
+      this.#newest = revision;
+      this.#enqueue(known.endSnapshot(revision));
+      this.#ready.resolve(revision);
     }
     this.#pauseAt(this.#queue.length - this.#next);
+  }
+
+  #startInOtherHistory(): void {
+    this.#known?.forgetRevisions();
+    this.#newest = 0;
+    this.#subscription.from = undefined;
+    this.#subscription.store = undefined;
+    this.#subscribe();
+  }
+
+  #enqueue(events: readonly WatchEvent[]): void {
+    for (const event of events) this.#queue.push(event as WatchEvent<Value>);
     this.#wakeUp();
   }
 
@@ -240,11 +311,13 @@ export class Watch<Value = unknown>
   #failed(error: unknown): void {
     this.#id = undefined;
     if (this.#known === undefined) return this.#fail(error);
-    if (KvError.is(error, 'REVISION_COMPACTED')) return this.#beginListing();
+    const hasGap = KvError.is(error, 'REVISION_COMPACTED');
+    if (this.#getsSnapshots) return hasGap ? this.#startInOtherHistory() : this.#fail(error);
+    if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
     // Only the revision has changed, so it is of another history.
     this.#wasAccepted = false;
-    this.#forgetRevisions();
+    this.#known.forgetRevisions();
     return this.#beginListing();
   }
 
@@ -269,8 +342,9 @@ export class Watch<Value = unknown>
       subscribed: () => {
         if (isListing) return;
         isListing = true;
-        if (probe.store !== this.#subscription.store) this.#forgetRevisions();
+        if (probe.store !== this.#subscription.store) this.#known?.forgetRevisions();
         this.#subscription.store = probe.store;
+        this.#subscription.hasBegun = true;
         this.#deliverCurrent().catch(rethrow);
       },
       changed: () => undefined,
@@ -282,12 +356,6 @@ export class Watch<Value = unknown>
     this.#replaceSubscription(probe);
   }
 
-  /** Equal revisions of a key mean nothing in another history. */
-  #forgetRevisions(): void {
-    const known = this.#known as Map<string, number>;
-    for (const key of known.keys()) known.set(key, 0);
-  }
-
   async #listAgain(): Promise<void> {
     this.#extraMs = Math.min(2 * this.#extraMs || EXTRA_MS.first, EXTRA_MS.max);
     await sleep(PAUSE_MS);
@@ -295,22 +363,13 @@ export class Watch<Value = unknown>
   }
 
   async #deliverCurrent(): Promise<void> {
-    const known = this.#known as Map<string, number>;
-    const since = this.#hasListed ? 0 : (this.#options.fromRevision ?? 0);
-    const gone = new Set(known.keys());
+    const known = this.#known as KnownKeys;
+    known.beginSnapshot();
     let at = 0;
     try {
       for await (const { revision, entries } of this.#of.list(this.#extraMs)) {
         at = revision;
-        for (const json of entries) {
-          gone.delete(json.key);
-          const { mod_revision: changedAt = 0 } = json;
-          // After a restore, a key may also have gone back to an older value.
-          const isNew = changedAt > since && changedAt !== known.get(json.key);
-          known.set(json.key, changedAt);
-          if (isNew) this.#queue.push(putEvent(new Entry<Value>(json), changedAt));
-        }
-        this.#wakeUp();
+        this.#enqueue(known.takePage(entries));
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
           await new Promise<void>((resolve) => (this.#room = resolve));
         }
@@ -321,14 +380,9 @@ export class Watch<Value = unknown>
         KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
       return mayPass ? this.#listAgain() : this.#fail(thrown);
     }
-    this.#hasListed = true;
     this.#extraMs = 0;
-    for (const key of gone) {
-      known.delete(key);
-      this.#queue.push({ type: 'delete', key, revision: at });
-    }
+    this.#enqueue(known.endSnapshot(at));
     this.#subscription.from = at;
     this.#subscribe();
-    this.#wakeUp();
   }
 }

@@ -41,6 +41,8 @@ export const itemWriters = {
     if (from.time != null) to.entryTime(15, from.time);
     if (from.lease != null) to.entryInt(16, from.lease);
     if (from.key_base64 != null) to.entryText(17, from.key_base64);
+    if (from.order != null) to.entryText(18, from.order);
+    if (from.left != null) to.entryBool(19, from.left);
   },
   BatchPutResult(to: ProtoWriter, from: Draft<messages.BatchPutResult>): void {
     if (from.key) to.entryText(1, from.key);

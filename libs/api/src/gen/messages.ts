@@ -383,6 +383,21 @@ export interface WatchRequest {
    * lacks the changes that come next, a new snapshot is sent in place of REVISION_COMPACTED.
    */
   readonly current: boolean;
+  /**
+   * Makes the watch a live query of this index. A key that enters the result or changes in it is a put, and one that leaves
+   * it is a delete. Of the selectors above, only prefix can be combined with it.
+   */
+  readonly index: string | undefined;
+  /** The values of the first fields of the index, as in IndexQuery. None: all keys of the index. */
+  readonly eq: readonly string[];
+  /** Inclusive lower bound of the next field. Empty: no bound. */
+  readonly from: string;
+  /** Exclusive upper bound of the next field. Empty: no bound. */
+  readonly to: string;
+  /** The gateway keeps this lease alive while the watch is open. The watch ends with LEASE_NOT_FOUND if the lease has ended. */
+  readonly lease: number | undefined;
+  /** The watch has no keys, and only keeps its lease alive. */
+  readonly lease_only: boolean;
 }
 
 export interface Change {
@@ -414,6 +429,10 @@ export interface Change {
   readonly lease: number | undefined;
   /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
   readonly key_base64: string | undefined;
+  /** Set on the puts of a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  readonly order: string | undefined;
+  /** True on a delete of a live query if the key still exists, but no longer matches. */
+  readonly left: boolean | undefined;
 }
 
 /** The position of a page in a snapshot. All its pages show one revision, and no change comes between them. */
@@ -432,7 +451,7 @@ export interface WatchResponse {
   readonly revision: number;
   /** What happened in this revision, in the order of the operations. None: nothing happened since the answer before. */
   readonly events: readonly Change[];
-  /** Present if the events are a page of the current keys, as puts in key order. */
+  /** Present if the events are a page of the current keys, as puts in the order of the keys or of the index. */
   readonly snapshot: SnapshotPage | undefined;
   /** Only in the first answer: the id of the store. If a resumed watch gets another one, its revision was not of this store. */
   readonly store: string | undefined;

@@ -249,6 +249,12 @@ const WatchRequest = message('WatchRequest', [
   ['previous', 7, 'bool', 'one'],
   ['progress_ms', 8, 'uint32', 'one'],
   ['current', 9, 'bool', 'one'],
+  ['index', 10, 'text', 'optional'],
+  ['eq', 11, 'text', 'list'],
+  ['from', 12, 'text', 'one'],
+  ['to', 13, 'text', 'one'],
+  ['lease', 14, 'uint64', 'optional'],
+  ['lease_only', 15, 'bool', 'one'],
 ]);
 const Change = message('Change', [
   ['type', 1, 'text', 'one'],
@@ -268,6 +274,8 @@ const Change = message('Change', [
   ['time', 15, 'time', 'optional'],
   ['lease', 16, 'uint64', 'optional'],
   ['key_base64', 17, 'text', 'optional'],
+  ['order', 18, 'text', 'optional'],
+  ['left', 19, 'bool', 'optional'],
 ]);
 const SnapshotPage = message('SnapshotPage', [
   ['first', 1, 'bool', 'one'],
@@ -2318,7 +2326,7 @@ export const operations = {
 /** Methods that answer a stream. */
 export const streams = {
   /**
-   * Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
+   * Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
    * comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
    * not reach back so far: list the keys, and watch from the revision of the listing.
    */

@@ -33,8 +33,8 @@ interface Groups {
 }
 
 /** Limits on the memory and the time for matching one revision with all ranges. */
-const MATCHES_MAX = 500_000;
-const COMPARISONS_MAX = 10_000_000;
+export const MATCHES_MAX = 500_000;
+export const COMPARISONS_MAX = 10_000_000;
 
 export class Audience {
   readonly #namespaces = new Map<string, Groups>();

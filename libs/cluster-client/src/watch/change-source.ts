@@ -1,14 +1,14 @@
 /** Where changes come from: what `WatchHub` needs of a cluster. */
-import type { ChangePosition, ChangesQuery, ChangesResult } from '@kvstore/state-machine';
+import type { ChangePosition, ChangesResult, Query } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
 
 export interface ChangeSource {
-  query(
-    query: ChangesQuery,
+  query<Asked extends Query>(
+    query: Asked,
     options: QueryOptions,
     timeoutMs: number,
-  ): Promise<QueryAnswer<ChangesQuery>>;
+  ): Promise<QueryAnswer<Asked>>;
   /** All changes from `at` on, as soon as there is one, but no later than `waitMs` from now. */
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges>;
 }

@@ -6,10 +6,10 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import type { Change, ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import { type Revision, Semaphore } from '@kvstore/std';
 import type { QueryAnswer } from '../kv-client.ts';
-import { changesQuery, rangeName, type WatchRange } from './watch-range.ts';
+import { changesQuery, rangeName, type WatcherQuery, type WatchRange } from './watch-range.ts';
 import { WatchedRevision } from './watched-revision.ts';
 
-type Read = (query: ChangesQuery) => Promise<QueryAnswer<ChangesQuery>>;
+type Read = (query: WatcherQuery) => Promise<QueryAnswer<ChangesQuery>>;
 
 interface Pending {
   /** Each says whether its watcher still waits. */

@@ -3,7 +3,7 @@ import { type Failure, failure } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   type ChangePosition,
-  type ChangesQuery,
+  type Query,
   type Command,
   decodeResult,
   encodeQuery,
@@ -75,10 +75,10 @@ class Replicas implements ChangeSource {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  async query(
-    query: ChangesQuery,
+  async query<Asked extends Query>(
+    query: Asked,
     { consistency, minRevision = 0 as Revision }: QueryOptions,
-  ): Promise<QueryAnswer<ChangesQuery>> {
+  ): Promise<QueryAnswer<Asked>> {
     await new Promise((resolve) => setImmediate(resolve));
     if (this.failing !== undefined) return this.failing;
     const replica = consistency.kind === 'linearizable' ? 0 : this.home;
@@ -108,12 +108,12 @@ class Replicas implements ChangeSource {
       : { kind: 'changes', result, revision: machine.revision };
   }
 
-  #read(machine: StateMachine, query: ChangesQuery) {
+  #read<Asked extends Query>(machine: StateMachine, query: Asked) {
     // As a request to a storage, which takes no number above 2^53-1.
     encodeQuery(query);
     const { bytesMax } = this;
-    const result = machine.query({ ...query, bytesMax }, () => false);
-    return decodeResult<ChangesQuery>('changes', result);
+    const result = machine.query({ ...query, bytesMax } as Asked, () => false);
+    return decodeResult<Asked>(query.kind, result);
   }
 }
 
@@ -385,10 +385,10 @@ test('after a restore the old watchers end, and new ones are told without readin
   expect(next.opened).toBe(to);
   await eventually('the hub has moved on', () => hub.delivered >= to);
   let reads = 0;
-  const { query } = source;
-  source.query = (...asked) => {
+  const query = source.query.bind(source);
+  source.query = (asked, options) => {
     reads += 1;
-    return query.apply(source, asked);
+    return query(asked, options);
   };
   for (let n = 1; n <= 20; n++) {
     source.write(['a', `${n}`]);

@@ -18,12 +18,14 @@ import {
   type Timer,
   type Timers,
 } from '@kvstore/std';
-import type { QueryAnswer } from '../kv-client.ts';
+import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../kv-client.ts';
 import { Audience, type Listener } from './audience.ts';
 import type { ChangeSource } from './change-source.ts';
 import { LargeRevisions } from './large-revisions.ts';
+import { LiveQueries } from './live/live-queries.ts';
+import { readMatchingChanges } from './live/matching-changes.ts';
 import { Revisions } from './revisions.ts';
-import type { WatchRange } from './watch-range.ts';
+import type { WatcherQuery, WatchRange } from './watch-range.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 import { positionAfter, Watcher } from './watcher.ts';
 
@@ -35,7 +37,7 @@ export interface WatchHubOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-const WATCHERS_MAX = 50_000;
+export const WATCHERS_MAX = 50_000;
 /** Watchers that read by themselves at a time: each answer may have 384 KiB. */
 const READERS_MAX = 16;
 const READ_TIMEOUT_MS = 5_000;
@@ -60,6 +62,7 @@ export class WatchHub {
   readonly largeRevisions = new LargeRevisions((query) => this.read(query, undefined));
   readonly #options: WatchHubOptions;
   readonly #audience = new Audience();
+  readonly #live: LiveQueries;
   readonly #watchers = new Set<Watcher>();
   readonly #readers = new Semaphore(READERS_MAX);
   #delivered = 0 as Revision;
@@ -72,6 +75,7 @@ export class WatchHub {
 
   constructor(options: WatchHubOptions) {
     this.#options = options;
+    this.#live = new LiveQueries(options.source, options.random);
   }
 
   /** Every listening watcher has received all up to here. */
@@ -90,7 +94,7 @@ export class WatchHub {
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const watcher = new Watcher(this, request, sink);
     const isFull = this.#watchers.size >= WATCHERS_MAX;
-    const refusal = this.#stopped ?? (isFull ? tooMany() : undefined);
+    const refusal = this.#stopped ?? (isFull ? tooManyWatchers() : undefined);
     this.#watchers.add(watcher);
     if (this.#stopped === undefined) {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
@@ -123,17 +127,21 @@ export class WatchHub {
   }
 
   /** One read of a watcher for itself. `timeoutMs`: of its first one, which is linearizable. */
-  read(query: ChangesQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>> {
+  read(
+    { match, ...query }: WatcherQuery,
+    timeoutMs: number | undefined,
+  ): Promise<QueryAnswer<ChangesQuery>> {
+    const { source } = this.#options;
+    const ask = (options: QueryOptions, limitMs: number) =>
+      match === undefined
+        ? source.query(query, options, limitMs)
+        : readMatchingChanges(source, match, query, options, limitMs);
     return this.#readers.run(() => {
-      const { source } = this.#options;
-      if (timeoutMs !== undefined) {
-        const options = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
-        return source.query(query, options, timeoutMs);
-      }
+      if (timeoutMs !== undefined) return ask(LINEARIZABLE, timeoutMs);
       // So that it can join afterwards.
       const minRevision = this.#isFollowing ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
-      return source.query(query, options, READ_TIMEOUT_MS);
+      return ask(options, READ_TIMEOUT_MS);
     });
   }
 
@@ -149,14 +157,18 @@ export class WatchHub {
     if (!this.#isFollowing || this.#isLost) this.#delivered = delivered;
     this.#isLost = false;
     if (delivered < this.#delivered) return false;
-    this.#audience.add(range, listener);
+    if (range.kind === 'prefix' && range.match)
+      this.#live.add(range.prefix, range.match, listener, delivered);
+    else this.#audience.add(range, listener);
     if (!this.#isFollowing) this.#run(() => this.#follow());
     this.#isFollowing = true;
     return true;
   }
 
   leave(range: WatchRange, listener: Listener): void {
-    this.#audience.remove(range, listener);
+    if (range.kind === 'prefix' && range.match)
+      this.#live.remove(range.prefix, range.match, listener);
+    else this.#audience.remove(range, listener);
   }
 
   async #follow(): Promise<void> {
@@ -164,15 +176,12 @@ export class WatchHub {
     let revisions = new Revisions();
     let at = positionAfter(this.#delivered);
     let doubts = 0;
-    while (this.#audience.size > 0) {
+    while (this.#audience.size > 0 || !this.#live.isEmpty) {
       const askedMs = this.nowMs;
       const next = await source.nextChanges(at, WAIT_MS);
       if (next.kind === 'changes') {
         doubts = 0;
-        let most = 0;
-        for (const changes of revisions.take(next.result)) {
-          most = Math.max(most, await this.#deliver(changes));
-        }
+        const most = await this.#deliverAll(revisions.take(next.result));
         at = next.result.next;
         if (at.taken === 0) this.#delivered = (at.revision - 1) as Revision;
         const gatherMs = Math.min(GATHER_MS_MAX, Math.floor(most * GATHER_MS));
@@ -185,6 +194,7 @@ export class WatchHub {
       if (next.kind === 'unreadable' || doubts === DOUBTS_MAX) {
         this.#isLost = true;
         this.#audience.dismiss();
+        this.#live.dismiss();
       }
       // A storage that does not serve says at once that it has none.
       if (this.nowMs - askedMs < WAIT_MS / 2) await this.pause();
@@ -193,10 +203,19 @@ export class WatchHub {
     this.#isFollowing = false;
   }
 
+  /** Returns the most watchers that one of the revisions concerned. */
+  async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
+    if (!this.#live.isEmpty) await this.#live.prepare(revisions);
+    let most = 0;
+    for (const changes of revisions) most = Math.max(most, await this.#deliver(changes));
+    this.#live.release();
+    return most;
+  }
+
   /** Returns how many watchers it concerned. */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
-    const count = this.#audience.deliver(revision, changes);
+    const count = this.#audience.deliver(revision, changes) + this.#live.deliver(revision, changes);
     this.#delivered = revision;
     if (this.nowMs - this.#turnBeganMs < SLICE_MS) return count;
     await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
@@ -205,13 +224,14 @@ export class WatchHub {
   }
 
   #sweep(): void {
+    if (!this.#live.isEmpty) this.#run(() => this.#live.verify());
     for (const watcher of this.#watchers) {
       if (watcher.hasRested(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }
   }
 }
 
-function tooMany(): Failure {
+export function tooManyWatchers(): Failure {
   const detail = `this gateway has ${WATCHERS_MAX} watchers`;
   return failure('OVERLOADED', detail, { retryAfterMs: SWEEP_MS });
 }

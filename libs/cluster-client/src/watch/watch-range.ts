@@ -1,14 +1,18 @@
 /** Which keys a watcher hears of: one, those with a prefix, or those between two. Each in one namespace. */
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
+import type { IndexMatch } from './live/index-match.ts';
 
 export type WatchRange = { readonly namespace: string } & (
   | { readonly kind: 'key'; readonly key: Uint8Array }
-  /** Empty: every key. */
-  | { readonly kind: 'prefix'; readonly prefix: Uint8Array }
+  /** An empty prefix selects every key. With `match`, the watch is a live query over these keys. */
+  | { readonly kind: 'prefix'; readonly prefix: Uint8Array; readonly match?: IndexMatch }
   /** From the first one on, before the last one; undefined: to the end. */
   | { readonly kind: 'range'; readonly from: Uint8Array; readonly to: Uint8Array | undefined }
 );
+
+/** One read of a watcher for itself. */
+export type WatcherQuery = ChangesQuery & { readonly match?: IndexMatch | undefined };
 
 const ANSWER_BYTES_MAX = 256 * 1024;
 
@@ -27,14 +31,32 @@ export function boundsOf(range: WatchRange): Pick<ChangesQuery, 'namespace' | 'f
   }
 }
 
-export function changesQuery(range: WatchRange, at: ChangePosition | undefined): ChangesQuery {
-  return { kind: 'changes', ...boundsOf(range), at, bytesMax: ANSWER_BYTES_MAX };
+export function matchOf(range: WatchRange): IndexMatch | undefined {
+  return range.kind === 'prefix' ? range.match : undefined;
 }
 
-/** Equal for ranges with the same keys. The length says where the first bound ends. */
+export function changesQuery(range: WatchRange, at: ChangePosition | undefined): WatcherQuery {
+  return {
+    kind: 'changes',
+    ...boundsOf(range),
+    at,
+    bytesMax: ANSWER_BYTES_MAX,
+    match: matchOf(range),
+  };
+}
+
+/** Equal for ranges with the same keys and filter. The length says where the first bound ends. */
 export function rangeName(range: WatchRange): string {
   const { namespace, from, to } = boundsOf(range);
-  return `${namespace}:${from.length}:${mapKeyOf(from)}${to === undefined ? '' : `:${mapKeyOf(to)}`}`;
+  const keys = `${namespace}:${from.length}:${mapKeyOf(from)}${to === undefined ? '' : `:${mapKeyOf(to)}`}`;
+  const match = matchOf(range);
+  if (match === undefined) return keys;
+  return JSON.stringify([
+    keys,
+    match.index.id,
+    mapKeyOf(match.terms.from),
+    mapKeyOf(match.terms.to),
+  ]);
 }
 
 export function mapKeyOf(bytes: Uint8Array): string {

@@ -8,10 +8,17 @@ export interface SnapshotMarks {
   readonly last: boolean;
 }
 
+export interface WatchedChange extends Change {
+  /** Set on the puts of a live query: the first matching term of the key, in hexadecimal. */
+  readonly order?: string;
+  /** Set if the key still exists, but has left the result of a live query. The record is a tombstone then. */
+  readonly left?: true;
+}
+
 export class WatchedRevision {
   readonly revision: Revision;
   /** At least one, except in a snapshot. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly WatchedChange[];
   /** Set if the changes are a page of the current keys. */
   readonly snapshot: SnapshotMarks | undefined;
   /** The entry before each change, if the watch has asked for it. */
@@ -20,7 +27,7 @@ export class WatchedRevision {
 
   constructor(
     revision: Revision,
-    changes: readonly Change[],
+    changes: readonly WatchedChange[],
     snapshot?: SnapshotMarks,
     previous?: WatchedRevision['previous'],
   ) {

@@ -11,7 +11,7 @@ import type { QueryAnswer } from '../kv-client.ts';
 import type { Listener } from './audience.ts';
 import type { LargeRevisions } from './large-revisions.ts';
 import { Revisions } from './revisions.ts';
-import { changesQuery, type WatchRange } from './watch-range.ts';
+import { changesQuery, type WatcherQuery, type WatchRange } from './watch-range.ts';
 import { WatchedRevision } from './watched-revision.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 
@@ -20,7 +20,7 @@ export interface WatcherHub {
   readonly delivered: Revision;
   readonly nowMs: number;
   readonly largeRevisions: LargeRevisions;
-  read(query: ChangesQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>>;
+  read(query: WatcherQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>>;
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
   resume(watcher: Watcher): void;

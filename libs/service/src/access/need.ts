@@ -157,6 +157,10 @@ export function needsOfQuery(query: Query): readonly Need[] {
     // Only the answer names its prefix: see `needsOfIndex`.
     case 'index':
       return ofIndexedKeys(query, 'some');
+    // Only the hub of watches sends these. Each live query is authorized by `needsOfWatch`.
+    case 'index-changes':
+    case 'index-terms':
+      return ofChanges(undefined, ALL_KEYS);
     case 'usage':
       return [keyNeed('list', query.namespace, keysWithPrefix(query.prefix))];
     case 'history':
@@ -241,6 +245,8 @@ function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need
 
 export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly Need[] {
   const { namespace, from, to } = boundsOf(range);
+  // A watch of no key only keeps a lease alive.
+  if (range.kind === 'key' && range.key.length === 0) return [keyNeed('write', namespace, 'some')];
   if (range.kind === 'key') return [keyNeed('read', namespace, { from, to })];
   return ofChanges(namespace, { from, to });
 }

@@ -8,8 +8,14 @@
  *      only its position, and reads it again from history once the memory is granted.
  *   3. A message is reserved from before it is built until the client has read it.
  */
-import { type Delivered, type KvClient, rangeName, WatchedRevision } from '@kvstore/cluster-client';
-import type { Change } from '@kvstore/state-machine';
+import {
+  type Delivered,
+  type KvClient,
+  rangeName,
+  type WatchedChange,
+  WatchedRevision,
+  type WatchRange,
+} from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
 import { UNSENT_BYTES_FREE } from './memory/backlogs.ts';
 import { LARGEST_ENTRY, type MessageFormat, sizesOf } from './memory/event-sizes.ts';
@@ -42,6 +48,8 @@ const COPIED_BYTES_MAX = 1024 * 1024;
 
 export class ChangeQueue {
   readonly client: KvClient;
+  /** Watches of the same range share their memory. A live query sets this before its first revision. */
+  range: WatchRange;
   isClosed = false;
   /** The last revision that the output was told of. */
   lastSent: Revision | undefined;
@@ -66,6 +74,7 @@ export class ChangeQueue {
     owner: QueueOwner,
   ) {
     this.client = client;
+    this.range = target.range;
     this.#target = target;
     this.#output = output;
     this.#memory = memory;
@@ -240,8 +249,8 @@ export class ChangeQueue {
 
   /** Equal for watches that get the same changes. Pages of a snapshot are not shared. */
   #keyOf({ revision, snapshot }: WatchedRevision): string | undefined {
-    const { store, range } = this.#target;
-    return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(range)}` : undefined;
+    const { store } = this.#target;
+    return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(this.range)}` : undefined;
   }
 }
 
@@ -251,8 +260,9 @@ function detached(watched: WatchedRevision): WatchedRevision {
   return new WatchedRevision(watched.revision, watched.changes.map(copyOf), watched.snapshot);
 }
 
-function copyOf({ namespace, key, record }: Change): Change {
+function copyOf(change: WatchedChange): WatchedChange {
+  const { key, record } = change;
   const copy =
     record.kind === 'value' ? { ...record, value: new Uint8Array(record.value) } : record;
-  return { namespace, key: new Uint8Array(key), record: copy };
+  return { ...change, key: new Uint8Array(key), record: copy };
 }

@@ -14,6 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Delivered,
   type KvClient,
+  matchOf,
   STALLED_MS_MAX,
   stalledReader,
   type Watch,
@@ -48,6 +49,7 @@ export class CurrentWatch implements Watch {
   #after = INCOMPLETE;
   #isFollowing = false;
   #isOpen = false;
+  #isFirstPage = true;
   /** Set while the sink is full. */
   #stallTimer: NodeJS.Timeout | undefined;
   #onRoom: (() => void) | undefined;
@@ -57,7 +59,9 @@ export class CurrentWatch implements Watch {
     this.#request = request;
     this.#sink = sink;
     const { after = INCOMPLETE } = request;
-    if (after === INCOMPLETE) this.#beginSnapshot();
+    // An index can be replaced without a new revision, so a view of that revision may be of the former index.
+    const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
+    if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
     else this.#follow(after);
   }
 
@@ -81,6 +85,7 @@ export class CurrentWatch implements Watch {
 
   #beginSnapshot(): void {
     this.#after = INCOMPLETE;
+    this.#isFirstPage = true;
     this.#replaceWatch(undefined, {
       open: (revision) => {
         this.#sendSnapshot(revision).catch(this.#parts.threw);
@@ -140,13 +145,17 @@ export class CurrentWatch implements Watch {
       else this.#failed(page);
       return start;
     }
-    const marks = { first: start === undefined, last: page.resumeAt === undefined };
+    // Why a copy: a view would keep the whole page alive.
+    const next = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
+    // The number of empty pages would reveal how many rows of an index lie outside the prefix.
+    if (page.changes.length === 0 && next !== 'done') return next;
+    const marks = { first: this.#isFirstPage, last: page.resumeAt === undefined };
     const position = marks.last ? revision : INCOMPLETE;
     if (this.#deliver(new WatchedRevision(position, page.changes, marks)) === 'declined')
       return start;
     this.#after = position;
-    // Why a copy: a view would keep the whole page alive.
-    return page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
+    this.#isFirstPage = false;
+    return next;
   }
 
   #deliver(revision: WatchedRevision): Delivered {

@@ -11,9 +11,8 @@ import {
   streamOf,
   type WatchResponse,
 } from '@kvstore/api';
-import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
-import type { Change } from '@kvstore/state-machine';
 import { entryOf, tagsOf, decodeKey } from '../operations/entry.ts';
 import { sizesOf } from './memory/event-sizes.ts';
 
@@ -26,12 +25,15 @@ export function eventsOf({ changes, previous }: WatchedRevision): readonly Draft
   return changes.map((change, at) => eventOf(change, previous?.[at]));
 }
 
-export function eventOf({ namespace, key, record }: Change, before?: KvEntry): Draft<ShownChange> {
+export function eventOf(
+  { namespace, key, record, order, left }: WatchedChange,
+  before?: KvEntry,
+): Draft<ShownChange> {
   const name = decodeKey(key);
   const previous = before && entryOf(namespace, name, before);
   const { modRevision } = record;
   if (record.kind === 'tombstone') {
-    return { type: record.cause, namespace, key: name, mod_revision: modRevision, previous };
+    return { type: record.cause, namespace, key: name, mod_revision: modRevision, previous, left };
   }
   return {
     type: 'put',
@@ -48,6 +50,7 @@ export function eventOf({ namespace, key, record }: Change, before?: KvEntry): D
     mod_revision: modRevision,
     expires_at: record.expiresAt,
     previous,
+    order,
   };
 }
 

@@ -1,8 +1,21 @@
 /** Reads the keys of a watched range at one revision. It needs the same permissions as the watch. */
-import { boundsOf, followUp, type KvClient, type WatchRange } from '@kvstore/cluster-client';
-import { type Failure, isFailure } from '@kvstore/contract';
-import type { Change, RangeQuery } from '@kvstore/state-machine';
-import { assert, type Revision } from '@kvstore/std';
+import {
+  boundsOf,
+  followUp,
+  type IndexMatch,
+  type KvClient,
+  matchedChange,
+  type WatchRange,
+} from '@kvstore/cluster-client';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
+import {
+  type Change,
+  encodeIndexSpec,
+  type IndexQuery,
+  type RangeQuery,
+  type RangeResult,
+} from '@kvstore/state-machine';
+import { assert, equalBytes, type Revision } from '@kvstore/std';
 
 export interface SnapshotPage {
   readonly kind: 'page';
@@ -26,6 +39,8 @@ export async function readSnapshotPage(
   if (revision === 0) return EMPTY;
   const { namespace } = range;
   if (range.kind === 'key') return readKey(client, namespace, range.key, revision);
+  if (range.kind === 'prefix' && range.match)
+    return readMatches(client, range.match, revision, resumeAt);
   const query: RangeQuery = {
     kind: 'range',
     ...boundsOf(range),
@@ -41,11 +56,41 @@ export async function readSnapshotPage(
   };
   const answer = await client.query(query, followUp(revision), TIMEOUT_MS);
   if (isFailure(answer)) return answer;
-  const changes = answer.result.entries.map(({ key, record }) => {
+  return {
+    kind: 'page',
+    changes: putsOf(namespace, answer.result),
+    resumeAt: answer.result.resumeAt,
+  };
+}
+
+async function readMatches(
+  client: KvClient,
+  match: IndexMatch,
+  revision: Revision,
+  resumeAt: Uint8Array | undefined,
+): Promise<SnapshotPage | Failure> {
+  const at = { revision, logTime: undefined };
+  const query: IndexQuery = { ...match.query, limit: KEYS_MAX, bytesMax: BYTES_MAX, at, resumeAt };
+  const answer = await client.query(query, followUp(revision), TIMEOUT_MS);
+  if (isFailure(answer)) return answer;
+  const { page, spec } = answer.result;
+  if (
+    page === undefined ||
+    spec === undefined ||
+    !equalBytes(encodeIndexSpec(spec), match.index.build.body)
+  ) {
+    // The storage may only lag. If the index is gone, the watch that is open beside the snapshot ends it.
+    return failure('UNAVAILABLE', `The index ${query.name} is not ready at this storage.`);
+  }
+  const changes = putsOf(query.namespace, page).map((change) => matchedChange(match, change));
+  return { kind: 'page', changes, resumeAt: page.resumeAt };
+}
+
+function putsOf(namespace: string, { entries }: RangeResult): Change[] {
+  return entries.map(({ key, record }) => {
     assert(record !== undefined, 'a listing of entries lacks a record');
     return { namespace, key, record };
   });
-  return { kind: 'page', changes, resumeAt: answer.result.resumeAt };
 }
 
 /** A range of one key would need the permission to list. */

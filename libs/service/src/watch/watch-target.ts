@@ -1,9 +1,10 @@
 /** Checks what a `Watch` request asks for. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
-import type { WatchRange } from '@kvstore/cluster-client';
+import type { KvClient, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
+import { leaseIdOf } from '../operations/coordination/leases.ts';
 import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
 
@@ -14,10 +15,28 @@ const PROGRESS_MS_MAX = 3_600_000;
 export type WatchCall = StreamRequestOf<'Watch'> & {
   /** The store that `from_revision` came from, for clients that cannot compare the ids by themselves. */
   readonly from_store?: string | undefined;
+  /** The request has `key`, and it is empty. In gRPC that cannot be told from an absent field. */
+  readonly hasEmptyKey?: boolean;
 };
+
+export interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> {
+  readonly index: string;
+  readonly prefix: Uint8Array;
+}
+
+/** Looks up the index with the caller's client. Throws `FailureException`. */
+export type LiveQueryResolver = (
+  query: LiveQuery,
+  client: KvClient,
+  timeoutMs: number,
+) => Promise<WatchRange>;
 
 export interface WatchTarget {
   readonly range: WatchRange;
+  /** Replaces `range` once its index has been looked up. */
+  readonly liveQuery?: LiveQuery | undefined;
+  /** The lease that the watch keeps alive. */
+  readonly lease?: number | undefined;
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
@@ -33,14 +52,21 @@ export interface WatchTarget {
 
 export function watchTargetOf(request: WatchCall): WatchTarget {
   const { from_revision: after, progress_ms: progressMs, previous, current } = request;
+  if (request.hasEmptyKey === true)
+    refuse('The key is empty. Name a key, or leave out key to watch a prefix or all keys.');
   if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
   const isTooFrequent = progressMs !== 0 && progressMs < PROGRESS_MS_MIN;
   if (isTooFrequent || progressMs > PROGRESS_MS_MAX) {
     refuseField(`progress_ms is not between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
+  const { lease } = request;
+  const range = request.lease_only ? noKeys(request) : rangeOf(request);
   return {
-    range: rangeOf(request),
-    after: after as Revision | undefined,
+    range,
+    liveQuery: liveQueryOf(request, range),
+    lease: lease === undefined ? undefined : leaseIdOf({ lease }),
+    // Without keys there is nothing to miss, however long the client was away.
+    after: request.lease_only ? undefined : (after as Revision | undefined),
     afterStore: request.from_store,
     previous,
     current,
@@ -65,6 +91,27 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const bytes = bytesOf(key);
   orThrow(checkKey(bytes));
   return { namespace, kind: 'key', key: bytes };
+}
+
+/** No key is empty, so this range never changes. */
+function noKeys(request: WatchCall): WatchRange {
+  if (request.lease === undefined) refuseField('lease_only needs lease');
+  const selectors = ['key', 'prefix', 'start', 'end', 'index', 'current', 'previous'] as const;
+  const given = selectors.find((name) => request[name]);
+  if (given !== undefined) refuseField(`lease_only watches no keys: leave out ${given}`);
+  return { namespace: knownNamespace(request), kind: 'key', key: new Uint8Array(0) };
+}
+
+function liveQueryOf({ index, eq, from, to }: WatchCall, range: WatchRange): LiveQuery | undefined {
+  if (index === undefined) {
+    if (eq.length === 0 && from === '' && to === '') return undefined;
+    refuse(
+      'eq, from and to are values in an index: name it with index. A range of keys has start and end, and a watch resumes at from_revision.',
+    );
+  }
+  if (range.kind !== 'prefix')
+    refuse('A watch of an index takes a prefix, but no key, start or end.');
+  return { namespace: range.namespace, prefix: range.prefix, index, eq, from, to };
 }
 
 export function watchBoundOf(name: string, text: string): Uint8Array {

@@ -3,7 +3,7 @@
  *
  * Invariant: a watch ends at most `VERIFY_MS` after its credentials are not valid any more.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import { type KvClient, tooManyWatchers, WATCHERS_MAX } from '@kvstore/cluster-client';
 import {
   type Failure,
   failure,
@@ -22,9 +22,15 @@ import type { Caller, Credentials, Authenticator } from '../auth/authenticator.t
 import { checkTimeout } from '../kv/kv-input.ts';
 import type { OperationContext } from '../operations/operation.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
+import { LeaseRenewal } from './lease-renewal.ts';
 import { WatchMemory } from './memory/watch-memory.ts';
 import type { WatchExpiryLimit } from './region-watch.ts';
-import { type WatchCall, type WatchTarget, watchTargetOf } from './watch-target.ts';
+import {
+  type LiveQueryResolver,
+  type WatchCall,
+  type WatchTarget,
+  watchTargetOf,
+} from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { Watching } from './watching.ts';
 
@@ -49,6 +55,7 @@ export interface WatchesParts {
   readonly answers: AnswerBudget;
   readonly audit?: RequestAudit | undefined;
   readonly expiryLimit?: WatchExpiryLimit | undefined;
+  readonly resolveLiveQuery?: LiveQueryResolver | undefined;
   /** See `Calls.failureOf`. */
   readonly failureOf: (error: unknown, requestId: string) => Failure;
 }
@@ -102,6 +109,8 @@ export class Watches {
       const waitsForStore = protocol === 'graphql';
       const target = { ...watchTargetOf(request), waitsForStore, store: this.#parts.identity };
       orThrow(checkTimeout(timeoutMs));
+      // The hub does not count the watches that still wait for their index or lease.
+      if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
       return this.#start(protocol, opener, target, audited?.watching(output) ?? output);
     } catch (error) {
@@ -149,11 +158,17 @@ export class Watches {
     output: WatchOutput,
   ): Watching {
     const open = this.#open[protocol];
+    const { lease, range } = target;
     const parts = {
       client: opener.client,
       timeoutMs: opener.timeoutMs,
       memory: this.memory,
       expiryLimit: this.#parts.expiryLimit,
+      resolveLiveQuery: this.#parts.resolveLiveQuery,
+      renewal:
+        lease === undefined
+          ? undefined
+          : new LeaseRenewal(this.#parts.stores.of(opener.caller), range.namespace, lease),
       failureOf: (error: unknown) => this.#parts.failureOf(error, opener.requestId),
       onClosed: (): void => {
         if (open.delete(watching)) unpin?.();

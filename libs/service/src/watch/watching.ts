@@ -7,7 +7,8 @@
  *   2. All its revisions are of the store that `open` has named.
  *   3. An exception of its output ends this watch, and reaches neither the hub nor other watches.
  */
-import { type Failure, failure } from '@kvstore/contract';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type {
   Delivered,
   KvClient,
@@ -15,12 +16,14 @@ import type {
   WatchedRevision,
   WatchSink,
 } from '@kvstore/cluster-client';
-import type { Revision } from '@kvstore/std';
+import { assert, type Revision } from '@kvstore/std';
 import { ChangeQueue } from './change-queue.ts';
 import { CurrentWatch } from './current-watch.ts';
+import type { LeaseRenewal } from './lease-renewal.ts';
 import type { WatchMemory } from './memory/watch-memory.ts';
+import { isOutage } from './outage.ts';
 import { RegionWatch, type WatchExpiryLimit } from './region-watch.ts';
-import type { WatchTarget } from './watch-target.ts';
+import type { LiveQueryResolver, WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 
 export interface WatchingParts {
@@ -28,18 +31,27 @@ export interface WatchingParts {
   readonly memory: WatchMemory;
   readonly timeoutMs: number;
   readonly expiryLimit?: WatchExpiryLimit | undefined;
+  readonly resolveLiveQuery?: LiveQueryResolver | undefined;
+  readonly renewal?: LeaseRenewal | undefined;
   /** Logs an exception, and converts it for the client. */
   failureOf(error: unknown): Failure;
   /** Called after the end or after `close`, perhaps twice. */
   onClosed(): void;
 }
 
+const RETRY_MS = 500;
+const NOT_STARTED: Watch = {
+  delivered: undefined,
+  resume: () => undefined,
+  close: () => undefined,
+};
+
 export class Watching implements WatchSink {
   readonly #parts: WatchingParts;
   readonly #output: WatchOutput;
   readonly #target: WatchTarget;
   readonly #queue: ChangeQueue;
-  #watch: Watch;
+  #watch = NOT_STARTED;
   #storeId: string | undefined;
   /** Set once the watch is open. */
   #ticker: NodeJS.Timeout | undefined;
@@ -53,7 +65,9 @@ export class Watching implements WatchSink {
       tooLarge: (watched, bytesMax) => this.#tooLarge(watched, bytesMax),
       threw: (error) => this.#threw(error),
     });
-    this.#watch = this.#watchAfter(target.after);
+    if (target.liveQuery === undefined && parts.renewal === undefined)
+      this.#watch = this.#watchAfter(target.after);
+    else this.#prepareAndStart().catch((error: unknown) => this.#threw(error));
   }
 
   /** Everything up to this revision has reached the output. */
@@ -69,6 +83,7 @@ export class Watching implements WatchSink {
   /** The client has gone. */
   close(): void {
     clearInterval(this.#ticker);
+    this.#parts.renewal?.stop();
     this.#queue.close();
     this.#watch.close();
     this.#parts.onClosed();
@@ -113,9 +128,34 @@ export class Watching implements WatchSink {
     }
   }
 
+  async #prepareAndStart(): Promise<void> {
+    while (!this.#queue.isClosed && !(await this.#prepare())) await sleep(RETRY_MS);
+    if (!this.#queue.isClosed) this.#watch = this.#watchAfter(this.#target.after);
+  }
+
+  /** Looks up the index and renews the lease. Returns false in an outage that the watch waits through. */
+  async #prepare(): Promise<boolean> {
+    const { client, timeoutMs, resolveLiveQuery, renewal } = this.#parts;
+    const { liveQuery, waitsForStore = false } = this.#target;
+    try {
+      if (liveQuery !== undefined) {
+        assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
+        this.#queue.range = await resolveLiveQuery(liveQuery, client, timeoutMs);
+      }
+      await renewal?.start(timeoutMs, (error) => this.#threw(error));
+      return true;
+    } catch (error) {
+      const why = error instanceof FailureException ? error.failure : undefined;
+      if (waitsForStore && why !== undefined && isOutage(why) && why.code !== 'NOT_PRIMARY')
+        return false;
+      throw error;
+    }
+  }
+
   #watchAfter(after: Revision | undefined): Watch {
     const { client, memory, timeoutMs, expiryLimit } = this.#parts;
-    const { range, current = false } = this.#target;
+    const { range } = this.#queue;
+    const { current = false } = this.#target;
     const waitsForStore = this.#target.waitsForStore === true || this.#ticker !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
     const snapshots = {

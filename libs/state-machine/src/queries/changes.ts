@@ -130,13 +130,14 @@ export function unreadableChanges(
   return at.revision - 1 > now ? { kind: 'future' } : undefined;
 }
 
-/** Appends the result. */
+/** Appends the result. `selects` narrows the changes of the range further. */
 export function runChanges(
   store: OrderedStore,
   query: ChangesQuery,
   present: Revision,
   slice: Slice,
   writer: ByteWriter,
+  selects?: (key: Uint8Array, revision: Revision) => boolean,
 ): void {
   const countAt = writer.length;
   writer.u32(0);
@@ -153,7 +154,7 @@ export function runChanges(
       next = position;
       break;
     }
-    if (wants(identity)) {
+    if (wants(identity) && (selects?.(decodeIdentity(identity).key, position.revision) ?? true)) {
       const versionKey = newestVersionKeyOf(identity);
       setRevision(versionKey, position.revision);
       const record = store.newest(versionKey, versionPrefixLength(versionKey));

@@ -4,7 +4,8 @@ import { decodeQuota } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
 import { quota } from '../definitions.test-support.ts';
-import { indexQuery } from '../indexes.test-support.ts';
+import { encodeIndexSpec } from '../formats/index-spec.ts';
+import { addIndex, ask, indexQuery } from '../indexes.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 
@@ -17,6 +18,28 @@ const usage = {
   prefix: new Uint8Array(0),
   delimiter: encodeUtf8('/'),
 } as const;
+
+const indexed = new TestMachine();
+indexed.raise();
+indexed.run([addIndex('i', ['each:/n']), put('a', '{"n":["x","y"]}')]);
+const { spec, readyAt } = ask(indexed, indexQuery('i'));
+const build = { namespace: 'default', name: 'i', body: encodeIndexSpec(spec!), readyAt };
+const liveReads: readonly Query[] = [
+  {
+    kind: 'index-changes',
+    build,
+    terms: { from: key, to: Uint8Array.of(0xff) },
+    changes: changes(0),
+  },
+  { kind: 'index-terms', build, at: undefined, versions: [{ key, revision: at.revision }] },
+];
+for (const query of liveReads) {
+  hostileBytes(`${query.kind} result`, {
+    samples: [indexed.machine.query(query, () => false)],
+    decode: (bytes) => decodeResult(query.kind, bytes),
+    corpus,
+  });
+}
 
 hostileBytes('query', {
   samples: [
@@ -38,6 +61,7 @@ hostileBytes('query', {
     encodeQuery({ ...usage, at, resumeAt: key }),
     encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),
     encodeQuery({ kind: 'namespaces', at, resumeAt: { namespace: 'default', key } }),
+    ...liveReads.map(encodeQuery),
   ],
   decode: decodeQuery,
   encode: encodeQuery,

@@ -2,6 +2,7 @@
 import { ACTIVE_LEVEL } from '../formats/active-state.ts';
 import { COMPACTION_MARKS_LEVEL, LEASE_LIST_LEVEL, RANGE_OPTIONS_LEVEL } from '../feature-level.ts';
 import { levelOfIndexQuery } from '../formats/index-query.ts';
+import { LIVE_QUERIES_LEVEL } from '../formats/live-query.ts';
 import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
 import type { Query } from './query.ts';
@@ -21,6 +22,8 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: nu
   usage: USAGE_LEVEL,
   leases: LEASE_LIST_LEVEL,
   compaction: COMPACTION_MARKS_LEVEL,
+  'index-changes': LIVE_QUERIES_LEVEL,
+  'index-terms': LIVE_QUERIES_LEVEL,
 };
 
 /** The lowest feature level at which every storage can answer the query. */

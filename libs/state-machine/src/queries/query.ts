@@ -5,7 +5,7 @@
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
  *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases, 20 compaction,
- *   21 lease by its wide id, whose result is of kind 7.
+ *   21 lease by its wide id, whose result is of kind 7, 22 index-changes, 23 index-terms.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import {
@@ -32,6 +32,18 @@ import {
   readIndexResult,
   writeIndexQuery,
 } from '../formats/index-query.ts';
+import {
+  type IndexChangesQuery,
+  type IndexChangesResult,
+  type IndexTermsQuery,
+  type IndexTermsResult,
+  readIndexChangesQuery,
+  readIndexChangesResult,
+  readIndexTermsQuery,
+  readIndexTermsResult,
+  writeIndexChangesQuery,
+  writeIndexTermsQuery,
+} from '../formats/live-query.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
@@ -134,6 +146,8 @@ interface MirrorQuery {
 export type Query =
   | RangeQuery
   | IndexQuery
+  | IndexChangesQuery
+  | IndexTermsQuery
   | HistoryQuery
   | NamespacesQuery
   | UsageQuery
@@ -151,6 +165,8 @@ export type Query =
 interface Results {
   readonly range: RangeResult;
   readonly index: IndexResult;
+  readonly 'index-changes': IndexChangesResult;
+  readonly 'index-terms': IndexTermsResult;
   readonly history: HistoryResult;
   readonly namespaces: NamespacesResult;
   readonly usage: UsageResult;
@@ -186,6 +202,8 @@ const QueryKind = {
   active: 18,
   leases: 19,
   compaction: 20,
+  'index-changes': 22,
+  'index-terms': 23,
 } as const;
 const WIDE_LEASE = 21;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
@@ -199,6 +217,8 @@ export function revisionNeededBy(query: Query): Revision | undefined {
       return query.below;
     case 'changes':
       return query.at && ((query.at.revision - 1) as Revision);
+    case 'index-changes':
+      return revisionNeededBy(query.changes);
     case 'leases':
     case 'compaction':
     case 'retention':
@@ -222,6 +242,12 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'index':
       writeIndexQuery(writer, query);
+      break;
+    case 'index-changes':
+      writeIndexChangesQuery(writer, query);
+      break;
+    case 'index-terms':
+      writeIndexTermsQuery(writer, query);
       break;
     case 'history':
       writeHistoryQuery(writer, query);
@@ -277,6 +303,10 @@ function readQuery(reader: ByteReader): Query {
       return readRangeQuery(reader);
     case QueryKind.index:
       return readIndexQuery(reader);
+    case QueryKind['index-changes']:
+      return readIndexChangesQuery(reader);
+    case QueryKind['index-terms']:
+      return readIndexTermsQuery(reader);
     case QueryKind.history:
       return readHistoryQuery(reader);
     case QueryKind.namespaces:
@@ -335,6 +365,7 @@ export function runQuery(
     query.kind === 'range' ||
     query.kind === 'namespaces' ||
     query.kind === 'index' ||
+    query.kind === 'index-terms' ||
     query.kind === 'usage'
   ) {
     const at = readPointOf(state, query.at);
@@ -344,7 +375,8 @@ export function runQuery(
     if (query.kind === 'namespaces') return runNamespaces(source, query, at, isTimeUp, writer);
     return features.query(query, { at, slice: new Slice(isTimeUp), writer });
   }
-  const why = query.kind === 'changes' ? unreadableChanges(state, query.at) : undefined;
+  const feed = query.kind === 'index-changes' ? query.changes : query;
+  const why = feed.kind === 'changes' ? unreadableChanges(state, feed.at) : undefined;
   if (why !== undefined) return writeUnreadable(writer, why);
   writer.u8(QueryKind[query.kind]);
   switch (query.kind) {
@@ -362,6 +394,7 @@ export function runQuery(
       return void writer.u64(source.marks.oldest(query.namespace));
     case 'chunk':
       return runChunk(source.uploads, query, writer);
+    case 'index-changes':
     case 'mirror':
     case 'active': {
       const at = { revision: state.revision, logTime: state.logTime };
@@ -404,6 +437,10 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return new RangeResult(reader);
     case 'index':
       return readIndexResult(reader);
+    case 'index-changes':
+      return readIndexChangesResult(reader);
+    case 'index-terms':
+      return readIndexTermsResult(reader);
     case 'history':
       return readHistoryResult(reader);
     case 'namespaces':

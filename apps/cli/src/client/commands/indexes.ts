@@ -1,6 +1,6 @@
 /** Commands for secondary indexes. */
 import type { IndexOptions, ReplyOf } from '@kvstore/client';
-import { UsageError } from '@kvstore/config';
+import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -9,6 +9,7 @@ import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
 import { shownValue } from './keys.ts';
+import { DELIVERY_OPTIONS, deliveryOf } from './watch.ts';
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
@@ -61,35 +62,75 @@ const get: ClientCommand = {
   },
 };
 
+const MATCH_OPTIONS: Options = {
+  eq: {
+    value: 'VALUE',
+    text: 'of the first field; repeat it for the next ones',
+    isRepeatable: true,
+    mayBeEmpty: true,
+  },
+  from: { value: 'VALUE', text: 'the field after these has at least this value' },
+  to: { value: 'VALUE', text: 'it is below this value' },
+  prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
+};
+
+function matchOf(given: Arguments) {
+  const [from, to] = [given.text('from'), given.text('to')];
+  return {
+    eq: given.all('eq'),
+    ...(from !== undefined && { from }),
+    ...(to !== undefined && { to }),
+  };
+}
+
+const watch: ClientCommand = {
+  name: 'index watch',
+  usage: 'NAME [-- COMMAND]',
+  operations: ['Watch'],
+  summary: 'Prints each change of the result of an index query, or starts a program for it',
+  details:
+    'A key that enters the result or changes in it is a put, and one that leaves it is a delete. The program gets the same input and variables as with `kvstore watch`, and KVSTORE_LEFT=true if the key still exists but no longer matches.',
+  options: {
+    ...MATCH_OPTIONS,
+    current: { text: 'first the keys that match now, as changes', excludes: ['from-revision'] },
+    'from-revision': { value: 'N', text: 'changes above this revision' },
+    ...DELIVERY_OPTIONS,
+  },
+  async run(session, given) {
+    const [index = ''] = given.words;
+    const prefix = given.text('prefix') ?? '';
+    const after = given.number('from-revision');
+    const match = matchOf(given);
+    const deliver = deliveryOf(session, given);
+    // This query also detects that there is no server.
+    const { revision = 0 } = await session.kv.call('IndexQuery', {
+      name: index,
+      ...match,
+      prefix,
+      limit: 1,
+      keys_only: true,
+    });
+    const start = given.has('current') ? { current: true } : { fromRevision: after ?? revision };
+    await deliver(prefix, { index, ...match, ...start });
+  },
+};
+
 const query: ClientCommand = {
   name: 'index query',
   usage: 'NAME',
   operations: ['IndexQuery'],
   summary: 'Lists the keys that an index finds, with their values, at one revision',
   options: {
-    eq: {
-      value: 'VALUE',
-      text: 'of the first field; repeat it for the next ones',
-      isRepeatable: true,
-      mayBeEmpty: true,
-    },
-    from: { value: 'VALUE', text: 'the field after these has at least this value' },
-    to: { value: 'VALUE', text: 'it is below this value' },
-    prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
+    ...MATCH_OPTIONS,
     count: { text: 'print only the number of matching keys' },
     limit: { value: 'N', text: 'maximum number of keys' },
     reverse: { text: 'from the highest value to the lowest one' },
     revision: { value: 'N', text: 'as of this revision' },
   },
   async run({ kv, output }, given) {
-    const [from, to] = [given.text('from'), given.text('to')];
     const [revision, limit] = [given.number('revision', 1), given.number('limit')];
     const [name = ''] = given.words;
-    const match = {
-      eq: given.all('eq'),
-      ...(from !== undefined && { from }),
-      ...(to !== undefined && { to }),
-    };
+    const match = matchOf(given);
     const options = {
       prefix: given.text('prefix') ?? '',
       ...(revision !== undefined && { revision }),
@@ -113,7 +154,7 @@ const query: ClientCommand = {
   },
 };
 
-export const indexCommands: readonly ClientCommand[] = [add, list, get, query];
+export const indexCommands: readonly ClientCommand[] = [add, list, get, query, watch];
 
 async function build(
   { kv }: Session,

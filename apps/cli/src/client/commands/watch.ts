@@ -1,11 +1,18 @@
 /** `kvstore watch`: prints each change, or starts a program for it. */
-import type { KvClient, WatchEvent } from '@kvstore/client';
+import type { KeyRange, KvClient, WatchEvent, WatchOptions } from '@kvstore/client';
+import type { Arguments, Options } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import type { Session } from '../session.ts';
 import { plainBytes } from '../values.ts';
 import { shownValue } from './keys.ts';
 import { runProgram, decodeValue } from './programs.ts';
+
+export const DELIVERY_OPTIONS: Options = {
+  latest: { text: 'skips changes that were superseded while the program ran' },
+  count: { value: 'N', text: 'exits after this many changes' },
+};
 
 export const watch: ClientCommand = {
   name: 'watch',
@@ -20,38 +27,49 @@ export const watch: ClientCommand = {
     key: { text: 'PREFIX is one key' },
     current: { text: 'first the keys that are there, as changes', excludes: ['from'] },
     from: { value: 'REVISION', text: 'changes above this revision; 0: from the first one on' },
-    latest: { text: 'skips changes that were superseded while the program ran' },
-    count: { value: 'N', text: 'exits after this many changes' },
+    ...DELIVERY_OPTIONS,
   },
   emptyWords: (given) => (given.has('key') ? [] : ['PREFIX']),
-  async run({ kv, output }, given) {
+  async run(session, given) {
     const [prefix = ''] = given.words;
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
     const current = given.has('current');
-    let left = given.number('count', 1) ?? Infinity;
+    const deliver = deliveryOf(session, given);
     // Also detects that there is no server.
-    const { revision = 0 } = await kv.call('List', { prefix, limit: 1, keys_only: true });
-    const { program } = given;
-    const events = kv.watch(range, {
-      omitLarge: program.length === 0,
-      ...(current ? { current } : { fromRevision: from ?? revision }),
-    });
+    const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
+    await deliver(range, current ? { current } : { fromRevision: from ?? revision });
+  },
+};
+
+/** Checks `DELIVERY_OPTIONS`, and returns a function that prints the changes of a watch or starts the program for them. */
+export function deliveryOf(
+  { kv, output }: Session,
+  given: Arguments,
+): (range: KeyRange, options: WatchOptions) => Promise<void> {
+  const { program } = given;
+  let remaining = given.number('count', 1) ?? Infinity;
+  return async (range, options) => {
+    const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? newest(events) : events) {
       if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
       else if (await runFor(event, program)) break;
-      if (--left <= 0) break;
+      if (--remaining <= 0) break;
     }
-  },
-};
+  };
+}
 
 const COLUMNS = ['revision', 'type', 'key', 'value'];
 
 function rowOf(event: WatchEvent, isJson: boolean): Row {
   const { revision, type, key } = event;
-  if (event.type !== 'put') return { revision, type, key };
+  if (event.type !== 'put') {
+    const why = isJson ? { left: true } : { value: '(left the result)' };
+    return { revision, type, key, ...(event.left && why) };
+  }
+  // `import` reads these lines, and has no use for the order of an index.
   return isJson
-    ? { ...event.entry.toJSON(), revision, type }
+    ? { ...event.entry.toJSON(), revision, type, order: undefined }
     : { revision, type, key, value: shownValue(event.entry) };
 }
 
@@ -69,6 +87,7 @@ async function runFor(event: WatchEvent, program: readonly string[]): Promise<bo
     KVSTORE_TYPE: type,
     KVSTORE_REVISION: String(revision),
     KVSTORE_VALUE: text,
+    KVSTORE_LEFT: event.type !== 'put' && event.left ? 'true' : undefined,
   };
   const { exitCode, isStopped } = await runProgram(program, { env, input });
   if (isStopped) process.exitCode = exitCode;

@@ -105,6 +105,7 @@ export const fieldResolvers = {
   KeyEventType: { PUT: 'put', DELETE: 'delete', EXPIRE: 'expire' },
   KeyEvent: {
     ...valueFields,
+    left: ({ left = false }: { readonly left?: boolean }) => left,
     tags: ({ tags }: StoredValue) => tagsOf(tags),
     entryId,
     previous: ({ previous }: { readonly previous?: object }) => previous && asPast(previous),

@@ -4,7 +4,7 @@ import { JSON_FIELD } from './json.ts';
 export const WATCHES = `
 "Changes as they happen, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
 type Subscription {
-  "Changes of one key, of keys with a prefix, or of a range: each once and in order."
+  "Changes of one key, of keys with a prefix, of a range, or of the result of an index query: each once and in order."
   watch(
     "Keys that begin with it; all when nothing is given."
     prefix: String
@@ -22,6 +22,18 @@ type Subscription {
     previous: Boolean
     "\\"default\\" when it is left out."
     namespace: String
+    "Makes the watch a live query of this index. A key that enters the result or changes in it is a PUT, and one that leaves it is a DELETE. Can be combined with prefix."
+    index: String
+    "The values of the first fields of the index, as text. Without any, all its keys match, so declare a variable for it as non-null."
+    eq: [String!]
+    "Inclusive lower bound of the next field of the index."
+    from: String
+    "Exclusive upper bound of the next field of the index."
+    to: String
+    "The gateway keeps this lease alive while the subscription is open. The subscription fails with LEASE_NOT_FOUND if the lease has ended."
+    lease: BigInt
+    "The subscription has no keys, and only keeps its lease alive."
+    leaseOnly: Boolean
   ): Change
 }
 
@@ -31,7 +43,7 @@ type Change {
   revision: BigInt!
   "None in the first answer, which says where the watch begins, and every 30 seconds while nothing happens."
   events: [KeyEvent!]!
-  "Not null if the events are a page of the current keys, as PUTs in key order."
+  "Not null if the events are a page of the current keys, as PUTs in the order of the keys or of the index."
   snapshot: SnapshotPage
 }
 
@@ -78,6 +90,10 @@ type KeyEvent {
   entryId: ID!
   "The key before the change, where it was asked for and was there."
   previous: Entry
+  "Set on the PUTs of a live query. Sorting by this opaque text, then by key, gives the order of the index."
+  order: String
+  "True on a DELETE of a live query if the key still exists, but no longer matches."
+  left: Boolean!
 }
 
 "What can happen to a key."

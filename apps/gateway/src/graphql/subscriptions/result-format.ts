@@ -12,6 +12,8 @@ const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /** More copies of a value may exceed `ValueRoom`, and a result with errors is not shared. */
 const SHARED_COPIES_MAX = 2;
+/** The fields whose size `nameJson` bounds. */
+const NAME_FIELDS: ReadonlySet<string> = new Set(['key', 'namespace', 'id', 'entryId', 'order']);
 
 /** Counts the copies that a selection makes of each part of an event or entry. */
 class Copies {
@@ -33,8 +35,7 @@ export function resultFormat(
     for (const field of fieldsOf(shape)) {
       const { name } = field.definition;
       copies.fixedBytes += field.label.length + SCALAR_BYTES;
-      if (name === 'key' || name === 'namespace' || name === 'id' || name === 'entryId')
-        copies.names += 1;
+      if (NAME_FIELDS.has(name)) copies.names += 1;
       else if (name === 'value') copies.values += BASE64_GROWTH;
       else if (name === 'json' && !hasValidPointer(field, variables)) copies.errors += 1;
       else if (name === 'text' || name === 'json') copies.values += 1;

@@ -85,7 +85,11 @@ export class Subscription implements WatchOutput, Sending {
       this.#asksForStore = store !== undefined;
       const args = argumentsOf(this.#field, this.#selection.variables);
       const message = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
-      const request = { ...message, from_store: store ?? undefined };
+      const request = {
+        ...message,
+        from_store: store ?? undefined,
+        hasEmptyKey: args['key'] === '',
+      };
       const { watches } = this.#parts.service;
       this.#watching = watches.watch('graphql', this.#subscriber.sender, request, this);
     } catch (error) {

@@ -76,7 +76,8 @@ export class WatchSocket implements SocketHandler {
       const { size } = this.#subscriptions;
       if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
       const subscription = new Subscription(id, this.#socket, this);
-      const request = decodeJson(asked, fields);
+      const hasEmptyKey = 'key' in fields && fields.key === '';
+      const request = { ...decodeJson(asked, fields), hasEmptyKey };
       const { sender } = this.#socket;
       subscription.begin(this.#service.watches.watch('websocket', sender, request, subscription));
       this.#subscriptions.set(id, subscription);

@@ -7,6 +7,7 @@ import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { isCount } from '@kvstore/std';
 import { HttpCall } from '../http-call.ts';
 import { requestDecoder } from '../json/request.ts';
+import { queryOf } from '../request-target.ts';
 import { EventStream } from './event-stream.ts';
 
 const { request: asked, routes } = streamOf('Watch');
@@ -36,7 +37,8 @@ export class WatchController {
       );
     }
     const call = new HttpCall(request, reply);
-    const wanted = withLastEvent(await decode(call), request);
+    const hasEmptyKey = new URLSearchParams(queryOf(call.target)).get('key') === '';
+    const wanted = { ...withLastEvent(await decode(call), request), hasEmptyKey };
     const opened = Promise.withResolvers<Failure | undefined>();
     const output = new EventStream(request, reply, opened.resolve, {
       hasStoreInIds: wanted.current,
@@ -57,8 +59,12 @@ export class WatchController {
     const refusal = await opened.promise;
     if (refusal === undefined) return;
     // Other clients rely on the status, for example to try another gateway.
-    const reconnects = wanted.current || 'last-event-id' in request.raw.headers;
-    if (!reconnects || !isOutage(refusal)) throw new FailureException(refusal);
+    const resumes = 'last-event-id' in request.raw.headers;
+    // The watch of the lost connection may still count for the user's limit.
+    const reconnects = isOutage(refusal)
+      ? resumes || wanted.current
+      : resumes && refusal.code === 'RATE_LIMITED';
+    if (!reconnects) throw new FailureException(refusal);
     output.askToReconnect(refusal);
   }
 }

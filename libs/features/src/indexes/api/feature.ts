@@ -1,6 +1,12 @@
 /** Indexes and graphs in the public API. */
 import type { RequestOf } from '@kvstore/api';
-import { type ApiFeature, DEFAULT_NAMESPACE, type Subject } from '@kvstore/service';
+import {
+  type ApiFeature,
+  type ApiHooks,
+  DEFAULT_NAMESPACE,
+  type LiveQueryResolver,
+  type Subject,
+} from '@kvstore/service';
 import { indexHandlers } from './handlers.ts';
 
 export const indexesApi = {
@@ -16,6 +22,15 @@ export const indexesApi = {
   traits: {
     IndexQuery: { reservesMemory: true, audit: { subjectOf: subjectOfLookup } },
     Traverse: { audit: { subjectOf: subjectOfTraversal } },
+  },
+  open(): ApiHooks {
+    let resolver: Promise<LiveQueryResolver> | undefined;
+    return {
+      async resolveLiveQuery(...call) {
+        resolver ??= import('./live-range.ts').then((loaded) => loaded.liveQueryResolver());
+        return (await resolver)(...call);
+      },
+    };
   },
 } satisfies ApiFeature;
 

@@ -130,9 +130,9 @@ export function prefixOf(request: { readonly prefix: string }): Uint8Array | und
   return request.prefix === '' ? undefined : boundOf(request, 'prefix');
 }
 
-export function indexName(name: string): string {
+export function indexName(name: string, field = 'name'): string {
   const isValid = checkNamespace(name) === undefined;
-  return isValid ? name : refuseField('name must match [a-z0-9][a-z0-9._-]{0,62}');
+  return isValid ? name : refuseField(`${field} must match [a-z0-9][a-z0-9._-]{0,62}`);
 }
 
 export function indexNotFound({
@@ -168,12 +168,21 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
   }
 }
 
-function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
-  const { eq: equal, from, to } = request;
-  if (equal.length > FIELDS_MAX) refuseField('eq has more values than any index has fields');
-  if ([...equal, from, to].some((text) => text.length > Limits.keyBytesMax)) {
+/** Throws `FailureException` for values that fit no index. */
+export function checkValues({
+  eq,
+  from,
+  to,
+}: Pick<RequestOf<'IndexQuery'>, 'eq' | 'from' | 'to'>): void {
+  if (eq.length > FIELDS_MAX) refuseField('eq has more values than any index has fields');
+  if ([...eq, from, to].some((text) => text.length > Limits.keyBytesMax)) {
     refuseField('eq, from or to is longer than 256 bytes');
   }
+}
+
+function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
+  const { eq: equal, from, to } = request;
+  checkValues(request);
   const hasPageOptions = request.keys_only || request.cursor !== '' || request.limit > 0;
   if (request.count_only && hasPageOptions) {
     refuseField('count_only counts all matches: leave out keys_only, cursor and limit');

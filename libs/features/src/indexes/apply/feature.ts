@@ -6,6 +6,7 @@ import { stepIndexes } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
 import { removalWork, updateWork } from './index-work.ts';
 import { indexedOf } from './indexed-key.ts';
+import { runIndexChanges, runIndexTerms } from './live-reads.ts';
 import { runIndexQuery } from './run-query.ts';
 
 export const indexes: ApplyFeature = {
@@ -17,6 +18,8 @@ export const indexes: ApplyFeature = {
       queries: {
         index: (query, { at, slice, writer }) =>
           runIndexQuery(store, table.find(query.namespace, query.name), query, at, slice, writer),
+        'index-changes': (query, run) => runIndexChanges(store, table, query, run),
+        'index-terms': (query, run) => runIndexTerms(store, table, query, run),
       },
       beginEntry(hasCommands) {
         if (!hasCommands) stepIndexes(keyspace);

@@ -20,6 +20,7 @@ import {
   Scratch,
   setRevision,
   Slice,
+  type TermRange,
   userKeyOf,
   versionPrefixLength,
   type WorkMeter,
@@ -162,6 +163,35 @@ function decodeTerms(stored: Uint8Array): Uint8Array[] {
   return reader.u8() === REVERSE[0] ? reader.list(reader.u16(), () => reader.bytes16()) : [stored];
 }
 
+/**
+ * The keys that have a term in the range at any readable revision, perhaps repeated. Undefined if the range has more than
+ * `versionsMax` versions of rows.
+ */
+export function keysEverIn(
+  store: OrderedStore,
+  rows: string,
+  { from, to }: TermRange,
+  versionsMax: number,
+): Uint8Array[] | undefined {
+  if (compareBytes(from, to) >= 0) return [];
+  const keyAt = namespacePrefix(rows).length;
+  const keys: Uint8Array[] = [];
+  let versions = 0;
+  for (const pair of store.scan({
+    from: newestVersionKey(rows, from),
+    to: newestVersionKey(rows, to),
+  })) {
+    if (++versions > versionsMax) return undefined;
+    const record = decodeRecord(pair.value);
+    if (record.kind === 'value') keys.push(keyOfRow(userKeyOf(pair.key, keyAt), record.value));
+  }
+  return keys;
+}
+
+function keyOfRow(rowKey: Uint8Array, [high = 0, low = 0]: Uint8Array): Uint8Array {
+  return rowKey.slice((high << 8) | low);
+}
+
 export interface RowBounds {
   /** Keys of rows. `from` is included, `to` is not. Without `to`, there is no upper bound. */
   readonly from: Uint8Array;
@@ -196,8 +226,7 @@ export class RowWalk {
   get key(): Uint8Array {
     const record = decodeRecord(this.#walk.record as Uint8Array);
     assert(record.kind === 'value', 'a removed row among live ones');
-    const [high = 0, low = 0] = record.value;
-    return this.rowKey.slice((high << 8) | low);
+    return keyOfRow(this.rowKey, record.value);
   }
 
   /** The key of the next row, live or not. Undefined at the end. */

@@ -70,7 +70,7 @@ export class MatchWalk {
       if (this.#seen?.has(termText(key))) continue;
       this.#seen?.add(termText(key));
       const record = recordAt(this.#store, this.#index.namespace, key, at.revision);
-      this.#slice.spend(STEPS_PER_READ + (record.length >> 10));
+      this.#slice.spend(readSteps(record.length));
       const hasExpired = (readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0);
       if (hasExpired) continue;
       if (!mayRepeat || this.#isFirstRowOf(record)) return { key, record };
@@ -88,6 +88,10 @@ export class MatchWalk {
       : terms.find((term) => compareBytes(term, from) >= 0);
     return first !== undefined && sharesPrefix(this.rows.rowKey, first, first.length);
   }
+}
+
+export function readSteps(recordBytes: number): number {
+  return STEPS_PER_READ + (recordBytes >> 10);
 }
 
 function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {

@@ -11,8 +11,7 @@ import {
   writeIndexResultHead,
   writeReadPoint,
 } from '@kvstore/state-machine';
-import { type ByteWriter, prefixEnd, type Revision, sharesPrefix } from '@kvstore/std';
-import type { RowBounds } from './index-rows.ts';
+import { type ByteWriter, type Revision, sharesPrefix } from '@kvstore/std';
 import type { Index } from './index-state.ts';
 import { MatchWalk } from './match-walk.ts';
 
@@ -33,8 +32,9 @@ export function runIndexQuery(
   const { phase, readyAt, leftOut } = index.state;
   if (phase !== 'ready') return writeRefusal(writer, index, phase);
   if (at.revision < readyAt) return writeRefusal(writer, index, 'too-early');
-  const bounds = boundsOf(index, query);
-  if (typeof bounds === 'string') return writeRefusal(writer, index, 'invalid', bounds);
+  const range = index.terms.rangeOf(query);
+  if (typeof range === 'string') return writeRefusal(writer, index, 'invalid', range);
+  const bounds = { from: range.from, to: range.to, reverse: query.reverse };
 
   const isPartial = excludesKeys(query, index.spec);
   writeIndexResultHead(writer, {
@@ -86,17 +86,6 @@ function resumePosition(nextRow: Uint8Array | undefined, reverse: boolean): Uint
 /** Whether the prefix of the query excludes keys that the index covers. */
 function excludesKeys({ prefix = NONE }: IndexQuery, spec: IndexSpec): boolean {
   return !sharesPrefix(spec.prefix, prefix, prefix.length);
-}
-
-/** Returns the reason as a string if the query does not fit the index. */
-function boundsOf({ terms }: Index, query: IndexQuery): RowBounds | string {
-  const { equal, reverse } = query;
-  const from = terms.termOfTexts(query.from === undefined ? equal : [...equal, query.from]);
-  const last = terms.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
-  if (typeof from === 'string') return from;
-  if (typeof last === 'string') return last;
-  const to = query.to === undefined ? prefixEnd(last, last.length) : last;
-  return { from, to, reverse };
 }
 
 /** Returns the row of the first match that the page has no room for, if the walk has reached one. */

@@ -14,12 +14,22 @@
 import {
   type Chunks,
   type IndexField,
+  type IndexQuery,
   JsonScanner,
   numberEnd,
+  type StoredRecord,
   type Tag,
+  type TermRange,
   unescaped,
 } from '@kvstore/state-machine';
-import { ByteWriter, compareBytes, decodeUtf8, encodeUtf8, equalBytes } from '@kvstore/std';
+import {
+  ByteWriter,
+  compareBytes,
+  decodeUtf8,
+  encodeUtf8,
+  equalBytes,
+  prefixEnd,
+} from '@kvstore/std';
 import { ArrayElements } from './array-elements.ts';
 import { foldCase } from './case-folding.ts';
 import { fieldText } from './index-definition.ts';
@@ -29,6 +39,8 @@ const FIELD_BYTES_MAX = 256;
 const EXPONENT_MAX = 999_999;
 const EXPONENT_BIAS = 0x80_8080;
 const END = 1;
+/** No term begins with this byte. */
+const ABOVE_ALL_TERMS = Uint8Array.of(0xff);
 const NumberSign = { negative: 1, zero: 2, positive: 3 } as const;
 const [QUOTE, BACKSLASH, MINUS, DOT, ZERO] = [0x22, 0x5c, 0x2d, 0x2e, 0x30];
 /** The type of a JSON value by its first byte. Any other byte begins a number. */
@@ -96,6 +108,23 @@ export class TermReader {
       if (term !== undefined) terms.push(term);
     }
     return terms.length > 1 ? sortedDistinct(terms) : terms;
+  }
+
+  /** The terms for which a stored version has rows. */
+  termsOfRecord(record: StoredRecord): readonly Uint8Array[] {
+    const terms = record.kind === 'value' ? this.termsOf(record) : [];
+    return typeof terms === 'string' ? [] : terms;
+  }
+
+  /** Returns the terms that a query selects, or the reason why it does not fit the index. */
+  rangeOf(query: Pick<IndexQuery, 'equal' | 'from' | 'to'>): TermRange | string {
+    const { equal } = query;
+    const from = this.termOfTexts(query.from === undefined ? equal : [...equal, query.from]);
+    const last = this.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
+    if (typeof from === 'string') return from;
+    if (typeof last === 'string') return last;
+    const to = query.to === undefined ? prefixEnd(last, last.length) : last;
+    return { from, to: to ?? ABOVE_ALL_TERMS };
   }
 
   /** Returns the prefix of the terms with these leading fields, or the reason why a text does not fit its field. */

@@ -1,8 +1,7 @@
 /** Measures events before they are encoded, so that their memory can be reserved first. */
 import { isUtf8 } from 'node:buffer';
-import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
-import type { Change } from '@kvstore/state-machine';
 
 /** Sums over some events. A previous entry counts as an event of its own. */
 export class EventSizes {
@@ -11,16 +10,17 @@ export class EventSizes {
   entries = 0;
   /** Bytes of names, values and attributes. */
   rawBytes = 0;
-  /** Bytes of namespaces and keys in JSON. */
+  /** Bytes of namespaces, keys and the fields of live queries in JSON. */
   nameJson = 0;
   valueJson = 0;
   /** Bytes of tags and content types in JSON. */
   attributeJson = 0;
 
-  add({ namespace, key }: Change, entry: KvEntry | undefined): this {
+  add({ namespace, key, order, left }: WatchedChange, entry: KvEntry | undefined): this {
+    const liveBytes = order !== undefined || left ? LIVE_FIELD_BYTES + (order?.length ?? 0) : 0;
     this.events += 1;
-    this.rawBytes += namespace.length + key.length;
-    this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES);
+    this.rawBytes += namespace.length + key.length + liveBytes;
+    this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES) + liveBytes;
     if (entry === undefined) return this;
     const { value, tags, contentType } = entry;
     const attributes =
@@ -53,6 +53,8 @@ const OBJECT_BYTES = 224;
 const ESCAPE_BYTES = 6;
 /** An invalid byte of a key becomes U+FFFD. */
 const REPLACEMENT_BYTES = 3;
+/** The length of `,"left":true`, or of `order` without its value. */
+const LIVE_FIELD_BYTES = 12;
 const ATTRIBUTE_JSON_MAX = 32 * 1024;
 /** Field names, numbers and times. */
 const OVERHEAD = { json: { event: 80, entry: 340 }, protobuf: { event: 28, entry: 96 } } as const;

@@ -1,0 +1,64 @@
+/** The keys that a watch with `current` has delivered. A later snapshot is reduced to its differences from them. */
+import { Entry } from '../entry.ts';
+import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
+
+type Listed = Omit<JsonEvent, 'type'>;
+
+export class KnownKeys {
+  /** The `stateOf` each key. */
+  readonly #states = new Map<string, number | string>();
+  /** The known keys that the current snapshot has not had yet. Undefined between snapshots. */
+  #unseen: Set<string> | undefined = new Set();
+  #since: number;
+
+  /** The first snapshot delivers only the keys that have changed after `since`. */
+  constructor(since: number) {
+    this.#since = since;
+  }
+
+  /** True before the end of the first snapshot, and during later ones. */
+  get isPartial(): boolean {
+    return this.#unseen !== undefined;
+  }
+
+  changed(event: JsonEvent, revision: number): void {
+    if (event.type === 'put') this.#states.set(event.key, stateOf(event, revision));
+    else this.#states.delete(event.key);
+  }
+
+  beginSnapshot(): void {
+    this.#unseen = new Set(this.#states.keys());
+  }
+
+  /** Returns the puts that are new. */
+  takePage(entries: readonly Listed[]): WatchEvent[] {
+    return entries.flatMap((json) => {
+      const { key, mod_revision: changedAt = 0 } = json;
+      const state = stateOf(json, changedAt);
+      // After a restore, a key may also have gone back to an older value.
+      const isNew = changedAt > this.#since && state !== this.#states.get(key);
+      this.#unseen?.delete(key);
+      this.#states.set(key, state);
+      return isNew ? [putEvent(new Entry(json), changedAt, undefined, json.order)] : [];
+    });
+  }
+
+  /** Returns a delete for each key that the snapshot lacks. */
+  endSnapshot(revision: number): WatchEvent[] {
+    const gone = [...(this.#unseen ?? [])];
+    for (const key of gone) this.#states.delete(key);
+    this.#unseen = undefined;
+    this.#since = 0;
+    return gone.map((key) => ({ type: 'delete', key, revision }));
+  }
+
+  /** Equal revisions of a key mean nothing in another history. */
+  forgetRevisions(): void {
+    for (const key of this.#states.keys()) this.#states.set(key, 0);
+  }
+}
+
+/** A rebuilt index can give an unchanged key another order. */
+function stateOf({ order }: Listed, revision: number): number | string {
+  return order === undefined ? revision : `${revision} ${order}`;
+}

@@ -1,0 +1,31 @@
+/** The options that make a watch a live query of an index. */
+import { checkName, invalid, type Rules } from '../checks.ts';
+import { checkValue, type FieldRange, fieldsOf, textsOf } from '../find.ts';
+
+export interface LiveQueryOptions extends FieldRange {
+  /**
+   * Watches the keys that `find` gives for this index with `eq`, `from` and `to`. A key that enters the result or changes in it
+   * is a put, and one that leaves it is a delete.
+   */
+  readonly index?: string;
+}
+
+export const LIVE_QUERY_RULES: Rules = {
+  index: checkName,
+  eq: textsOf,
+  from: checkValue,
+  to: checkValue,
+};
+
+/** The fields of the request. Undefined if the watch is no live query. */
+export function liveQueryFields(options: LiveQueryOptions): object | undefined {
+  const given = Object.entries(options).filter(([name]) => ['eq', 'from', 'to'].includes(name));
+  const { index, to } = options;
+  if (index === undefined) {
+    if (given.every(([, value]) => value === undefined)) return undefined;
+    throw invalid('eq, from and to need the option index: to resume a watch, use fromRevision');
+  }
+  // In a request it would mean no bound.
+  if (to === '') throw invalid('to is empty, so no key can ever match: leave it out for no bound');
+  return { index, ...fieldsOf(Object.fromEntries(given)) };
+}

@@ -1,0 +1,126 @@
+/**
+ * The live queries of one index, found by the prefix of a key and then by a term. Listeners with the same query are a group,
+ * and share their events. A query that a change does not match is not visited.
+ */
+import type { Change, TermRange } from '@kvstore/state-machine';
+import { type Random, type Revision, sharesPrefix } from '@kvstore/std';
+import type { Listener } from '../audience.ts';
+import { mapKeyOf } from '../watch-range.ts';
+import type { WatchedChange } from '../watched-revision.ts';
+import { putInResult, removalFromResult, type WatchedIndex } from './index-match.ts';
+import { type Interval, IntervalTree } from './interval-tree.ts';
+
+type Group = Set<Listener>;
+
+/** The events of one revision for each group, and their cost. */
+export class Matches {
+  readonly events = new Map<Group, WatchedChange[]>();
+  /** The memory of the events, in units of one array element. */
+  size = 0;
+  comparisons = 0;
+
+  /** A group takes only the first event of a change. */
+  add(groups: readonly Group[], event: WatchedChange): void {
+    const { size } = this;
+    for (const group of groups) {
+      const events = this.events.get(group);
+      if (events?.at(-1)?.key === event.key) continue;
+      if (events === undefined) this.events.set(group, [event]);
+      else events.push(event);
+      this.size += 1;
+    }
+    if (this.size > size) this.size += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
+  }
+}
+
+const EVENT_BYTES = 64;
+const ELEMENT_BYTES = 8;
+
+export class IndexAudience {
+  readonly index: WatchedIndex;
+  readonly listeners = new Set<Listener>();
+  /** The terms of each key before its change, for the revisions that are being delivered. */
+  readonly previousTerms = new Map<Change, readonly string[]>();
+  readonly #random: Random;
+  /** The groups by the length of their prefix, then by the prefix. */
+  readonly #trees = new Map<number, Map<string, IntervalTree<Group>>>();
+  /** Every listener had all changes up to here when it joined. */
+  #joinedAt = Infinity;
+
+  constructor(index: WatchedIndex, random: Random) {
+    this.index = index;
+    this.#random = random;
+  }
+
+  add(prefix: Uint8Array, terms: TermRange, listener: Listener, delivered: Revision): void {
+    const byPrefix = this.#trees.get(prefix.length) ?? new Map<string, IntervalTree<Group>>();
+    const tree = byPrefix.get(mapKeyOf(prefix)) ?? new IntervalTree(this.#random);
+    this.#trees.set(prefix.length, byPrefix.set(mapKeyOf(prefix), tree));
+    const interval = intervalOf(terms);
+    const group = tree.get(interval);
+    if (group === undefined) tree.add(interval, new Set([listener]));
+    else group.add(listener);
+    this.listeners.add(listener);
+    this.#joinedAt = Math.min(this.#joinedAt, delivered);
+  }
+
+  remove(prefix: Uint8Array, terms: TermRange, listener: Listener): void {
+    const byPrefix = this.#trees.get(prefix.length);
+    const tree = byPrefix?.get(mapKeyOf(prefix));
+    const interval = intervalOf(terms);
+    const group = tree?.get(interval);
+    this.listeners.delete(listener);
+    group?.delete(listener);
+    if (group?.size === 0) tree?.delete(interval);
+    if (tree?.isEmpty) byPrefix?.delete(mapKeyOf(prefix));
+    if (byPrefix?.size === 0) this.#trees.delete(prefix.length);
+  }
+
+  /** Whether a change in the namespace of the index has to be matched. */
+  covers({ key, record }: Change): boolean {
+    const { prefix } = this.index;
+    return record.modRevision > this.#joinedAt && sharesPrefix(key, prefix, prefix.length);
+  }
+
+  /** Adds the events of a covered change. Returns false if its previous terms have not been read. */
+  match(change: Change, matches: Matches): boolean {
+    const previous = this.previousTerms.get(change);
+    if (previous === undefined) return false;
+    const trees = this.#treesOf(mapKeyOf(change.key));
+    matches.comparisons += this.#trees.size;
+    if (trees.length === 0) return true;
+    for (const term of this.index.termsOf(change.record)) {
+      const groups = groupsWith(trees, mapKeyOf(term), matches);
+      if (groups.length > 0) matches.add(groups, putInResult(change, term));
+    }
+    for (const term of previous) {
+      const groups = groupsWith(trees, term, matches);
+      if (groups.length > 0) matches.add(groups, removalFromResult(change));
+    }
+    return true;
+  }
+
+  #treesOf(key: string): IntervalTree<Group>[] {
+    const trees: IntervalTree<Group>[] = [];
+    for (const [length, byPrefix] of this.#trees) {
+      const tree = byPrefix.get(key.slice(0, length));
+      if (tree !== undefined) trees.push(tree);
+    }
+    return trees;
+  }
+}
+
+function groupsWith(
+  trees: readonly IntervalTree<Group>[],
+  term: string,
+  matches: Matches,
+): Group[] {
+  const groups: Group[] = [];
+  for (const tree of trees) tree.collect(term, groups);
+  matches.comparisons += trees.length + groups.length;
+  return groups;
+}
+
+function intervalOf({ from, to }: TermRange): Interval {
+  return { from: mapKeyOf(from), to: mapKeyOf(to) };
+}

@@ -1,0 +1,55 @@
+/** The filter of a live query, and the events that it makes of changes. */
+import type {
+  Change,
+  IndexBuild,
+  IndexQuery,
+  StoredRecord,
+  TermRange,
+} from '@kvstore/state-machine';
+import { compareBytes } from '@kvstore/std';
+import type { WatchedChange } from '../watched-revision.ts';
+
+export interface WatchedIndex {
+  /** Equal for equal builds. */
+  readonly id: string;
+  readonly build: IndexBuild;
+  /** The index covers the keys with this prefix. */
+  readonly prefix: Uint8Array;
+  /** Returns the terms in ascending order. A tombstone has none. */
+  termsOf(record: StoredRecord): readonly Uint8Array[];
+}
+
+export interface IndexMatch {
+  readonly index: WatchedIndex;
+  readonly terms: TermRange;
+  /** The index query with the same result, for snapshots. */
+  readonly query: IndexQuery;
+}
+
+/** The event for a key that matches before the change or after it. */
+export function matchedChange(
+  { index, terms: { from, to } }: IndexMatch,
+  change: Change,
+): WatchedChange {
+  const first = index.termsOf(change.record).find((term) => compareBytes(term, from) >= 0);
+  const matches = first !== undefined && compareBytes(first, to) < 0;
+  return matches ? putInResult(change, first) : removalFromResult(change);
+}
+
+/** `term` is the first term of the key that matches. */
+export function putInResult({ namespace, key, record }: Change, term: Uint8Array): WatchedChange {
+  return { namespace, key, record, order: Buffer.from(term).toString('hex') };
+}
+
+/** A put becomes a delete that has nothing of the new value. */
+export function removalFromResult(change: Change): WatchedChange {
+  const { namespace, key, record } = change;
+  if (record.kind === 'tombstone') return change;
+  const { modRevision, updatedAt: removedAt } = record;
+  return {
+    namespace,
+    key,
+    record: { kind: 'tombstone', cause: 'delete', modRevision, removedAt },
+    left: true,
+  };
+}

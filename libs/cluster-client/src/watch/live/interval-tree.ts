@@ -1,0 +1,104 @@
+/**
+ * A map from half-open intervals of strings, which finds those that contain a point in O(log n) steps for each. The tree is a
+ * treap (Seidel and Aragon) whose nodes know the highest end below them (CLRS, "Interval trees").
+ */
+import type { Random } from '@kvstore/std';
+
+export interface Interval {
+  readonly from: string;
+  readonly to: string;
+}
+
+interface Node<Value> extends Interval {
+  readonly value: Value;
+  readonly priority: number;
+  /** The highest `to` in this subtree. */
+  toMax: string;
+  left: Tree<Value>;
+  right: Tree<Value>;
+}
+
+type Tree<Value> = Node<Value> | undefined;
+
+const PRIORITIES = 2 ** 30;
+
+export class IntervalTree<Value> {
+  readonly #random: Random;
+  #root: Tree<Value>;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  get isEmpty(): boolean {
+    return this.#root === undefined;
+  }
+
+  get(interval: Interval): Value | undefined {
+    let node = this.#root;
+    while (node !== undefined) {
+      const order = compare(interval, node);
+      if (order === 0) return node.value;
+      node = order < 0 ? node.left : node.right;
+    }
+    return undefined;
+  }
+
+  /** The interval must not be in the tree. */
+  add({ from, to }: Interval, value: Value): void {
+    const priority = this.#random.below(PRIORITIES);
+    const node = { from, to, value, priority, toMax: to, left: undefined, right: undefined };
+    const [lower, higher] = split(this.#root, node);
+    this.#root = merge(merge(lower, node), higher);
+  }
+
+  delete(interval: Interval): void {
+    this.#root = merge(...split(this.#root, interval));
+  }
+
+  /** Appends the values of the intervals that contain the point. */
+  collect(point: string, found: Value[]): void {
+    collect(this.#root, point, found);
+  }
+}
+
+function collect<Value>(tree: Tree<Value>, point: string, found: Value[]): void {
+  for (let node = tree; node !== undefined && point < node.toMax; node = node.right) {
+    collect(node.left, point, found);
+    if (point < node.from) return;
+    if (point < node.to) found.push(node.value);
+  }
+}
+
+/** Returns the nodes below and above the interval, and drops an equal one. */
+function split<Value>(node: Tree<Value>, at: Interval): [Tree<Value>, Tree<Value>] {
+  if (node === undefined) return [undefined, undefined];
+  const order = compare(at, node);
+  if (order === 0) return [node.left, node.right];
+  const [lower, higher] = split(order < 0 ? node.left : node.right, at);
+  return order < 0
+    ? [lower, link(node, higher, node.right)]
+    : [link(node, node.left, lower), higher];
+}
+
+function merge<Value>(lower: Tree<Value>, higher: Tree<Value>): Tree<Value> {
+  if (lower === undefined || higher === undefined) return lower ?? higher;
+  return lower.priority > higher.priority
+    ? link(lower, lower.left, merge(lower.right, higher))
+    : link(higher, merge(lower, higher.left), higher.right);
+}
+
+function link<Value>(node: Node<Value>, left: Tree<Value>, right: Tree<Value>): Node<Value> {
+  node.left = left;
+  node.right = right;
+  node.toMax = node.to;
+  if (left !== undefined && left.toMax > node.toMax) node.toMax = left.toMax;
+  if (right !== undefined && right.toMax > node.toMax) node.toMax = right.toMax;
+  return node;
+}
+
+function compare(a: Interval, b: Interval): number {
+  if (a.from !== b.from) return a.from < b.from ? -1 : 1;
+  if (a.to !== b.to) return a.to < b.to ? -1 : 1;
+  return 0;
+}

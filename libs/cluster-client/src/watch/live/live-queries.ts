@@ -1,0 +1,193 @@
+/**
+ * The live queries that listen to the hub (ADR 39). A change concerns the queries that match its key before or after it.
+ * The terms after it are in the change, and those before it are read from a storage, once for all queries of an index.
+ *
+ * Invariants
+ *   1. Nothing is kept for the keys of a result.
+ *   2. If a revision cannot be matched, for whatever reason, the listeners of that index are dismissed before it is delivered.
+ *      Each then reads the revision by itself, or learns that the index is gone.
+ */
+import { isFailure } from '@kvstore/contract';
+import type { Change, IndexTermsQuery, KeyVersion } from '@kvstore/state-machine';
+import { type Random, type Revision, Semaphore } from '@kvstore/std';
+import { followUp, type QueryAnswer } from '../../kv-client.ts';
+import { COMPARISONS_MAX, type Listener, MATCHES_MAX } from '../audience.ts';
+import type { ChangeSource } from '../change-source.ts';
+import { mapKeyOf } from '../watch-range.ts';
+import { WatchedRevision } from '../watched-revision.ts';
+import { IndexAudience, Matches } from './index-audience.ts';
+import type { IndexMatch } from './index-match.ts';
+
+/** Limits the previous terms that are held for all indexes together. */
+const TERM_BYTES_MAX = 4 * 1024 * 1024;
+/** The memory of a string or an array, without its content. */
+const OBJECT_BYTES = 32;
+const READS_MAX = 8;
+const QUERY_BYTES_MAX = 16 * 1024;
+/** The size of a version in a query, without its key. */
+const VERSION_BYTES = 10;
+const TIMEOUT_MS = 5_000;
+
+export class LiveQueries {
+  readonly #source: ChangeSource;
+  readonly #random: Random;
+  /** The audiences by namespace, then by the id of their index. None is empty. */
+  readonly #namespaces = new Map<string, Map<string, IndexAudience>>();
+  readonly #reads = new Semaphore(READS_MAX);
+  #prepared: readonly IndexAudience[] = [];
+  #termBytes = 0;
+  #isVerifying = false;
+
+  constructor(source: ChangeSource, random: Random) {
+    this.#source = source;
+    this.#random = random;
+  }
+
+  get isEmpty(): boolean {
+    return this.#namespaces.size === 0;
+  }
+
+  add(
+    prefix: Uint8Array,
+    { index, terms }: IndexMatch,
+    listener: Listener,
+    delivered: Revision,
+  ): void {
+    const { namespace } = index.build;
+    const audiences = this.#namespaces.get(namespace) ?? new Map<string, IndexAudience>();
+    const audience = audiences.get(index.id) ?? new IndexAudience(index, this.#random);
+    this.#namespaces.set(namespace, audiences.set(index.id, audience));
+    audience.add(prefix, terms, listener, delivered);
+  }
+
+  remove(prefix: Uint8Array, { index, terms }: IndexMatch, listener: Listener): void {
+    const audience = this.#namespaces.get(index.build.namespace)?.get(index.id);
+    audience?.remove(prefix, terms, listener);
+    if (audience?.listeners.size === 0) this.#dismiss(audience);
+  }
+
+  /** Reads the previous terms that `deliver` needs for these revisions. They are held until `release`. */
+  async prepare(revisions: readonly (readonly Change[])[]): Promise<void> {
+    const covered = new Map<IndexAudience, Change[]>();
+    for (const revision of revisions) {
+      this.#forEachCovered(revision, (audience, change) => {
+        const changes = covered.get(audience);
+        if (changes === undefined) covered.set(audience, [change]);
+        else changes.push(change);
+      });
+    }
+    this.#prepared = [...covered.keys()];
+    await Promise.all(
+      Array.from(covered, ([audience, changes]) =>
+        this.#reads.run(() => this.#readPrevious(audience, changes)),
+      ),
+    );
+  }
+
+  release(): void {
+    for (const audience of this.#prepared) audience.previousTerms.clear();
+    this.#prepared = [];
+    this.#termBytes = 0;
+  }
+
+  /** Returns how many listeners were notified. */
+  deliver(revision: Revision, changes: readonly Change[]): number {
+    if (this.isEmpty) return 0;
+    const matches = new Matches();
+    this.#forEachCovered(changes, (audience, change) => {
+      const hasRoom = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
+      if (!hasRoom || !audience.match(change, matches)) this.#dismiss(audience);
+    });
+    let delivered = 0;
+    for (const [listeners, events] of matches.events) {
+      const watched = new WatchedRevision(revision, events);
+      delivered += listeners.size;
+      // The events of a dismissed listener are incomplete, and it ignores them.
+      for (const listener of Array.from(listeners)) listener.hear(watched);
+    }
+    return delivered;
+  }
+
+  /** Finds indexes that were removed while none of their keys changed. */
+  async verify(): Promise<void> {
+    if (this.#isVerifying) return;
+    this.#isVerifying = true;
+    for (const audience of this.#all()) {
+      const answer = await this.#readTerms(audience, []);
+      if (isFailure(answer)) break;
+      if (answer.result.terms === undefined) this.#dismiss(audience);
+    }
+    this.#isVerifying = false;
+  }
+
+  dismiss(): void {
+    for (const audience of this.#all()) this.#dismiss(audience);
+  }
+
+  #all(): IndexAudience[] {
+    return [...this.#namespaces.values()].flatMap((audiences) => [...audiences.values()]);
+  }
+
+  #forEachCovered(
+    changes: readonly Change[],
+    visit: (audience: IndexAudience, change: Change) => void,
+  ): void {
+    for (const change of changes) {
+      const audiences = this.#namespaces.get(change.namespace);
+      if (audiences === undefined) continue;
+      for (const audience of audiences.values())
+        if (audience.covers(change)) visit(audience, change);
+    }
+  }
+
+  #dismiss(audience: IndexAudience): void {
+    const { id, build } = audience.index;
+    const audiences = this.#namespaces.get(build.namespace);
+    if (audiences?.get(id) !== audience) return;
+    audiences.delete(id);
+    if (audiences.size === 0) this.#namespaces.delete(build.namespace);
+    for (const listener of audience.listeners) listener.dismiss();
+  }
+
+  /** Stops at a failure or at the limit of memory, which leaves the other changes without previous terms. */
+  async #readPrevious(audience: IndexAudience, changes: readonly Change[]): Promise<void> {
+    let next = 0;
+    while (next < changes.length && this.#termBytes <= TERM_BYTES_MAX) {
+      const answer = await this.#readTerms(audience, previousVersions(changes, next));
+      if (isFailure(answer) || answer.result.terms === undefined) return;
+      for (const terms of answer.result.terms) {
+        this.#termBytes += terms.reduce(
+          (sum, term) => sum + OBJECT_BYTES + term.length,
+          OBJECT_BYTES,
+        );
+        if (this.#termBytes > TERM_BYTES_MAX) return;
+        audience.previousTerms.set(changes[next++] as Change, terms.map(mapKeyOf));
+      }
+    }
+  }
+
+  /** `versions` are in the order of their revisions. */
+  #readTerms(
+    { index: { build } }: IndexAudience,
+    versions: readonly KeyVersion[],
+  ): Promise<QueryAnswer<IndexTermsQuery>> {
+    const [first] = versions;
+    const at = first && { revision: first.revision, logTime: undefined };
+    // A storage that has applied the last change also knows whether the index was removed before it.
+    const minRevision = ((versions.at(-1)?.revision ?? build.readyAt - 1) + 1) as Revision;
+    const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
+    return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);
+  }
+}
+
+/** The versions before the changes from `start` on, as many as fit one query. */
+function previousVersions(changes: readonly Change[], start: number): KeyVersion[] {
+  const versions: KeyVersion[] = [];
+  let bytes = 0;
+  for (let at = start; at < changes.length && bytes < QUERY_BYTES_MAX; at++) {
+    const { key, record } = changes[at] as Change;
+    versions.push({ key, revision: (record.modRevision - 1) as Revision });
+    bytes += VERSION_BYTES + key.length;
+  }
+  return versions;
+}

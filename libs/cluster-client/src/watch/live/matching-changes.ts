@@ -1,0 +1,38 @@
+/** Reads history for one live query that catches up. The storage filters the changes. */
+import { type Failure, failure, isFailure } from '@kvstore/contract';
+import type { ChangesQuery, IndexBuild, IndexChangesQuery } from '@kvstore/state-machine';
+import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../../kv-client.ts';
+import type { ChangeSource } from '../change-source.ts';
+import { type IndexMatch, matchedChange } from './index-match.ts';
+
+export async function readMatchingChanges(
+  source: ChangeSource,
+  match: IndexMatch,
+  changes: ChangesQuery,
+  options: QueryOptions,
+  timeoutMs: number,
+): Promise<QueryAnswer<ChangesQuery>> {
+  const { build } = match.index;
+  if (changes.at !== undefined && changes.at.revision <= build.readyAt) return builtLater(build);
+  const query: IndexChangesQuery = { kind: 'index-changes', build, terms: match.terms, changes };
+  const answer = await source.query(query, options, timeoutMs);
+  if (isFailure(answer)) return answer;
+  const { page } = answer.result;
+  if (page !== undefined) {
+    const matched = page.changes.map((change) => matchedChange(match, change));
+    return { ...answer, result: { next: page.next, changes: matched } };
+  }
+  // A definition takes no revision, so a storage that has reached the revision may still lack a new index.
+  if (options.consistency.kind === 'linearizable') return removed(build);
+  return readMatchingChanges(source, match, changes, LINEARIZABLE, timeoutMs);
+}
+
+function builtLater({ name, readyAt }: IndexBuild): Failure {
+  const detail = `The index ${name} was built later: it can be watched from revision ${readyAt} on. Query it, and watch from the revision of the result.`;
+  return failure('REVISION_COMPACTED', detail, { extra: { oldest: readyAt } });
+}
+
+function removed({ name }: IndexBuild): Failure {
+  const detail = `The index ${name} was removed or rebuilt. Start a new watch when \`kvstore index get ${name}\` shows it as ready.`;
+  return failure('CONDITION_FAILED', detail, { extra: { state: 'removed' } });
+}

@@ -1,0 +1,80 @@
+/**
+ * Turns a live query into the range of a watch. An index query without results finds the index, so a live query has the
+ * permissions and the errors of that query.
+ */
+import { LINEARIZABLE, type WatchedIndex } from '@kvstore/cluster-client';
+import { type LiveQueryResolver, QueryRun } from '@kvstore/service';
+import {
+  decodeIndexSpec,
+  encodeIndexSpec,
+  type IndexBuild,
+  type IndexQuery,
+  type StoredRecord,
+} from '@kvstore/state-machine';
+import { assert, sharesPrefix } from '@kvstore/std';
+import { TermReader } from '../apply/terms.ts';
+import { askIndex, checkValues, indexName } from './index-lookup.ts';
+
+const CACHED_INDEXES_MAX = 64;
+
+export function liveQueryResolver(): LiveQueryResolver {
+  /** Lets the watches of an index share its definition and its scanner. */
+  const cache = new Map<string, ReadyIndex>();
+  const indexOf = (build: IndexBuild): ReadyIndex => {
+    const id = `${build.namespace} ${build.name} ${build.readyAt} ${Buffer.from(build.body).toString('base64')}`;
+    const index = cache.get(id) ?? new ReadyIndex(id, build);
+    if (cache.size === CACHED_INDEXES_MAX) cache.clear();
+    cache.set(id, index);
+    return index;
+  };
+  return async (live, client, timeoutMs) => {
+    checkValues(live);
+    const { namespace, prefix } = live;
+    const name = indexName(live.index, 'index');
+    const query: IndexQuery = {
+      kind: 'index',
+      namespace,
+      name,
+      equal: live.eq,
+      from: live.from || undefined,
+      to: live.to || undefined,
+      prefix: prefix.length === 0 ? undefined : prefix,
+      reverse: false,
+      keysOnly: false,
+      limit: 0,
+      bytesMax: 0,
+      at: undefined,
+      resumeAt: undefined,
+    };
+    const { spec, readyAt } = await askIndex(new QueryRun(client, LINEARIZABLE, timeoutMs), query);
+    const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt });
+    const terms = index.reader.rangeOf(query);
+    assert(typeof terms !== 'string', 'a storage has accepted a query that does not fit its index');
+    const coversIndex = sharesPrefix(index.prefix, prefix, prefix.length);
+    return {
+      kind: 'prefix',
+      namespace,
+      prefix: coversIndex ? index.prefix : prefix,
+      match: { index, terms, query },
+    };
+  };
+}
+
+class ReadyIndex implements WatchedIndex {
+  readonly id: string;
+  readonly build: IndexBuild;
+  readonly prefix: Uint8Array;
+  readonly reader: TermReader;
+
+  constructor(id: string, build: IndexBuild) {
+    const { prefix, fields } = decodeIndexSpec(build.body);
+    this.id = id;
+    this.build = build;
+    this.prefix = prefix;
+    this.reader = new TermReader(fields);
+  }
+
+  termsOf(record: StoredRecord): readonly Uint8Array[] {
+    return this.reader.termsOfRecord(record);
+  }
+}

@@ -1,0 +1,120 @@
+/** Answers the reads of live queries, in the formats of `formats/live-query.ts` of the state machine. */
+import {
+  decodeRecord,
+  type IndexBuild,
+  type IndexChangesQuery,
+  type IndexTermsQuery,
+  type KeyVersion,
+  newestVersionKey,
+  type OrderedStore,
+  type QueryRun,
+  RESULT_BYTES_MAX,
+  runChanges,
+  setRevision,
+  type Slice,
+  type TermRange,
+  versionPrefixLength,
+} from '@kvstore/state-machine';
+import { compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
+import { termText } from './index-refusals.ts';
+import { keysEverIn } from './index-rows.ts';
+import type { Index } from './index-state.ts';
+import type { IndexTable } from './index-table.ts';
+import { readSteps } from './match-walk.ts';
+
+/** After this many changes, a look at the rows is cheaper than reading two values for each further change. */
+const DIRECT_CHANGES = 8;
+const CANDIDATE_ROWS_MAX = 512;
+
+export function runIndexChanges(
+  store: OrderedStore,
+  table: IndexTable,
+  query: IndexChangesQuery,
+  { at, slice, writer }: QueryRun,
+): void {
+  const index = findBuild(table, query.build);
+  writer.u8(index === undefined ? 0 : 1);
+  if (index === undefined) return;
+  runChanges(
+    store,
+    query.changes,
+    at.revision,
+    slice,
+    writer,
+    changeFilter(store, index, query.terms, slice),
+  );
+}
+
+export function runIndexTerms(
+  store: OrderedStore,
+  table: IndexTable,
+  query: IndexTermsQuery,
+  { slice, writer }: QueryRun,
+): void {
+  const index = findBuild(table, query.build);
+  writer.u8(index === undefined ? 0 : 1);
+  if (index === undefined) return;
+  const countAt = writer.length;
+  writer.u32(0);
+  let count = 0;
+  let room = RESULT_BYTES_MAX;
+  for (const version of query.versions) {
+    if (slice.isSpent) break;
+    const terms = termsAt(store, index, version, slice);
+    // The terms of one key take less than 200 KiB, so the first key always fits.
+    room -= terms.reduce((bytes, term) => bytes + 2 + term.length, 2);
+    if (room < 0) break;
+    writer.u16(terms.length);
+    for (const term of terms) writer.bytes16(term);
+    count += 1;
+    slice.progress();
+  }
+  writer.patchU32(countAt, count);
+}
+
+function findBuild(
+  table: IndexTable,
+  { namespace, name, body, readyAt }: IndexBuild,
+): Index | undefined {
+  const index = table.find(namespace, name);
+  if (index?.state.phase !== 'ready') return undefined;
+  return index.state.readyAt === readyAt && equalBytes(index.body, body) ? index : undefined;
+}
+
+function changeFilter(
+  store: OrderedStore,
+  index: Index,
+  range: TermRange,
+  slice: Slice,
+): (key: Uint8Array, revision: Revision) => boolean {
+  const isInRange = (term: Uint8Array): boolean =>
+    compareBytes(term, range.from) >= 0 && compareBytes(term, range.to) < 0;
+  const matches = (key: Uint8Array, revision: Revision): boolean =>
+    termsAt(store, index, { key, revision }, slice).some(isInRange);
+  let examined = 0;
+  let candidates: ReadonlySet<string> | undefined;
+  return (key, revision) => {
+    if (examined++ === DIRECT_CHANGES) {
+      const keys = keysEverIn(store, index.rows, range, CANDIDATE_ROWS_MAX);
+      candidates = keys && new Set(keys.map(termText));
+    }
+    if (candidates?.has(termText(key)) === false) return false;
+    return matches(key, revision) || matches(key, (revision - 1) as Revision);
+  };
+}
+
+function termsAt(
+  store: OrderedStore,
+  index: Index,
+  { key, revision }: KeyVersion,
+  slice: Slice,
+): readonly Uint8Array[] {
+  const { prefix } = index.spec;
+  if (!sharesPrefix(key, prefix, prefix.length)) return [];
+  const probe = newestVersionKey(index.namespace, key);
+  setRevision(probe, revision);
+  const stored = store.newest(probe, versionPrefixLength(probe));
+  const terms = stored === undefined ? [] : index.terms.termsOfRecord(decodeRecord(stored));
+  slice.spend(readSteps(stored?.length ?? 0) + terms.length);
+  return terms;
+}

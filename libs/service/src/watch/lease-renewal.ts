@@ -1,0 +1,74 @@
+/**
+ * Keeps a lease alive while a watch is open. The lease is never revoked here, so a client that reconnects within the time to
+ * live keeps it, also at another gateway.
+ *
+ * Invariant: each renewal is a request of the watch's caller, with that caller's permissions and rate limits.
+ */
+import { errorRow, type Failure, failure, FailureException, isFailure } from '@kvstore/contract';
+import type { Store } from '../access/stores.ts';
+
+/** Renewals within one time to live, so that two may fail. */
+const RENEWALS = 3;
+const PAUSE_MS_MAX = 3_600_000;
+const RETRY_MS = 250;
+const TIMEOUT_MS = 5_000;
+
+export class LeaseRenewal {
+  readonly #store: Store;
+  readonly #namespace: string;
+  readonly #lease: number;
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+
+  constructor(store: Store, namespace: string, lease: number) {
+    this.#store = store;
+    this.#namespace = namespace;
+    this.#lease = lease;
+  }
+
+  /** Throws `FailureException` if the first renewal fails. `onLost` gets the error that ends the later ones. */
+  async start(timeoutMs: number, onLost: (error: unknown) => void): Promise<void> {
+    const renewed = await this.#renew(timeoutMs);
+    if (typeof renewed !== 'number') throw new FailureException(renewed);
+    this.#renewAfter(renewed, onLost);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  #renewAfter(pauseMs: number, onLost: (error: unknown) => void): void {
+    if (this.#isStopped) return;
+    const renew = async (): Promise<void> => {
+      const renewed = await this.#renew(TIMEOUT_MS);
+      if (typeof renewed === 'number') this.#renewAfter(renewed, onLost);
+      else if (mayPass(renewed)) this.#renewAfter(RETRY_MS, onLost);
+      else throw new FailureException(renewed);
+    };
+    this.#timer = setTimeout(() => void renew().catch(onLost), pauseMs).unref();
+  }
+
+  /** Returns the milliseconds until the next renewal. */
+  async #renew(timeoutMs: number): Promise<number | Failure> {
+    const { client, kv } = this.#store;
+    const keepAlive = {
+      kind: 'lease-keep-alive' as const,
+      namespace: this.#namespace,
+      principal: client.principal,
+      idempotencyKey: undefined,
+      lease: this.#lease,
+    };
+    const done = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
+    if (!isFailure(done)) return Math.min(done.ttlMs / RENEWALS, PAUSE_MS_MAX);
+    // A renewal can be repeated, so an unknown outcome is an ordinary outage.
+    return done.code === 'COMMIT_UNKNOWN'
+      ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Watch again.')
+      : done;
+  }
+}
+
+/** After NOT_PRIMARY the client has to move to the other region. */
+function mayPass({ code }: Failure): boolean {
+  return errorRow(code).retryable && code !== 'NOT_PRIMARY';
+}

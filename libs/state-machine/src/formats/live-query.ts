@@ -1,0 +1,131 @@
+/**
+ * The two reads behind live queries (ADR 39). Each names one build of an index, and has no data if that build is gone.
+ *
+ *   build:          u8+namespace · u8+name · u16+definition · u64 ready at
+ *   index-changes:  build · u16+first term · u16+end of terms · the query `changes`
+ *     result:       u8 flag: the build exists · [the result of `changes`]
+ *   index-terms:    build · point · u16 versions × (u16+key · u64 revision)
+ *     result:       u8 flag: the build exists · [u32 versions × (u16 terms × u16+term)]
+ */
+import {
+  type ByteReader,
+  type ByteWriter,
+  decodeUtf8,
+  encodeUtf8,
+  type Revision,
+} from '@kvstore/std';
+import {
+  type ChangesQuery,
+  type ChangesResult,
+  readChangesQuery,
+  readChangesResult,
+  writeChangesQuery,
+} from '../queries/changes.ts';
+import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
+
+export const LIVE_QUERIES_LEVEL = 25;
+
+/** Identifies a ready index. Builds that agree in all of this have the same rows. */
+export interface IndexBuild {
+  readonly namespace: string;
+  readonly name: string;
+  /** The encoded `IndexSpec`. */
+  readonly body: Uint8Array;
+  readonly readyAt: Revision;
+}
+
+/** `from` is included, `to` is not. */
+export interface TermRange {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+}
+
+/** Selects the changes whose key has a term in the range, before the change or after it. */
+export interface IndexChangesQuery {
+  readonly kind: 'index-changes';
+  readonly build: IndexBuild;
+  readonly terms: TermRange;
+  /** The position must be after `build.readyAt`. */
+  readonly changes: ChangesQuery;
+}
+
+export interface IndexChangesResult {
+  /** Undefined if the build is gone. */
+  readonly page: ChangesResult | undefined;
+}
+
+export interface KeyVersion {
+  readonly key: Uint8Array;
+  readonly revision: Revision;
+}
+
+/** Reads the terms that keys had at past revisions. */
+export interface IndexTermsQuery {
+  readonly kind: 'index-terms';
+  readonly build: IndexBuild;
+  /** The oldest of the revisions, which history must still have. */
+  readonly at: ReadPoint | undefined;
+  readonly versions: readonly KeyVersion[];
+}
+
+export interface IndexTermsResult {
+  /** The terms of the first version, and of as many further ones as fit. Undefined if the build is gone. */
+  readonly terms: readonly (readonly Uint8Array[])[] | undefined;
+}
+
+export function writeIndexChangesQuery(writer: ByteWriter, query: IndexChangesQuery): void {
+  writeBuild(writer, query.build);
+  writer.bytes16(query.terms.from).bytes16(query.terms.to);
+  writeChangesQuery(writer, query.changes);
+}
+
+export function readIndexChangesQuery(reader: ByteReader): IndexChangesQuery {
+  return {
+    kind: 'index-changes',
+    build: readBuild(reader),
+    terms: { from: reader.bytes16(), to: reader.bytes16() },
+    changes: readChangesQuery(reader),
+  };
+}
+
+export function readIndexChangesResult(reader: ByteReader): IndexChangesResult {
+  return { page: reader.flag() ? readChangesResult(reader) : undefined };
+}
+
+export function writeIndexTermsQuery(writer: ByteWriter, query: IndexTermsQuery): void {
+  writeBuild(writer, query.build);
+  writeReadPoint(writer, query.at);
+  writer.u16(query.versions.length);
+  for (const { key, revision } of query.versions) writer.bytes16(key).u64(revision);
+}
+
+export function readIndexTermsQuery(reader: ByteReader): IndexTermsQuery {
+  return {
+    kind: 'index-terms',
+    build: readBuild(reader),
+    at: readReadPoint(reader),
+    versions: reader.list(reader.u16(), () => ({
+      key: reader.bytes16(),
+      revision: reader.u64() as Revision,
+    })),
+  };
+}
+
+export function readIndexTermsResult(reader: ByteReader): IndexTermsResult {
+  const readTerm = (): Uint8Array => reader.bytes16();
+  const readTerms = (): Uint8Array[] => reader.list(reader.u16(), readTerm);
+  return { terms: reader.flag() ? reader.list(reader.u32(), readTerms) : undefined };
+}
+
+function writeBuild(writer: ByteWriter, { namespace, name, body, readyAt }: IndexBuild): void {
+  writer.bytes8(encodeUtf8(namespace)).bytes8(encodeUtf8(name)).bytes16(body).u64(readyAt);
+}
+
+function readBuild(reader: ByteReader): IndexBuild {
+  return {
+    namespace: decodeUtf8(reader.bytes8()),
+    name: decodeUtf8(reader.bytes8()),
+    body: reader.bytes16(),
+    readyAt: reader.u64() as Revision,
+  };
+}
