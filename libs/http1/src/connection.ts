@@ -28,6 +28,7 @@ export interface ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
   readonly serves: (target: string, head: RequestHead) => boolean;
+  readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
   /** The last lines of a head. */
   ends(last: boolean): string;
@@ -170,8 +171,10 @@ export class Http1Connection implements AnswerSink {
       const end = bodyAt + head.bodyBytes;
       if (end > bytes.length) return this.#keepPart(bytes.subarray(at), end - at);
       if (this.#isOutOfTurn(head.method)) return this.#hold(bytes.subarray(at));
+      const body = head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
+      if (!this.#owner.servesBody(head.target, head, body)) return this.#leave(bytes.subarray(at));
       this.#headReads = 0;
-      this.#take(head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end));
+      this.#take(body);
       at = end;
     }
   }

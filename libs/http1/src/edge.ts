@@ -13,6 +13,8 @@ import type { Http1Request } from './request.ts';
 export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'fields'> {
   /** False hands the connection over. It is asked before the body is there, perhaps more than once. */
   readonly serves: (target: string, head: RequestHead) => boolean;
+  /** The same question once the body has arrived. By default every body is served. */
+  readonly servesBody?: ConnectionOwner['servesBody'];
   /** Called once for a request, in their order on a connection; it answers now or later, and never throws. */
   readonly handler: (request: Http1Request) => void;
   /** The socket is the other server's from now on, at the start of a request. */
@@ -26,6 +28,7 @@ export class Http1Edge implements ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
   readonly serves: (target: string, head: RequestHead) => boolean;
+  readonly servesBody: ConnectionOwner['servesBody'];
   readonly handler: (request: Http1Request) => void;
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
   readonly #handOver: (socket: Socket) => void;
@@ -40,6 +43,7 @@ export class Http1Edge implements ConnectionOwner {
     this.limits = { ...HTTP1_LIMITS, ...options.limits };
     this.head = new HeadParser({ ...options, ...this.limits });
     this.serves = options.serves;
+    this.servesBody = options.servesBody ?? (() => true);
     this.handler = options.handler;
     this.refuse = options.refuse;
     this.#handOver = options.handOver;

@@ -307,3 +307,19 @@ test('a WebSocket upgrade with a query parameter is rejected with the cause', as
   expect(answer.status).toBe(400);
   expect(answer.text).toContain('A WebSocket connects to /graphql without parameters.');
 });
+
+test.each([
+  ['op=Board', 'OK'],
+  ['Board&operationName=Board', 'OK'],
+  ['timeuot=1s', 'INVALID_ARGUMENT'],
+  ['namespace=shop', 'INVALID_ARGUMENT'],
+  ['variables=%7B%7D', 'INVALID_ARGUMENT'],
+])('a POST to /graphql?%s is %s', async (parameters, code) => {
+  const init = { method: 'POST', headers: JSON_TYPE, body: '{"query": "{ __typename }"}' };
+  expect((await send(gateway, `/graphql?${parameters}`, init)).code).toBe(code);
+});
+
+test('empty parameters of a GET count as absent', async () => {
+  const target = '/graphql?query=%7B__typename%7D&variables=&operationName=&extensions=&op=Board';
+  expect((await send(gateway, target, {})).code).toBe('OK');
+});

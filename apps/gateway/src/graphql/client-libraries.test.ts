@@ -195,9 +195,14 @@ test('a hash runs only the document that it is the hash of, and a mutation not b
     return (await gateway.request('/graphql?timeout=60s', init)).json();
   };
   expect(await post('{ __typename }')).toEqual({ data: { __typename: 'Query' } });
-  expect(await post()).toMatchObject({ errors: [{ message: 'PersistedQueryNotFound' }] });
+  expect(await post()).toMatchObject({
+    errors: [
+      { message: 'PersistedQueryNotFound', extensions: { code: 'PERSISTED_QUERY_NOT_FOUND' } },
+    ],
+  });
   await post(mutation);
   expect(await post()).toEqual({ data: { delete: { existed: false } } });
+  expect(await post('')).toEqual({ data: { delete: { existed: false } } });
   const byGet = await gateway.request(
     `/graphql?extensions=${encodeURIComponent(JSON.stringify(extensions))}`,
   );

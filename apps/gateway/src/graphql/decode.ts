@@ -6,19 +6,19 @@
  * reason a GET may only read. Throws `FailureException`, which says what to send instead.
  */
 import { FieldError } from '@kvstore/api';
-import { FailureException, orThrow, refuse } from '@kvstore/contract';
+import { FailureException, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
 import { isExactNumber, nearestName, WHOLE_TEXT } from '@kvstore/std';
 import { refuseCoding } from '../http/content-coding.ts';
 import { digestsIn, verifyBody } from '../http/digests.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
 import { timeoutOf } from '../http/parameters.ts';
-import { parseQuery, type ParameterTable } from '../http/query.ts';
-import { queryOf } from '../http/request-target.ts';
+import type { ParameterTable } from '../http/query.ts';
 import { readJson } from '../http/json/read-json.ts';
 import type { GraphqlCall } from './execution/document-cache.ts';
 import type { PersistedQueries } from './persisted-queries.ts';
 import { opened } from './resolvers/json-scalar.ts';
+import { urlParameters } from './url-parameters.ts';
 
 export interface GraphqlRequest {
   /** What `decodeCall` takes, or a list of them. */
@@ -41,7 +41,6 @@ const GET_PARAMETERS: ParameterTable = {
   variables: 'single',
   operationName: 'single',
   extensions: 'single',
-  id: 'single',
   timeout: 'single',
 };
 const MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
@@ -57,18 +56,16 @@ export function decodeRequest(request: KeyExchange, body: Uint8Array): GraphqlRe
 }
 
 function decodeGet({ target }: KeyExchange): GraphqlRequest {
-  const query = orThrow(parseQuery(queryOf(target), GET_PARAMETERS));
+  const query = urlParameters(target, GET_PARAMETERS);
   const json = (name: string): unknown => {
     const text = query.get(name);
-    return text === undefined
-      ? undefined
-      : jsonOf(Buffer.from(text), `The parameter ${name}`, WHOLE_TEXT);
+    return text ? jsonOf(Buffer.from(text), `The parameter ${name}`, WHOLE_TEXT) : undefined;
   };
   const body = {
     query: query.get('query'),
     variables: json('variables'),
     operationName: query.get('operationName'),
-    extensions: query.get('extensions') ? json('extensions') : undefined,
+    extensions: json('extensions'),
   };
   if (body.query === undefined && body.extensions === undefined) {
     return refuse(
@@ -80,7 +77,7 @@ function decodeGet({ target }: KeyExchange): GraphqlRequest {
 }
 
 function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
-  const timeoutMs = timeoutOf(orThrow(parseQuery(queryOf(request.target), POST_PARAMETERS)));
+  const timeoutMs = timeoutOf(urlParameters(request.target, POST_PARAMETERS));
   checkType(request.field('content-type'));
   refuseCoding(request.field('content-encoding'));
   const digests = digestsIn(request);
@@ -123,7 +120,8 @@ function callOf(
   // The body lives until it is answered, and the tree of its variables may have many times its size.
   members.variables = undefined;
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
-  const document = query ?? (persistedQuery && persisted.textOf(hashOf(persistedQuery)));
+  const hasText = (query ?? '') !== '';
+  const document = persistedQuery && !hasText ? persisted.textOf(hashOf(persistedQuery)) : query;
   if (typeof document !== 'string') {
     return refuse(`The member query is missing or no text: send JSON such as ${EXAMPLE}.`);
   }

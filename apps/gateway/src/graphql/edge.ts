@@ -31,7 +31,7 @@ import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
 import { execute, type Prepared } from './execution/execute.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
-import { PersistedQueries, PersistedQueryNotFound } from './persisted-queries.ts';
+import { PersistedQueries, PersistedQueryNotFound, withProtocolCode } from './persisted-queries.ts';
 import { respond } from './respond.ts';
 import { ChangeEncoder } from './subscriptions/change-encoder.ts';
 import { GraphqlSocket } from './subscriptions/graphql-socket.ts';
@@ -85,7 +85,7 @@ export class GraphqlEdge {
     return this.#calls.group('graphql document', exchange, () => this.#answer(exchange, body));
   }
 
-  /** For a client that prefers server-sent events. If it accepts JSON too, only a subscription gets events. */
+  /** For a client that accepts server-sent events. If it accepts JSON too, only a subscription gets events. */
   answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
     const stream = new GraphqlStream(exchange, this.#subscriptions);
     return this.#calls.group('graphql document', exchange, () =>
@@ -180,11 +180,12 @@ export class GraphqlEdge {
     const thrown = limited === undefined ? error : new FailureException(limited);
     const { requestId, arrivedMs, socket, forwardedFor } = exchange;
     const errors = refusalErrors(thrown, this.#calls, requestId);
-    const json = resultJson(errors);
-    // It is a step of the protocol, and not a failed request.
-    if (thrown instanceof PersistedQueryNotFound) return { status: 200, json, code: 'OK' };
+    // An unknown hash is a step of the protocol, and not a failed request.
+    if (thrown instanceof PersistedQueryNotFound) {
+      return { status: 200, json: resultJson(errors.map(withProtocolCode)), code: 'OK' };
+    }
     const { code, status } = errors[0]?.extensions ?? { code: 'INTERNAL' as const, status: 500 };
     this.#refused.record(code, arrivedMs, { requestId, socket, forwardedFor });
-    return { status: Number(status), json, code };
+    return { status: Number(status), json: resultJson(errors), code };
   }
 }

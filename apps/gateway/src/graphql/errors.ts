@@ -24,7 +24,7 @@ interface AnsweredError extends GraphQLFormattedError {
 }
 
 /** `data` is JSON text. Without it, nothing has run. */
-export function resultJson(errors: readonly AnsweredError[], data?: string): string {
+export function resultJson(errors: readonly GraphQLFormattedError[], data?: string): string {
   if (data === undefined) return JSON.stringify({ errors });
   if (errors.length === 0) return `{"data":${data}}`;
   return `{"errors":${JSON.stringify(errors)},"data":${data}}`;

@@ -6,7 +6,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { Service } from '@kvstore/service';
 import { Controller, Get, Inject, Post, Req, Res, type OnModuleDestroy } from '@nestjs/common';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
-import { wantsEvents, wantsPage } from '../http/accept.ts';
+import { acceptsEvents, wantsPage } from '../http/accept.ts';
 import { NodeExchange } from '../http/keys/key-exchange.ts';
 import { answerFramedPage } from '../http/pages/page-frame.ts';
 import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
@@ -67,7 +67,7 @@ export class GraphqlController implements OnModuleDestroy {
     const edge = await this.edge();
     const exchange = new NodeExchange(request, reply);
     const { body = NO_BODY } = request as { readonly body?: Uint8Array };
-    if (wantsEvents(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
+    if (acceptsEvents(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
     else await edge.answer(exchange, body);
   }
 

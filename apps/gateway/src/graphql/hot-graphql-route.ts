@@ -5,7 +5,7 @@
 import { isFailure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
-import { wantsEvents, wantsPage } from '../http/accept.ts';
+import { acceptsEvents, wantsEvents, wantsPage } from '../http/accept.ts';
 import { HotExchange } from '../http/keys/key-exchange.ts';
 import { answerProblem } from '../http/keys/key-replies.ts';
 import type { GraphqlController } from './graphql.controller.ts';
@@ -44,6 +44,8 @@ export function withGraphqlRoute(
       const accept = head.field('accept');
       return !wantsPage(accept) && !wantsEvents(accept);
     },
+    servesBody: (target, head, body) =>
+      !(isGraphql(target) && acceptsEvents(head.field('accept')) && maySubscribe(target, body)),
     handler: (request) => {
       if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request));
       else others.handler(request);
@@ -53,4 +55,11 @@ export function withGraphqlRoute(
 
 function isGraphql(target: string): boolean {
   return target === '/graphql' || target.startsWith('/graphql?');
+}
+
+/** A false match costs only speed, because the controller answers queries too. */
+function maySubscribe(target: string, body: Buffer): boolean {
+  return ['subscription', 'persistedQuery'].some(
+    (word) => target.includes(word) || body.includes(word),
+  );
 }

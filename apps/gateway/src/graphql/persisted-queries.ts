@@ -6,16 +6,21 @@
  */
 import { hash } from 'node:crypto';
 import { failure, FailureException } from '@kvstore/contract';
+import type { GraphQLFormattedError } from 'graphql';
 import { LRUCache } from 'lru-cache';
 
 const BYTES_MAX = 4 * 1024 * 1024;
 const ENTRY_BYTES = 256;
 
-/** Clients recognize it by its message. */
+/** Some clients recognize this error by its message, and others by the code of `withProtocolCode`. */
 export class PersistedQueryNotFound extends FailureException {
   constructor() {
     super(failure('INVALID_ARGUMENT', 'PersistedQueryNotFound'));
   }
+}
+
+export function withProtocolCode(error: GraphQLFormattedError): GraphQLFormattedError {
+  return { ...error, extensions: { ...error.extensions, code: 'PERSISTED_QUERY_NOT_FOUND' } };
 }
 
 export class PersistedQueries {

@@ -56,6 +56,12 @@ export function wantsEvents(accept: string | undefined): boolean {
   return prefersToJson(accept, EVENT_STREAM);
 }
 
+/** Whether a request to `/graphql` names server-sent events at all. A subscription then gets them. */
+export function acceptsEvents(accept: string | undefined): boolean {
+  if (accept?.toLowerCase().includes(EVENT_STREAM) !== true) return false;
+  return namedType(accept, [EVENT_STREAM]) !== undefined;
+}
+
 function prefersToJson(accept: string | undefined, type: string): boolean {
   if (accept?.toLowerCase().includes(type) !== true) return false;
   return namedType(accept, [type, ...GRAPHQL_TYPES]) === type;

@@ -13,7 +13,10 @@ import { CrossOrigin, isOfOtherOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
 /** The routes, and what answers them. Everything else about HTTP is the server's. */
-export type HotRoutes = Pick<Http1Options, 'methods' | 'prefix' | 'fields' | 'serves' | 'handler'>;
+export type HotRoutes = Pick<
+  Http1Options,
+  'methods' | 'prefix' | 'fields' | 'serves' | 'servesBody' | 'handler'
+>;
 
 /** Call it once, before the server listens. */
 export function serveHotRoutes(

@@ -60,6 +60,21 @@ test('a query is one event, unless the client accepts JSON', async () => {
   expect((await ask(gateway, '{ __typename }', {}, { headers })).data).toEqual(data);
 });
 
+test.each(['hot', 'node'] as const)(
+  'a subscription is streamed although the client prefers JSON (%s edge)',
+  async (edge) => {
+    const headers = {
+      accept: 'application/json, text/event-stream',
+      'content-type': 'application/json',
+    };
+    // The revision is in the future, so the stream ends.
+    const body = '{"query": "subscription { watch(fromRevision: 900) { revision } }"}';
+    const answer = await gateway.request('/graphql', { method: 'POST', headers, body }, edge);
+    expect(answer.headers['content-type']).toContain('text/event-stream');
+    expect(answer.text).toContain('the revision has not come yet');
+  },
+);
+
 test('the client reconnects when its gateway stops', async () => {
   const stopping = await new GatewayHarness().start();
   const urls = [urlOf(stopping)];

@@ -1,0 +1,45 @@
+/**
+ * The query string of `/graphql`. Clients label requests there, as in `?op=Board`, to tell them apart in logs.
+ *
+ * Invariant: a parameter is ignored as a label only if it does not look like an option. Ignoring
+ * `?namespace=` or `?variabels=` would run another request than the one that was meant.
+ */
+import { orThrow } from '@kvstore/contract';
+import { editDistance } from '@kvstore/std';
+import { type ParameterTable, parseQuery, type Query } from '../http/query.ts';
+import { queryOf } from '../http/request-target.ts';
+
+/** The options of a GET, and those that REST takes in its URL. */
+const OPTIONS = [
+  'query',
+  'variables',
+  'extensions',
+  'timeout',
+  'namespace',
+  'consistency',
+  'revision',
+  'min_revision',
+  'if_version',
+  'ttl',
+];
+/** A name with at most one typo in this many characters counts as the option. */
+const CHARACTERS_PER_TYPO = 3.5;
+const LABELS_MAX = 8;
+const LABEL_NAME = /^[\w.-]{1,128}$/;
+
+/** Throws `FailureException`. */
+export function urlParameters(target: string, table: ParameterTable): Query {
+  let labels = 0;
+  const parts = queryOf(target).split('&');
+  const kept = parts.filter((part) => {
+    const [name = ''] = part.split('=', 1);
+    return Object.hasOwn(table, name) || ++labels > LABELS_MAX || !isLabel(name);
+  });
+  return orThrow(parseQuery(kept.join('&'), table));
+}
+
+function isLabel(name: string): boolean {
+  const resembles = (option: string): boolean =>
+    editDistance(name, option) * CHARACTERS_PER_TYPO <= option.length;
+  return LABEL_NAME.test(name) && !OPTIONS.some(resembles);
+}
