@@ -448,7 +448,9 @@ test.each([
   ['KVSTORE_CORS_ORIGINS', '127.0.0.1:3000'],
   ['KVSTORE_CORS_ORIGINS', 'localhost:3000'],
   ['KVSTORE_CORS_ORIGINS', 'http://127.0.0.1:3000/app'],
-  ['KVSTORE_CORS_ORIGINS', 'http://*.example.com'],
+  ['KVSTORE_CORS_ORIGINS', 'http://*.com'],
+  ['KVSTORE_CORS_ORIGINS', 'http://*example.com'],
+  ['KVSTORE_CORS_ORIGINS', 'http://a.*.example.com'],
   ['KVSTORE_CORS_ORIGINS', 'http://a http://b'],
   ['KVSTORE_CORS_ORIGINS', 'http://a,'],
   ['KVSTORE_CORS_ORIGINS', 'null'],
@@ -476,6 +478,7 @@ test.each([
   ['http://127.0.0.1:3000', ['http://127.0.0.1:3000']],
   ['HTTPS://Example.com:443/, http://[::1]:80', ['https://example.com', 'http://[::1]']],
   ['*', ['*']],
+  ['https://*.Example.com:443', ['https://*.example.com']],
   ['*, tauri://localhost', ['*', 'tauri://localhost']],
 ])('the origins %s are %p', async (given, corsOrigins) => {
   expect(await load({ env: { KVSTORE_CORS_ORIGINS: given } })).toMatchObject({ corsOrigins });

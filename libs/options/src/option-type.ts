@@ -226,7 +226,7 @@ function isNatsUrl(value: string): boolean {
 /** Origins of pages as browsers send them, or `*`. */
 export const origins = listType(
   'origin,…',
-  'origins like http://127.0.0.1:3000, comma-separated, without a path; or *',
+  'origins like http://127.0.0.1:3000 or https://*.example.com, comma-separated, without a path; or *',
   (items) => {
     const list = items.map(originOf);
     return list.includes(undefined) ? undefined : (list as string[]);
@@ -238,7 +238,9 @@ function originOf(value: string): string | undefined {
   if (!/^[a-z][a-z0-9+.-]*:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value))
     return undefined;
   const { protocol, host } = new URL(value);
-  return /[*\s]/.test(host) ? undefined : `${protocol}//${host}`;
+  // A wildcard is the whole first label, and never stands for all of a top-level domain.
+  const domain = host.replace(/^\*\.(?=[^.]+\.[^.:]|localhost(:|$))/, '');
+  return /[*\s]/.test(domain) ? undefined : `${protocol}//${host}`;
 }
 
 /** Addresses, or ranges in CIDR notation. */

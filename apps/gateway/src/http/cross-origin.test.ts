@@ -70,3 +70,22 @@ test('a POST from a page that was not allowed changes nothing', async () => {
   const answer = await gateway.request('/api/v1/admin/members', { method: 'POST', headers, body });
   expect(problemOf(answer).code).toBe('PERMISSION_DENIED');
 });
+
+test('a wildcard allows subdomains with the same scheme and port, except on administrative routes', async () => {
+  await start('https://*.example.com');
+  const allowed = async (origin: string, path = KEY) =>
+    (await gateway.request(path, { headers: { origin } })).headers['access-control-allow-origin'];
+  for (const origin of ['https://pr-7.example.com', 'https://a.b.example.com']) {
+    expect(await allowed(origin)).toBe(origin);
+    expect(await allowed(origin, '/api/v1/admin/status')).toBeUndefined();
+  }
+  const others = [
+    'https://example.com',
+    'https://myexample.com',
+    'http://a.example.com',
+    'https://a.example.com:8443',
+    'https://a.example.com.test',
+    'https://*.example.com',
+  ];
+  for (const origin of others) expect(await allowed(origin)).toBeUndefined();
+});

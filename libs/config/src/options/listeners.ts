@@ -32,7 +32,7 @@ export const listenerOptions = {
   corsOrigins: optionalRow(
     'cors_origins',
     origins,
-    'Origins whose pages may use the REST API from a browser, comma-separated; `*`: all, but not on administrative routes. Unset: none.',
+    'Origins whose pages may use the REST API from a browser, comma-separated. `https://*.example.com` allows subdomains and `*` all origins, but not on administrative routes. Unset: none.',
   ),
   trustedProxies: optionalRow(
     'trusted_proxies',

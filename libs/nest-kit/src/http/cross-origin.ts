@@ -2,8 +2,8 @@
  * Which pages of other origins may use this server: what a browser is told (CORS), and what it is refused.
  *
  * Credentials are never allowed, so that a browser adds none by itself; a page may send an Authorization header.
- * `*` stands for every origin, but not on administrative routes: any page that an operator opens could change the
- * cluster there.
+ * `*` stands for every origin, and `https://*.example.com` for subdomains. Neither applies to administrative routes:
+ * any such page that an operator opens could change the cluster there.
  */
 import {
   ServerResponse,
@@ -14,6 +14,7 @@ import {
 import { failure, type Failure } from '@kvstore/contract';
 
 const ANY = '*';
+const SUBDOMAIN = /^[a-z0-9_-][a-z0-9_.-]*$/;
 const ADMIN = '/api/v1/admin';
 
 const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
@@ -29,6 +30,8 @@ type FlatFields = readonly string[];
 
 export class CrossOrigin {
   readonly #named: ReadonlySet<string>;
+  /** Each origin with a wildcard, split at its `*`. */
+  readonly #patterns: readonly (readonly string[])[];
   readonly #any: boolean;
   /** The answer depends on the origin, which a cache must know also when this request had none. */
   readonly #vary: FlatFields;
@@ -36,12 +39,16 @@ export class CrossOrigin {
   /** As a browser writes them, or `*`; none: no page of another origin may use the server. */
   constructor(origins: readonly string[]) {
     this.#any = origins.includes(ANY);
-    this.#named = new Set(origins.filter((origin) => origin !== ANY));
-    this.#vary = this.#named.size > 0 ? ['vary', 'Origin'] : [];
+    const listed = origins.filter((origin) => origin !== ANY);
+    this.#named = new Set(listed.filter((origin) => !origin.includes(ANY)));
+    this.#patterns = listed
+      .filter((origin) => origin.includes(ANY))
+      .map((origin) => origin.split(ANY));
+    this.#vary = listed.length > 0 ? ['vary', 'Origin'] : [];
   }
 
   get isOff(): boolean {
-    return !this.#any && this.#named.size === 0;
+    return !this.#any && this.#named.size === 0 && this.#patterns.length === 0;
   }
 
   /** What belongs to the answer to a request with this `Origin`. */
@@ -85,8 +92,15 @@ export class CrossOrigin {
   #allowedFor(origin: string | undefined, target: string): string | undefined {
     if (origin === undefined) return undefined;
     if (this.#named.has(origin)) return origin;
-    return this.#any && !isAdministrative(target) ? ANY : undefined;
+    if (isAdministrative(target)) return undefined;
+    if (this.#any) return ANY;
+    return this.#patterns.some((pattern) => matches(origin, pattern)) ? origin : undefined;
   }
+}
+
+function matches(origin: string, [scheme = '', domain = '']: readonly string[]): boolean {
+  const subdomain = origin.slice(scheme.length, -domain.length);
+  return origin === scheme + subdomain + domain && SUBDOMAIN.test(subdomain);
 }
 
 /** By the `Sec-Fetch-Site` of a request. */
