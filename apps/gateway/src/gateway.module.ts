@@ -4,6 +4,7 @@ import { HealthModule, Self } from '@kvstore/nest-kit';
 import type { HealthRegistry } from '@kvstore/process';
 import { Service } from '@kvstore/service';
 import { GatewayController } from './gateway.controller.ts';
+import { GRAPHQL_OPTIONS, type GraphqlOptions } from './graphql/graphql-options.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { ProtoSetController } from './grpc/proto-set.controller.ts';
 import { operationRoutes } from './http/json/operation-routes.ts';
@@ -18,6 +19,7 @@ export interface GatewayModuleOptions {
   readonly imports?: readonly DynamicModule[];
   readonly self: Self;
   readonly health: HealthRegistry;
+  readonly graphql?: GraphqlOptions;
 }
 
 @Module({})
@@ -39,6 +41,7 @@ export class GatewayModule {
       providers: [
         { provide: Service, useValue: service },
         { provide: KeyRoutes, useValue: new KeyRoutes(service.calls) },
+        { provide: GRAPHQL_OPTIONS, useValue: options.graphql ?? {} },
         { provide: Self, useValue: options.self },
       ],
     };

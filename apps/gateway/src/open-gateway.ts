@@ -150,6 +150,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     etcd: etcdOptions(config, client, secret),
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
+    graphql: { hasStrictInputs: config.graphqlStrictInputs === 'true' },
     bodiesBytesMax: memory.bodyBytes,
     answers,
     ...connectionLimits(config),

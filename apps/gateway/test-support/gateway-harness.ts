@@ -58,6 +58,8 @@ export class GatewayHarness {
   etcd: GatewayOptions['etcd'];
   /** Set it before `start`. */
   answers = new AnswerBudget();
+  /** Set it before `start`. */
+  hasStrictInputs = false;
   #gateway: Gateway | undefined;
 
   async start(
@@ -101,6 +103,7 @@ export class GatewayHarness {
       log: this.log,
       httpLimits,
       corsOrigins,
+      graphql: { hasStrictInputs: this.hasStrictInputs },
     });
     this.#gateway = await gateway.listen();
     return this;

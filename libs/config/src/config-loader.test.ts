@@ -102,6 +102,7 @@ test('defaults apply when nothing is given', async () => {
     natsTlsKeyFile: undefined,
     host: '127.0.0.1',
     isolatedNetwork: 'false',
+    graphqlStrictInputs: 'false',
     httpPort: 8080,
     grpcPort: 9090,
     keepAliveTime: 60_000,

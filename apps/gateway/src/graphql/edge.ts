@@ -31,6 +31,8 @@ import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
 import { execute, type Prepared } from './execution/execute.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
+import type { GraphqlOptions } from './graphql-options.ts';
+import { type InputWarning, inputWarnings } from './input-warnings.ts';
 import { PersistedQueries, PersistedQueryNotFound, withProtocolCode } from './persisted-queries.ts';
 import { respond } from './respond.ts';
 import { ChangeEncoder } from './subscriptions/change-encoder.ts';
@@ -50,14 +52,15 @@ interface Outcome {
 
 const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 
-export async function startEdge(service: Service): Promise<GraphqlEdge> {
-  return new GraphqlEdge(service, await Engine.start());
+export async function startEdge(service: Service, options: GraphqlOptions): Promise<GraphqlEdge> {
+  return new GraphqlEdge(service, await Engine.start(), options);
 }
 
 export class GraphqlEdge {
   /** Handles a WebSocket. */
   readonly handlerFactory: SocketHandlerFactory;
   readonly documents: DocumentCache;
+  readonly #options: GraphqlOptions;
   readonly #answers: AnswerBudget;
   readonly #calls: Calls;
   readonly #engine: Engine;
@@ -68,7 +71,8 @@ export class GraphqlEdge {
   readonly #refused: OperationMonitor;
   readonly #loadedMs = performance.now();
 
-  constructor(service: Service, engine: Engine) {
+  constructor(service: Service, engine: Engine, options: GraphqlOptions) {
+    this.#options = options;
     this.#answers = service.answers;
     this.#calls = service.calls;
     this.#refused = service.monitor.operation('graphql', 'document');
@@ -156,11 +160,23 @@ export class GraphqlEdge {
       await stream.subscribe(prepared, extensions);
       return SUBSCRIBED;
     }
-    context.text.isWrite ||= prepared.plan.operation === OperationTypeNode.MUTATION;
+    const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
+    const warnings = isMutation ? this.#checkInputs(prepared) : [];
+    context.text.isWrite ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = answeredErrors(executed.errors, this.#calls, exchange.requestId);
     const code = errors[0]?.extensions.code ?? 'OK';
-    return { status: 200, json: resultJson(errors, executed.data), code };
+    return { status: 200, json: resultJson(errors, executed.data, warnings), code };
+  }
+
+  /** With strict inputs, throws the first warning as a `FailureException`. */
+  #checkInputs(prepared: Prepared): readonly InputWarning[] {
+    const warnings = inputWarnings(prepared);
+    const [first] = warnings;
+    if (first === undefined || this.#options.hasStrictInputs !== true) return warnings;
+    return refuse(
+      `Nothing was written, because graphql_strict_inputs refuses ${first.path.join()}: ${first.message}`,
+    );
   }
 
   #prepare({ body, mayWrite }: GraphqlRequest): Prepared {

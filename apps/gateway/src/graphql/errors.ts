@@ -24,10 +24,15 @@ interface AnsweredError extends GraphQLFormattedError {
 }
 
 /** `data` is JSON text. Without it, nothing has run. */
-export function resultJson(errors: readonly GraphQLFormattedError[], data?: string): string {
+export function resultJson(
+  errors: readonly GraphQLFormattedError[],
+  data?: string,
+  warnings: readonly object[] = [],
+): string {
   if (data === undefined) return JSON.stringify({ errors });
-  if (errors.length === 0) return `{"data":${data}}`;
-  return `{"errors":${JSON.stringify(errors)},"data":${data}}`;
+  const extensions = warnings.length === 0 ? '' : `,"extensions":${JSON.stringify({ warnings })}`;
+  if (errors.length === 0) return `{"data":${data}${extensions}}`;
+  return `{"errors":${JSON.stringify(errors)},"data":${data}${extensions}}`;
 }
 
 /** All errors of a document, or of its variables, are thrown as one. */

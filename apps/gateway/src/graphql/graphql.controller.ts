@@ -13,17 +13,20 @@ import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
 import type { GraphqlEdge } from './edge.ts';
 import type { DocumentCache } from './execution/document-cache.ts';
 import { GRAPHIQL_PAGE } from './graphiql-page.ts';
+import { GRAPHQL_OPTIONS, type GraphqlOptions } from './graphql-options.ts';
 
 const NO_BODY = new Uint8Array(0);
 
 @Controller('graphql')
 export class GraphqlController implements OnModuleDestroy {
   readonly #service: Service;
+  readonly #options: GraphqlOptions;
   #edge: Promise<GraphqlEdge> | undefined;
   #documents: DocumentCache | undefined;
 
-  constructor(@Inject(Service) service: Service) {
+  constructor(@Inject(Service) service: Service, @Inject(GRAPHQL_OPTIONS) options: GraphqlOptions) {
     this.#service = service;
+    this.#options = options;
   }
 
   /** The page for browsers, and queries in the URL. */
@@ -75,7 +78,7 @@ export class GraphqlController implements OnModuleDestroy {
   edge(): Promise<GraphqlEdge> {
     this.#edge ??= import('./edge.ts')
       .then(async ({ startEdge }) => {
-        const edge = await startEdge(this.#service);
+        const edge = await startEdge(this.#service, this.#options);
         this.#documents = edge.documents;
         return edge;
       })

@@ -34,6 +34,12 @@ export const listenerOptions = {
     origins,
     'Origins whose pages may use the REST API from a browser, comma-separated. `https://*.example.com` allows subdomains and `*` all origins, but not on administrative routes. Unset: none.',
   ),
+  graphqlStrictInputs: row(
+    'graphql_strict_inputs',
+    oneOf(['true', 'false']),
+    'false',
+    'With `true`, GraphQL refuses a mutation that would get a warning, such as one with a condition whose variable has no value.',
+  ),
   trustedProxies: optionalRow(
     'trusted_proxies',
     networks,

@@ -83,7 +83,7 @@ enum Removal {
   EXPIRE
 }
 
-"All that are given must hold, or nothing is written and the error is CONDITION_FAILED."
+"All that are given must hold, or nothing is written and the error is CONDITION_FAILED. A member that is null or has no value is not checked, so declare its variable non-null, as in $version: BigInt!."
 input ConditionsInput {
   "true: the key is there. false: it is not."
   exists: Boolean

@@ -16,7 +16,7 @@ input PatchInput {
   key: String!
   "\\"default\\" when it is left out."
   namespace: String
-  "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one."
+  "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one. Pass an object, not the result of JSON.stringify."
   patch: JSON!
   "A new time to live; 0: the key does not expire. When it is left out, the key keeps its time to live or its lease."
   ttlSeconds: BigInt

@@ -63,13 +63,13 @@ input OperationInput {
   keepTtl: Boolean
   "Of PUT: the key ends with this lease, in place of a time to live."
   lease: BigInt
-  "Of ADD: what is added; it may be below 0."
+  "The number that ADD adds, which may be negative. Without a value it adds 0, so declare its variable non-null."
   by: BigInt
   "What the key must have for the whole transaction; not with compare."
   conditions: OperationConditionsInput
 }
 
-"What a key must have. All that are given must hold."
+"What a key must have. All that are given must hold. A member that is null or has no value is not checked, so declare its variable non-null, as in $version: BigInt!."
 input OperationConditionsInput {
   "true: the key is there. false: it is not."
   exists: Boolean

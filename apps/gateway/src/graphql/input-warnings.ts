@@ -1,0 +1,100 @@
+/**
+ * Finds inputs of a mutation that are valid but probably mistakes, such as a condition whose variable has no value.
+ *
+ * GraphQL drops such a member before a resolver sees it, so this file reads the input as the document spells it.
+ * A member that the document never names gets no warning.
+ */
+import { valueFromASTUntyped } from 'graphql';
+import type { Prepared } from './execution/execute.ts';
+import type { JsonInput } from './resolvers/json-scalar.ts';
+
+export interface InputWarning {
+  readonly code: 'MISSING_VALUE' | 'JSON_AS_STRING';
+  readonly message: string;
+  /** The field of the mutation, by its alias if it has one. */
+  readonly path: readonly string[];
+}
+
+type Input = Readonly<Record<string, unknown>>;
+type Finding = Omit<InputWarning, 'path'>;
+
+const WARNINGS_MAX = 20;
+const UNCHECKED = 'the write does not check this condition';
+const UNBOUNDED = 'the delete is not limited by it';
+
+/** By mutation, the members that restrict its write, and the effect if one has no value. */
+const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  transaction: { compare: UNCHECKED },
+  schemaSet: { ifVersion: UNCHECKED },
+  deleteRange: { prefix: UNBOUNDED, start: UNBOUNDED, end: UNBOUNDED },
+  seriesDelete: { from: UNBOUNDED, to: UNBOUNDED },
+};
+const LISTS = ['operations', 'compare', 'success', 'failure', 'entries'];
+/** The start of a JSON string that itself holds an object, or a list of objects or strings. */
+const STRINGIFIED = /^"[[{](?: |\\n)*(?:\\"|\{)/;
+
+export function inputWarnings({ plan: { root }, variables }: Prepared): readonly InputWarning[] {
+  const warnings: InputWarning[] = [];
+  for (const { name, info } of root.kind === 'object' ? root.fields : []) {
+    const argument = info.fieldNodes[0]?.arguments?.find((each) => each.name.value === 'input');
+    const input = (argument && valueFromASTUntyped(argument.value, variables)) ?? {};
+    for (const finding of checkInput(info.fieldName, input as Input)) {
+      if (warnings.push({ ...finding, path: [name] }) === WARNINGS_MAX) return warnings;
+    }
+  }
+  return warnings;
+}
+
+function* checkInput(mutation: string, input: Input): Generator<Finding> {
+  for (const [name, effect] of Object.entries(GUARDS[mutation] ?? {})) {
+    if (name in input && isMissing(input[name])) yield missing(`input.${name}`, effect);
+  }
+  yield* checkItem(input, 'input');
+  for (const name of LISTS) {
+    if (isMissing(input[name])) continue;
+    // GraphQL takes a single item for a list.
+    for (const [at, item] of [input[name]].flat().entries()) {
+      yield* checkItem((item ?? {}) as Input, `input.${name}[${at}]`);
+    }
+  }
+}
+
+/** Checks one write or comparison. */
+function* checkItem(item: Input, place: string): Generator<Finding> {
+  const { conditions, type, by, target, number, text, json, value, patch } = item;
+  if ('conditions' in item) {
+    const members = Object.entries(conditions ?? {});
+    if (members.length === 0) yield missing(`${place}.conditions`, 'the write is unconditional');
+    for (const [name, given] of members) {
+      if (isMissing(given)) yield missing(`${place}.conditions.${name}`, UNCHECKED);
+    }
+  }
+  if (type === 'ADD' && isMissing(by)) yield missing(`${place}.by`, 'the operation adds 0');
+  if (target !== undefined && [number, text, json, value].every(isMissing)) {
+    yield missing(place, 'the key is compared with 0 or an empty value');
+  }
+  if (jsonTextOf(patch).startsWith('"'))
+    yield stringified(`${place}.patch`, 'replaces the whole value');
+  if (STRINGIFIED.test(jsonTextOf(json))) yield stringified(`${place}.json`, 'is not parsed');
+}
+
+function isMissing(value: unknown): boolean {
+  return value === undefined || value === null;
+}
+
+/** The JSON text of a variable or of a string literal. Empty for anything else. */
+function jsonTextOf(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value);
+  const { jsonText } = (value ?? {}) as Partial<JsonInput>;
+  return typeof jsonText === 'string' ? jsonText : '';
+}
+
+function missing(place: string, effect: string): Finding {
+  const message = `${place} has no value, so ${effect}. Give it a value, and declare its variable non-null.`;
+  return { code: 'MISSING_VALUE', message };
+}
+
+function stringified(place: string, effect: string): Finding {
+  const message = `${place} is a string, which ${effect}. Pass the object itself, without JSON.stringify.`;
+  return { code: 'JSON_AS_STRING', message };
+}
