@@ -25,6 +25,7 @@ export { JsonSource } from './json/json-source.ts';
 export { itemsIn } from './json/json-syntax.ts';
 export { JsonWriter } from './json/json-writer.ts';
 export { levelsIn, NESTING_MAX, parseJson, repeatedName } from './json/parse-json.ts';
+export type { ValueForm } from './json/value-form.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
 export { decodeMessage, newMessage } from './protobuf/decode-message.ts';
 export { encodeMessage } from './protobuf/encode-message.ts';

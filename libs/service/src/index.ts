@@ -167,7 +167,7 @@ export { type Hold, MemoryPool } from './watch/memory/memory-pool.ts';
 export { WatchMemory } from './watch/memory/watch-memory.ts';
 export { isOutage } from './watch/outage.ts';
 export type { WatchExpiryLimit } from './watch/region-watch.ts';
-export { asJson, asMessage, eventOf, eventsOf } from './watch/shown-revision.ts';
+export { asJson, JSON_FORMS, asMessage, eventOf, eventsOf } from './watch/shown-revision.ts';
 export type { WatchConnection, WatchOutput } from './watch/watch-output.ts';
 export { type LiveQueryResolver, watchBoundOf, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';

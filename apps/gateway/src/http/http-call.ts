@@ -1,5 +1,6 @@
 /** A request that came through node:http, Fastify and Nest, as a call of the service. */
 import type { Socket } from 'node:net';
+import type { ValueForm } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE, type TraceableCall } from '@kvstore/service';
@@ -18,6 +19,7 @@ export class HttpCall implements TraceableCall {
   readonly forwardedFor: string | undefined;
   readonly arrivedMs = performance.now();
   timeoutMs: number = Limits.timeoutMsDefault;
+  valueForm: ValueForm = 'text';
 
   constructor(request: HttpRequest, reply: HttpReply) {
     this.request = request;

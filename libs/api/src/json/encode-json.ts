@@ -9,11 +9,13 @@ import type { Draft } from '../draft.ts';
 import type { FieldSchema, MessageSchema } from '../schema.ts';
 import { ENCODING, encodingOf, textOfBytes, type Encoding } from './encoding.ts';
 import { isoTime } from './iso-time.ts';
-import { SLICE_BYTES, stringParts } from './json-pieces.ts';
+import { SLICE_BYTES, stringParts, textSlices } from './json-pieces.ts';
+import { JSON_MEMBER } from './parse-json.ts';
+import { onOneLine, type ValueForm, withJsonMember } from './value-form.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 /** `encoding`: of all the bytes of the message that has the value. */
-type Write = (value: unknown, encoding: Encoding) => string;
+type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
 interface Member {
   /** Its name as JSON, and the colon. */
@@ -24,22 +26,44 @@ interface Member {
   readonly writeItem: Write | undefined;
 }
 
+const INLINED: Member = {
+  head: `"${JSON_MEMBER}":`,
+  isBytes: false,
+  write: (value) => onOneLine(textOfBytes(value as Uint8Array, 'utf8')),
+  writeItem: undefined,
+};
+
 const writers = new WeakMap<MessageSchema, Write>();
 
-export function encodeJson<M>(schema: MessageSchema<M>, message: Draft<M>): string {
-  return writerOf(schema)(message, 'utf8');
+export function encodeJson<M>(
+  schema: MessageSchema<M>,
+  message: Draft<M>,
+  form: ValueForm = 'text',
+): string {
+  return writerOf(schema)(message, 'utf8', form);
 }
 
 /**
  * The same text in parts, so that the caller can pause between them: an answer may have a thousand entries. Each item of a
  * list is a part, and a long value is several.
  */
-export function* jsonParts<M>(schema: MessageSchema<M>, message: Draft<M>): Generator<string> {
-  const encoding = encodingOfAll(namesOfBytesIn(schema), message as Fields);
+export function* jsonParts<M>(
+  schema: MessageSchema<M>,
+  given: Draft<M>,
+  form: ValueForm = 'text',
+): Generator<string> {
+  const message = inForm(given, form);
+  const encoding = encodingOfAll(namesOfBytesIn(schema), message);
   let hasEncoding = false;
   let before = '{';
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
+    if (name === JSON_MEMBER) {
+      yield before + INLINED.head;
+      before = ',';
+      for (const text of textSlices(value as Uint8Array, 'utf8')) yield onOneLine(text);
+      continue;
+    }
     const field = schema.byName.get(name);
     assert(field !== undefined, `${schema.name} has no field ${name}`);
     const { head, isBytes, write, writeItem } = memberOf(field);
@@ -47,9 +71,9 @@ export function* jsonParts<M>(schema: MessageSchema<M>, message: Draft<M>): Gene
     before = ',';
     if (value === null) yield 'null';
     else if (writeItem !== undefined)
-      yield* listParts(field, value as Fields[], writeItem, encoding);
+      yield* listParts(field, value as Fields[], writeItem, encoding, form);
     else if (isBytes) yield* stringParts(value as Uint8Array, encoding);
-    else yield write(value, encoding);
+    else yield write(value, encoding, form);
     if (hasEncoding || !isBytes || value === null) continue;
     yield `,"${ENCODING}":"${encoding}"`;
     hasEncoding = true;
@@ -62,6 +86,7 @@ function* listParts(
   items: readonly Fields[],
   write: Write,
   encoding: Encoding,
+  form: ValueForm,
 ): Generator<string> {
   const schema = typeof type === 'object' && type.is === 'message' ? type : undefined;
   const namesOfBytes = schema === undefined ? [] : namesOfBytesIn(schema);
@@ -69,11 +94,15 @@ function* listParts(
   for (const item of items) {
     if (schema !== undefined && namesOfBytes.some((name) => isLong(item[name]))) {
       yield before;
-      yield* jsonParts(schema, item);
-    } else yield before + write(item, encoding);
+      yield* jsonParts(schema, item, form);
+    } else yield before + write(item, encoding, form);
     before = ',';
   }
   yield before === '[' ? '[]' : ']';
+}
+
+function inForm(message: unknown, form: ValueForm): Fields {
+  return form === 'json' ? withJsonMember(message as Fields) : (message as Fields);
 }
 
 function isLong(value: unknown): boolean {
@@ -95,9 +124,10 @@ function writerOf(schema: MessageSchema): Write {
 
 function objectWriter(schema: MessageSchema): Write {
   const members = new Map(schema.fields.map((field) => [field.name, memberOf(field)]));
+  members.set(JSON_MEMBER, INLINED);
   const namesOfBytes = namesOfBytesIn(schema);
-  return (value) => {
-    const message = value as Fields;
+  return (value, _encoding, form) => {
+    const message = inForm(value, form);
     const encoding = encodingOfAll(namesOfBytes, message);
     let hasEncoding = namesOfBytes.length === 0;
     let text = '{';
@@ -108,7 +138,7 @@ function objectWriter(schema: MessageSchema): Write {
       assert(member !== undefined, `${schema.name} has no field ${name}`);
       if (text !== '{') text += ',';
       text += member.head;
-      text += field === null ? 'null' : member.write(field, encoding);
+      text += field === null ? 'null' : member.write(field, encoding, form);
       if (hasEncoding || !member.isBytes || field === null) continue;
       text += `,"${ENCODING}":"${encoding}"`;
       hasEncoding = true;
@@ -137,11 +167,11 @@ function memberOf({ name, type, rule }: FieldSchema): Member {
 }
 
 function listWriter(write: Write): Write {
-  return (value, encoding) => {
+  return (value, encoding, form) => {
     let text = '[';
     for (const item of value as readonly unknown[]) {
       if (text !== '[') text += ',';
-      text += write(item, encoding);
+      text += write(item, encoding, form);
     }
     return `${text}]`;
   };
@@ -150,7 +180,8 @@ function listWriter(write: Write): Write {
 function writerOfType(type: FieldSchema['type']): Write {
   if (typeof type === 'object') {
     // Why not at once: a message may have itself within it.
-    if (type.is === 'message') return (value, encoding) => writerOf(type)(value, encoding);
+    if (type.is === 'message')
+      return (value, encoding, form) => writerOf(type)(value, encoding, form);
     return (value) => `"${shownName(value as string)}"`;
   }
   switch (type) {

@@ -11,14 +11,20 @@ export const SLICE_BYTES = 30 * 1024;
 /** A JSON string with its quotes. With `utf8`, the bytes must be valid UTF-8. */
 export function* stringParts(bytes: Uint8Array, encoding: Encoding): Generator<string> {
   yield '"';
+  for (const text of textSlices(bytes, encoding)) {
+    yield encoding === 'utf8' ? JSON.stringify(text).slice(1, -1) : text;
+  }
+  yield '"';
+}
+
+/** No slice ends within a character. */
+export function* textSlices(bytes: Uint8Array, encoding: Encoding): Generator<string> {
   for (let start = 0; start < bytes.length;) {
     let end = start + SLICE_BYTES;
     while (encoding === 'utf8' && isContinuation(bytes[end])) end -= 1;
-    const text = textOfBytes(bytes.subarray(start, end), encoding);
-    yield encoding === 'utf8' ? JSON.stringify(text).slice(1, -1) : text;
+    yield textOfBytes(bytes.subarray(start, end), encoding);
     start = end;
   }
-  yield '"';
 }
 
 /** Joins short texts, and encodes them as UTF-8. The last piece may be empty. */

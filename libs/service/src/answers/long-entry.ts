@@ -1,4 +1,4 @@
-/** Writes an entry with a long value as JSON, for the answers that are encoded with a shared `JsonWriter`. */
+/** Writes an entry with a long or inlined value as JSON, for the answers that are encoded with a shared `JsonWriter`. */
 import {
   type Draft,
   type Entry,
@@ -7,13 +7,18 @@ import {
   type MessageSchema,
   operationOf,
   PIECE_BYTES_MIN,
+  type ValueForm,
 } from '@kvstore/api';
 
 const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
 
 /** Yields the writer's content whenever that fills a piece, and leaves the rest in the writer. */
-export function* writeLongEntry(json: JsonWriter, entry: Draft<Entry>): Generator<Buffer> {
-  for (const part of jsonParts(ENTRY, entry)) {
+export function* writeLongEntry(
+  json: JsonWriter,
+  entry: Draft<Entry>,
+  form: ValueForm,
+): Generator<Buffer> {
+  for (const part of jsonParts(ENTRY, entry, form)) {
     if (json.raw(part).length < PIECE_BYTES_MIN) continue;
     yield json.finish();
     json.clear();

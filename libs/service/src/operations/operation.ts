@@ -3,7 +3,7 @@
  * All protocols call the same operations, so these know no header or status code. A protocol decodes
  * before the operation and encodes after it.
  */
-import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
+import type { OperationName, ReplyOf, RequestOf, ValueForm } from '@kvstore/api';
 import type {
   DeleteRequest,
   FeedSource,
@@ -62,7 +62,7 @@ export interface DeleteInput extends DeleteOptions {
 export interface WholeListing {
   readonly revision: Revision;
   /** Lines of JSON, one for each entry. Throws `FailureException` if the rest cannot be read. */
-  readonly parts: AsyncIterable<Uint8Array>;
+  readonly parts: (form: ValueForm) => AsyncIterable<Uint8Array>;
 }
 
 /** What belongs to the whole gateway, whoever the caller is. */

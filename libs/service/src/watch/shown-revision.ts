@@ -9,12 +9,13 @@ import {
   encodeMessage,
   type MessageSchema,
   streamOf,
+  type ValueForm,
   type WatchResponse,
 } from '@kvstore/api';
 import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
 import { entryOf, tagsOf, decodeKey } from '../operations/entry.ts';
-import { sizesOf } from './memory/event-sizes.ts';
+import { JSON_FORMAT, sizesOf } from './memory/event-sizes.ts';
 
 const { reply } = streamOf('Watch');
 const EVENT = reply.byName.get('events')?.type as MessageSchema;
@@ -55,11 +56,24 @@ export function eventOf(
 }
 
 export function asJson(watched: WatchedRevision): Buffer {
-  if (isOnePiece(watched)) return Buffer.from(encodeJson(reply, responseOf(watched)));
+  return jsonOf(watched, 'text');
+}
+
+/** For each form of values, the encoder of a revision and the format by which its watches share messages. */
+export const JSON_FORMS = {
+  text: { format: JSON_FORMAT, encode: asJson },
+  json: {
+    format: { ...JSON_FORMAT, name: 'inlined json' },
+    encode: (watched: WatchedRevision): Buffer => jsonOf(watched, 'json'),
+  },
+} as const;
+
+function jsonOf(watched: WatchedRevision, form: ValueForm): Buffer {
+  if (isOnePiece(watched)) return Buffer.from(encodeJson(reply, responseOf(watched), form));
   const pieces = [Buffer.from(`{"revision":${watched.revision},"events":[`)];
   for (const events of piecesOf(watched)) {
     if (pieces.length > 1) pieces.push(Buffer.from(','));
-    pieces.push(Buffer.from(events.map((event) => encodeJson(EVENT, event)).join()));
+    pieces.push(Buffer.from(events.map((event) => encodeJson(EVENT, event, form)).join()));
   }
   return Buffer.concat([...pieces, Buffer.from(']}')]);
 }

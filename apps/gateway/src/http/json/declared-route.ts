@@ -24,8 +24,8 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
       requireJson(call.field('accept'));
       return decode(call);
     },
-    encode: ({ request, reply }, output, _input, context) =>
-      send(new NodeExchange(request, reply), output, context),
+    encode: ({ request, reply, valueForm }, output, _input, context) =>
+      send(new NodeExchange(request, reply), output, context, valueForm),
     fail,
   });
 }

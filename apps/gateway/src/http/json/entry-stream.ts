@@ -18,7 +18,7 @@ const STALL_MS_MAX = 60_000;
 
 /** Throws if the listing is incomplete. */
 export async function streamEntries(
-  { method, requestId, reply }: HttpCall,
+  { method, requestId, reply, valueForm }: HttpCall,
   { revision, parts }: WholeListing,
 ): Promise<void> {
   reply.hijack();
@@ -30,7 +30,7 @@ export async function streamEntries(
     [REQUEST_ID_HEADER]: requestId,
   });
   response.flushHeaders();
-  for await (const lines of method === 'HEAD' ? [] : parts) {
+  for await (const lines of method === 'HEAD' ? [] : parts(valueForm)) {
     const isFull = response.destroyed || (lines.length > 0 && !response.write(lines));
     if (isFull && !(await isDrained(response, STALL_MS_MAX))) {
       throw new FailureException(failure('REQUEST_TIMEOUT', 'The client stopped reading.'));

@@ -62,7 +62,8 @@ function hotRoute<Name extends (typeof OPERATIONS)[number] | 'List' | 'IndexQuer
       requireJson(exchange.field('accept'));
       return Object.assign(decode(exchange), pathValues?.(exchange.target));
     },
-    encode: (exchange, output, _input, context) => send(exchange, output, context),
+    encode: (exchange, output, _input, context) =>
+      send(exchange, output, context, exchange.valueForm),
     fail: answerProblem,
   });
 }

@@ -15,6 +15,7 @@ import {
 import { failure, FailureException } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/options';
 import type { ParameterTable, Query } from '../query.ts';
+import { takesValueForm } from './value-form.ts';
 
 /**
  * These are in the query even if a route has a body, because they say where and how a request is
@@ -31,7 +32,8 @@ export interface QueryFields {
   read(query: Query): Record<string, unknown>;
 }
 
-export function queryFields({ fields }: MessageSchema, route: Route): QueryFields {
+export function queryFields(request: MessageSchema, route: Route): QueryFields {
+  const { fields } = request;
   const inPath = pathFields(route.path);
   const mayHave = ({ name }: FieldSchema): boolean =>
     !inPath.has(name) &&
@@ -48,6 +50,7 @@ export function queryFields({ fields }: MessageSchema, route: Route): QueryField
     table: {
       ...(Object.fromEntries(names) as ParameterTable),
       ...(hasConditions && { if_version: 'single' }),
+      ...(takesValueForm(request) && { values: 'single' }),
       timeout: 'single',
     },
     read: (query) => {

@@ -30,6 +30,7 @@ import { patchIn } from './patch-body.ts';
 import { pathFields, queryFields } from './query-fields.ts';
 import { readJson } from './read-json.ts';
 import { transactionBody } from './transaction-body.ts';
+import { valueFormOf } from './value-form.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -40,7 +41,7 @@ interface RestOfPath {
   readonly query: string;
 }
 
-/** The decoder also sets the time limit of its call. */
+/** The decoder also sets the time limit and the value form of its call. */
 export function requestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
@@ -61,6 +62,7 @@ export function requestDecoder<Message>(
     if (route.body === 'patch') elsewhere['patch'] = patchIn(call, await bodyOf(request));
     const message =
       route.body === '*' ? messageIn(await bodyOf(request), schema, elsewhere) : newMessage(schema);
+    call.valueForm = valueFormOf(query.get('values'));
     call.timeoutMs = timeoutOf(query);
     return Object.assign(message as Fields, elsewhere) as Message;
   };
@@ -78,6 +80,7 @@ export function hotRequestDecoder<Message>(
     const elsewhere = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
     const message =
       route.body === '*' ? messageIn(arrivedBody(exchange), schema, elsewhere) : newMessage(schema);
+    exchange.valueForm = valueFormOf(query.get('values'));
     exchange.timeoutMs = timeoutOf(query);
     return Object.assign(message as Fields, elsewhere) as Message;
   };

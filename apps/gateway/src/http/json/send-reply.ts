@@ -6,6 +6,7 @@ import {
   operationOf,
   piecesOf,
   type Route,
+  type ValueForm,
 } from '@kvstore/api';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import { ListPage, type OperationContext, TransactionAnswer } from '@kvstore/service';
@@ -19,25 +20,34 @@ type SendReply = (
   exchange: KeyExchange,
   reply: object,
   context: OperationContext,
+  form: ValueForm,
 ) => Promise<void> | void;
 
 export function replySender(name: OperationName, route: Route): SendReply {
   const schema: MessageSchema = operationOf(name).reply;
   const isWrite = route.method !== 'GET' && name !== 'BatchGet' && name !== 'Traverse';
-  return (exchange, reply, context) => {
+  return (exchange, reply, context, form) => {
     const fields = `${JSON_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
-    const pieces = () => piecesOfReply(schema, reply, route);
+    const pieces = () => piecesOfReply(schema, reply, route, form);
     const sending = sendJson(exchange, { status: 200, fields, pieces, isWrite }, context);
     if (!(reply instanceof ListPage)) return sending;
     return sending instanceof Promise ? sending.then(() => reply.release()) : reply.release();
   };
 }
 
-function piecesOfReply(schema: MessageSchema, reply: object, { answer }: Route): Generator<Buffer> {
-  if (reply instanceof TransactionAnswer || reply instanceof ListPage) return reply.jsonPieces();
-  if (answer === '') return piecesOf(jsonParts(schema, reply));
+function piecesOfReply(
+  schema: MessageSchema,
+  reply: object,
+  { answer }: Route,
+  form: ValueForm,
+): Generator<Buffer> {
+  if (reply instanceof TransactionAnswer || reply instanceof ListPage)
+    return reply.jsonPieces(form);
+  if (answer === '') return piecesOf(jsonParts(schema, reply, form));
   const inner = schema.byName.get(answer)?.type as MessageSchema;
-  return piecesOf(jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {}));
+  return piecesOf(
+    jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {}, form),
+  );
 }
 
 function revisionLines(reply: object, { path }: Route): string {

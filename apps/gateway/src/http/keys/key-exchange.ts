@@ -4,6 +4,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { ValueForm } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import type { Http1Request } from '@kvstore/http1';
 import { requestIdOf, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
@@ -120,6 +121,7 @@ function nameAndValue(line: string): string[] {
 export class HotExchange implements KeyExchange {
   readonly requestId: string;
   timeoutMs: number = Limits.timeoutMsDefault;
+  valueForm: ValueForm = 'text';
   hasBegun = false;
   readonly #request: Http1Request;
   readonly #forwarded: Forwarded | undefined;

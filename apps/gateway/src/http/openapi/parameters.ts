@@ -32,6 +32,11 @@ const KNOWN: Readonly<Record<string, Told>> = {
     description: `How long the request may take: a duration of at most ${seconds(Limits.timeoutMsMax)}. Without it: ${seconds(Limits.timeoutMsDefault)}.`,
     schema: DURATION,
   },
+  values: {
+    description:
+      'With `json`, a valid value with a JSON content type comes as the member `json`, in place of `value` and `encoding`.',
+    schema: { type: 'string', enum: ['text', 'json'] },
+  },
   wait: {
     description:
       'With `If-None-Match`: a duration of at most `60s` for which the answer waits until the key changes.',

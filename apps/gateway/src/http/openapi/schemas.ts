@@ -12,6 +12,7 @@ import {
 } from '@kvstore/api';
 import { assert } from '@kvstore/std';
 import { RELATIONS } from '../json/transaction-body.ts';
+import { hasTypedValue } from '../json/value-form.ts';
 
 export type Schema = Readonly<Record<string, unknown>>;
 type Side = 'request' | 'answer';
@@ -117,6 +118,7 @@ export class Schemas {
         ...Object.fromEntries(properties),
         ...(message.name === 'Compare' && COMPARISON),
         ...(side === 'request' && takesJsonValue(message) && { json: JSON_VALUE }),
+        ...(side === 'answer' && hasTypedValue(message) && { json: ANSWERED_JSON }),
         ...(message.hasBytes && { encoding: ENCODING }),
       },
       ...(required.length > 0 && { required: required.map(({ name }) => name) }),
@@ -148,6 +150,10 @@ export class Schemas {
 const JSON_VALUE: Schema = {
   description:
     'Any JSON, in place of `value`. Numbers keep their digits, and the content type is `application/json` by default.',
+};
+
+const ANSWERED_JSON: Schema = {
+  description: 'With `values=json`: the value as JSON, in place of `value`.',
 };
 
 const ENCODING: Schema = {

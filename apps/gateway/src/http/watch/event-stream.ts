@@ -3,10 +3,11 @@
  * there is none. The id of each event is its revision. So a browser that reconnects continues where
  * it was. With `current` the id is `REVISION@STORE`, so that another store sends a new snapshot.
  */
+import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { type HttpReply, type HttpRequest, problemOf } from '@kvstore/nest-kit';
-import { asJson, JSON_FORMAT, SMALL_MESSAGE_BYTES, type WatchOutput } from '@kvstore/service';
+import { asJson, JSON_FORMS, SMALL_MESSAGE_BYTES, type WatchOutput } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { EventResponse } from './event-response.ts';
 
@@ -15,15 +16,17 @@ const EVENT_END = Buffer.from('\n\n');
 
 interface EventStreamOptions {
   readonly hasStoreInIds?: boolean;
+  readonly valueForm?: ValueForm;
   readonly lingerMs?: number;
 }
 
 export class EventStream implements WatchOutput {
-  readonly format = JSON_FORMAT;
+  readonly format: WatchOutput['format'];
   readonly connection: EventResponse;
   readonly #request: HttpRequest;
   readonly #opened: (why: Failure | undefined) => void;
   readonly #hasStoreInIds: boolean;
+  readonly #valueForm: ValueForm;
   #idSuffix = '';
 
   /** `opened` is called once, with the reason if the request must be refused. */
@@ -31,8 +34,10 @@ export class EventStream implements WatchOutput {
     request: HttpRequest,
     reply: HttpReply,
     opened: (why: Failure | undefined) => void,
-    { hasStoreInIds = false, lingerMs }: EventStreamOptions = {},
+    { hasStoreInIds = false, valueForm = 'text', lingerMs }: EventStreamOptions = {},
   ) {
+    this.format = JSON_FORMS[valueForm].format;
+    this.#valueForm = valueForm;
     this.#request = request;
     this.connection = new EventResponse(request, reply, lingerMs);
     this.#opened = opened;
@@ -48,8 +53,8 @@ export class EventStream implements WatchOutput {
   }
 
   changes(watched: WatchedRevision): boolean {
-    const json = watched.as(asJson);
-    if (this.#idSuffix === '' && json.length <= SMALL_MESSAGE_BYTES)
+    const json = watched.as(JSON_FORMS[this.#valueForm].encode);
+    if (this.#idSuffix === '' && this.#valueForm === 'text' && json.length <= SMALL_MESSAGE_BYTES)
       return this.#write(watched.as(changeEvent));
     // Why in parts: all watchers share the JSON, and none copies it.
     this.#write(headOf('change', this.#idOf(watched.revision)));

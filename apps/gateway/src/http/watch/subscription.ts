@@ -2,10 +2,11 @@
  * One of the watches on a socket. While the peer leaves too much unread, the next revision waits
  * here. It is encoded only when there is room.
  */
+import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
-import { asJson, JSON_FORMAT, type Watching, type WatchOutput } from '@kvstore/service';
+import { JSON_FORMS, type Watching, type WatchOutput } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import type { OpenSocket } from '../websocket/open-socket.ts';
 
@@ -18,15 +19,18 @@ interface Owner {
 }
 
 export class Subscription implements WatchOutput {
-  readonly format = JSON_FORMAT;
+  readonly format: WatchOutput['format'];
   readonly id: SubscriptionId;
   readonly connection: OpenSocket;
   readonly #owner: Owner;
+  readonly #valueForm: ValueForm;
   #watching: Watching | undefined;
   #next: WatchedRevision | undefined;
   #given: Revision | undefined;
 
-  constructor(id: SubscriptionId, socket: OpenSocket, owner: Owner) {
+  constructor(id: SubscriptionId, socket: OpenSocket, owner: Owner, valueForm: ValueForm) {
+    this.format = JSON_FORMS[valueForm].format;
+    this.#valueForm = valueForm;
     this.id = id;
     this.connection = socket;
     this.#owner = owner;
@@ -82,12 +86,13 @@ export class Subscription implements WatchOutput {
 
   #give(revision: WatchedRevision): void {
     const start = `{"op":"change","id":${JSON.stringify(this.id)},`;
-    this.connection.sendParts(start, revision.as(restOfChange));
+    this.connection.sendParts(start, revision.as(REST_OF_CHANGE[this.#valueForm]));
     this.#given = revision.revision;
   }
 }
 
 /** The rest of a message, after the members that differ between subscriptions. */
-function restOfChange(watched: WatchedRevision): Buffer {
-  return watched.as(asJson).subarray(1);
-}
+const REST_OF_CHANGE: Readonly<Record<ValueForm, (watched: WatchedRevision) => Buffer>> = {
+  text: (watched) => watched.as(JSON_FORMS.text.encode).subarray(1),
+  json: (watched) => watched.as(JSON_FORMS.json.encode).subarray(1),
+};

@@ -9,6 +9,7 @@ import { type Failure, failure, FailureException, refuse } from '@kvstore/contra
 import { problemOf } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
 import { readJson } from '../json/read-json.ts';
+import { valueFormOf } from '../json/value-form.ts';
 import type { OpenSocket, SocketHandler } from '../websocket/open-socket.ts';
 import { Subscription, type SubscriptionId } from './subscription.ts';
 
@@ -68,15 +69,15 @@ export class WatchSocket implements SocketHandler {
     this.#waiting.delete(subscription);
   }
 
-  #subscribe(id: SubscriptionId, fields: object): void {
+  #subscribe(id: SubscriptionId, { values, ...fields }: Readonly<Record<string, unknown>>): void {
     if (this.#subscriptions.has(id)) {
       refuse(`The id ${JSON.stringify(id)} is that of another subscription on this connection.`);
     }
     try {
       const { size } = this.#subscriptions;
       if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
-      const subscription = new Subscription(id, this.#socket, this);
-      const hasEmptyKey = 'key' in fields && fields.key === '';
+      const subscription = new Subscription(id, this.#socket, this, valueFormOf(values));
+      const hasEmptyKey = fields['key'] === '';
       const request = { ...decodeJson(asked, fields), hasEmptyKey };
       const { sender } = this.#socket;
       subscription.begin(this.#service.watches.watch('websocket', sender, request, subscription));

@@ -42,6 +42,7 @@ export class WatchController {
     const opened = Promise.withResolvers<Failure | undefined>();
     const output = new EventStream(request, reply, opened.resolve, {
       hasStoreInIds: wanted.current,
+      valueForm: call.valueForm,
     });
     const { calls, watches } = this.#service;
     const caller = await calls.authenticateWatcher(call.credentials);

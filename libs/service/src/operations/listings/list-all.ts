@@ -2,7 +2,7 @@
  * A whole listing of one revision, in parts. A part is read only when the one before was taken.
  * Each part has the time limit of a request.
  */
-import { type ListRequest, PIECE_BYTES_MAX } from '@kvstore/api';
+import { type ListRequest, PIECE_BYTES_MAX, type ValueForm } from '@kvstore/api';
 import { Limits, orThrow } from '@kvstore/contract';
 import type { RangeQuery, RangeResult } from '@kvstore/state-machine';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
@@ -27,7 +27,10 @@ export async function listAll(
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const first = await run.keep(query, memory, footprintOf);
-  return { revision: first.at.revision, parts: partsOf(run, memory, query, first, request.limit) };
+  return {
+    revision: first.at.revision,
+    parts: (form) => partsOf(run, memory, query, first, { limit: request.limit, form }),
+  };
 }
 
 async function* partsOf(
@@ -35,7 +38,7 @@ async function* partsOf(
   memory: AnswerMemory,
   query: RangeQuery,
   first: RangeResult,
-  limit: number,
+  { limit, form }: { readonly limit: number; readonly form: ValueForm },
 ): AsyncGenerator<Uint8Array> {
   let left = limit === 0 ? Infinity : limit;
   let part = first;
@@ -43,7 +46,7 @@ async function* partsOf(
     const { at, resumeAt } = part;
     memory.settle();
     // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
-    yield* linesOf(query.namespace, part, left);
+    yield* linesOf(query.namespace, part, left, form);
     left -= part.count;
     if (resumeAt === undefined || left <= 0) return;
     memory.release(footprintOf(part));

@@ -16,6 +16,7 @@ import {
   type ProtoWriter,
   type ReplyOf,
   SLICE_BYTES,
+  type ValueForm,
   writeEntryFields,
   writeEntryJson,
   writeKeyFields,
@@ -85,7 +86,7 @@ export class ListPage {
     return entries;
   }
 
-  *jsonPieces(): Generator<Buffer> {
+  *jsonPieces(form: ValueForm = 'text'): Generator<Buffer> {
     let count = 0;
     json.clear().literal(BEGIN);
     for (const part of this.#parts) {
@@ -95,8 +96,8 @@ export class ListPage {
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);
-        if (isShort(items)) writeJson(this.#namespace, items);
-        else yield* writeLongJson(this.#namespace, items);
+        if (isDirect(items, form)) writeJson(this.#namespace, items);
+        else yield* writeLongJson(this.#namespace, items, form);
       }
     }
     yield json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
@@ -125,7 +126,12 @@ export class ListPage {
 }
 
 /** The first `limit` entries as lines of JSON, in pieces. There is at least one, which may be empty. */
-export function* linesOf(namespace: string, part: RangeResult, limit: number): Generator<Buffer> {
+export function* linesOf(
+  namespace: string,
+  part: RangeResult,
+  limit: number,
+  form: ValueForm = 'text',
+): Generator<Buffer> {
   const items = new RangeItems(part.items);
   json.clear();
   for (let count = 0; count < limit && items.nextEntry(); count++) {
@@ -133,8 +139,8 @@ export function* linesOf(namespace: string, part: RangeResult, limit: number): G
       yield json.finish();
       json.clear();
     }
-    if (isShort(items)) writeJson(namespace, items);
-    else yield* writeLongJson(namespace, items);
+    if (isDirect(items, form)) writeJson(namespace, items);
+    else yield* writeLongJson(namespace, items, form);
     json.literal(NEWLINE);
   }
   yield json.finish();
@@ -145,11 +151,16 @@ function writeJson(namespace: string, items: RangeItems): void {
   else writeEntryJson(json, namespace, items, items.record);
 }
 
-function isShort({ to, end }: RangeItems): boolean {
-  return end - to <= SLICE_BYTES;
+/** Whether the item is written straight from its buffer. */
+function isDirect(items: RangeItems, form: ValueForm): boolean {
+  return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;
 }
 
-function writeLongJson(namespace: string, { key, record }: RangeItems): Generator<Buffer> {
+function writeLongJson(
+  namespace: string,
+  { key, record }: RangeItems,
+  form: ValueForm,
+): Generator<Buffer> {
   assert(record !== undefined, 'a long item has no record');
-  return writeLongEntry(json, entryOf(namespace, decodeKey(key), record.toRecord()));
+  return writeLongEntry(json, entryOf(namespace, decodeKey(key), record.toRecord()), form);
 }

@@ -12,6 +12,7 @@ import {
   ProtoWriter,
   type ReplyOf,
   SLICE_BYTES,
+  type ValueForm,
   type TransactionResult,
   writeEntryFields,
   writeEntryJson,
@@ -77,7 +78,7 @@ export class TransactionAnswer {
     return { succeeded: this.#succeeded, revision: this.revision, results };
   }
 
-  *jsonPieces(): Generator<Buffer> {
+  *jsonPieces(form: ValueForm = 'text'): Generator<Buffer> {
     json
       .clear()
       .literal(this.#succeeded ? SUCCEEDED : FAILED)
@@ -95,8 +96,9 @@ export class TransactionAnswer {
       if (result.kind === 'added') json.literal(NUMBER).int(result.value);
       if (entry !== undefined) {
         json.literal(ENTRY);
-        if (entry.value.length <= SLICE_BYTES) writeEntryJson(json, this.#namespace, key, entry);
-        else yield* writeLongEntry(json, entryOf(this.#namespace, key, entry));
+        if (form === 'text' && entry.value.length <= SLICE_BYTES)
+          writeEntryJson(json, this.#namespace, key, entry);
+        else yield* writeLongEntry(json, entryOf(this.#namespace, key, entry), form);
       }
       json.literal(RESULT_END);
       begin = NEXT_TYPE;

@@ -1,0 +1,42 @@
+/**
+ * Stored JSON as a part of an answer: the member `json`, in place of `value` and `encoding`.
+ *
+ * Invariant: only a value that is one valid JSON text is inlined, so no value can change the document around it.
+ * It is copied and not parsed, so numbers keep their digits, and it is never longer than the escaped string.
+ */
+import { isUtf8 } from 'node:buffer';
+import { textOfBytes } from './encoding.ts';
+import { checkJsonSyntax } from './json-syntax.ts';
+import { levelsIn, NESTING_MAX } from './parse-json.ts';
+
+/** How an answer shows a value whose content type is JSON. */
+export type ValueForm = 'text' | 'json';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const JSON_TYPE = /^application\/([^;\s]+\+)?json\s*(;|$)/i;
+
+/** Moves the bytes of `value` to `json` if they can be inlined. */
+export function withJsonMember(message: Fields): Fields {
+  const { value, content_type: type, content_encoding: coding } = message;
+  const isDeclared = typeof type === 'string' && JSON_TYPE.test(type) && !coding;
+  if (!isDeclared || !(value instanceof Uint8Array) || !isJson(value)) return message;
+  return { ...message, value: undefined, json: value };
+}
+
+/** Events and streamed entries are single lines. In valid JSON, a line break is always white space. */
+export function onOneLine(json: string): string {
+  return json.replaceAll(/[\r\n]/g, '');
+}
+
+function isJson(bytes: Uint8Array): boolean {
+  if (!isUtf8(bytes)) return false;
+  const text = textOfBytes(bytes, 'utf8');
+  if (levelsIn(text) > NESTING_MAX) return false;
+  try {
+    checkJsonSyntax(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
