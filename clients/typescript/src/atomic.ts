@@ -15,7 +15,7 @@ import { checkDuration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import type { Compare, TransactionOperation, TransactionResult } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
-import { PLAIN_WRITE_RULES, SET_RULES, type SetOptions } from './options.ts';
+import { leaseField, PLAIN_WRITE_RULES, SET_RULES, type SetOptions } from './options.ts';
 import { encodeValue, jsonBytesOf } from './value.ts';
 
 export interface Check {
@@ -95,7 +95,7 @@ export class Atomic {
   set(key: string, value: unknown, options: SetOptions = {}): this {
     checkName(key, 'the key');
     checkOptions(options, SET_RULES);
-    const { ttl, contentType, contentEncoding, tags, lease } = options;
+    const { ttl, contentType, contentEncoding, tags } = options;
     const encoded = encodeValue(value, contentType);
     this.#success.push({
       type: 'put',
@@ -105,7 +105,7 @@ export class Atomic {
       ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
       ...(ttl !== undefined && { ttl_seconds: wholeSeconds(ttl) }),
       ...(tags && { tags: { ...tags } }),
-      ...(lease !== undefined && { lease }),
+      ...leaseField(options),
     });
     return this;
   }

@@ -40,7 +40,8 @@ export interface SetOptions {
   /** `gzip`, `br` or `zstd`: the value is compressed so already. */
   readonly contentEncoding?: string;
   readonly tags?: Readonly<Record<string, string>>;
-  readonly lease?: number;
+  /** The lease that the key ends with, or its id. */
+  readonly lease?: number | { readonly id: number };
 }
 
 export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
@@ -136,7 +137,8 @@ const CONTENT_RULES: Rules = {
   contentType: checkPrintable,
   contentEncoding: checkPrintable,
   tags: checkTags,
-  lease: checkCount,
+  lease: (lease, name) =>
+    checkCount((lease as { readonly id?: unknown } | null)?.id ?? lease, name),
 };
 
 function checkTtlOrKeep(ttl: unknown, name: string): void {
@@ -195,6 +197,10 @@ export function conditionsOf(options: WriteConditions): Conditions | undefined {
     ...(ifVersion !== undefined && { version: ifVersion }),
     ...(ifRevision && { mod_revision_in: [ifRevision] }),
   };
+}
+
+export function leaseField({ lease }: Pick<SetOptions, 'lease'>): { readonly lease?: number } {
+  return lease === undefined ? {} : { lease: typeof lease === 'number' ? lease : lease.id };
 }
 
 export function readFields({ consistency, minRevision, revision }: ReadOptions) {

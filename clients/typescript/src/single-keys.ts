@@ -20,6 +20,7 @@ import {
   JSON_IF_REQUIRED,
   INCREMENT_RULES,
   type IncrementOptions,
+  leaseField,
   PUT_RULES,
   READ_RULES,
   WRITE_RULES,
@@ -138,7 +139,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   checkName(place.key, 'the key');
   checkOptions(options, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
-  const { ttl, tags, lease, contentEncoding } = options;
+  const { ttl, tags, contentEncoding } = options;
   const keeps = ttl === 'keep';
   const seconds = ttl === undefined || keeps ? undefined : millisecondsOf(ttl) / 1_000;
   const conditions = conditionsOf(options);
@@ -148,7 +149,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
     ...(seconds !== undefined && { ttl_seconds: seconds }),
     ...(tags && { tags: { ...tags } }),
-    ...(lease !== undefined && { lease }),
+    ...leaseField(options),
   };
   const bytes = encoded.bytes?.length ?? 0;
   const units = encoded.text?.length ?? 0;

@@ -23,6 +23,16 @@ export function testClient(store: Store): void {
   });
   afterEach(() => kv.deleteRange({ start: '\0' }));
 
+  test('writes take a lease as well as its id', async () => {
+    const lease = await kv.lease('1h');
+    await kv.put('leased/put', 1, { lease });
+    await kv.update('leased/update', () => 1, { lease });
+    await kv.atomic().set('leased/set', 1, { lease }).commit();
+    const entries = await Array.fromAsync(kv.list('leased/'));
+    await lease.release();
+    expect(entries.map((entry) => entry.lease)).toEqual([lease.id, lease.id, lease.id]);
+  });
+
   test('what was put comes back as it was', async () => {
     const values = ['text', '', { a: [1, null] }, 5, true, null, Uint8Array.of(0, 255), ['é']];
     await Promise.all(values.map((value, i) => kv.put(`v${i}`, value)));
