@@ -269,6 +269,38 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.deleteRange('people/');
   });
 
+  test('a schema is shown, checked against the stored values, and deleted', async () => {
+    await kv.put('typed/old', { count: 1 });
+    await kv.call('SchemaSet', {
+      prefix: 'typed/',
+      schema: '{"type":"object","required":["title"]}',
+    });
+    await page.goTo('Data', 'Schemas');
+    await page.click('typed/*');
+    await page.shows('"required": [ "title" ]');
+    await page.click('Check stored values');
+    await page.shows(/Violations among 1 checked .*typed\/old .*title/);
+    await page.look('schema');
+    await page.click('All schemas');
+    await page.click('Delete typed/*');
+    await page.click('Yes, delete');
+    await page.shows('There is none.');
+  });
+
+  longTest()('many roles are sorted, paged and filtered', async () => {
+    const roles = Array.from({ length: 30 }, (_, n) => `team-${30 - n}`);
+    for (const role of roles)
+      await kv.call('RoleSet', { role, permissions: [`kvstore:read:of-${role}/*`] });
+    await page.goTo('Cluster', 'Roles');
+    await page.shows(/1–25 of 30 .* team-9 \S+ Delete team-10 /);
+    await page.click('Next roles');
+    await page.shows('26–30 of 30');
+    await page.look('roles-paged');
+    await page.fill('Filter roles', 'OF-team-7');
+    await page.shows(/Actions team-7 \S+ Delete Role /);
+    for (const role of roles) await kv.call('RoleDelete', { role });
+  });
+
   longTest()('usage shows the largest folders, and the hottest keys', async () => {
     const folders = ['images', 'orders', 'users', 'sessions', 'config', '<b>'];
     await Promise.all(

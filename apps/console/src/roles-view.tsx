@@ -1,7 +1,8 @@
 /** Roles and users. */
 import type { RequestOf } from '@kvstore/client';
-import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
+import { Confirm, Field, Form, Outcome, Problem } from './parts/controls.tsx';
 import { useAction, useLoaded } from './parts/hooks.ts';
+import { PagedTable } from './parts/paged-table.tsx';
 import { permissionsIn } from './permissions.ts';
 import type { Session } from './session.ts';
 
@@ -45,7 +46,9 @@ export function RolesView({ session: { kv } }: { session: Session }) {
         </section>
       )}
       <Outcome of={action} />
-      <Table
+      <PagedTable
+        noun="roles"
+        textsOf={({ permissions }) => permissions}
         title="Roles and their permissions"
         rows={roles}
         idOf={({ name }) => name}
@@ -87,7 +90,9 @@ export function RolesView({ session: { kv } }: { session: Session }) {
         />
         <button>Save role</button>
       </Form>
-      <Table
+      <PagedTable
+        noun="users"
+        textsOf={(user) => user.roles}
         title="Users"
         rows={users}
         idOf={({ username }) => username}

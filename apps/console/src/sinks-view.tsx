@@ -1,8 +1,9 @@
 /** The sinks with their state and lag, and changes of them. */
 import type { ReplyOf } from '@kvstore/client';
-import { Badge, Confirm, Field, Form, Outcome, Problem, Select, Table } from './parts/controls.tsx';
+import { Badge, Confirm, Field, Form, Outcome, Problem, Select } from './parts/controls.tsx';
 import { count, time } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
+import { PagedTable } from './parts/paged-table.tsx';
 import { may } from './permissions.ts';
 import type { Session } from './session.ts';
 
@@ -69,7 +70,8 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
   return (
     <>
       <Problem of={list.error} />
-      <Table
+      <PagedTable
+        noun="sinks"
         title="Sinks of changes"
         rows={sinks}
         idOf={({ name }) => name}

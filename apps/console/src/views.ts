@@ -8,6 +8,7 @@ import { LocksView } from './locks-view.tsx';
 import { MembersView } from './members-view.tsx';
 import { may } from './permissions.ts';
 import { RolesView } from './roles-view.tsx';
+import { SchemasView } from './schemas/schemas-view.tsx';
 import { SeriesView } from './series-view.tsx';
 import type { Permission, Session } from './session.ts';
 import { SinksView } from './sinks-view.tsx';
@@ -44,6 +45,7 @@ const DATA: readonly View[] = [
     needs: ['cluster:read', 'kvstore:list'],
     Content: IndexesView,
   },
+  { title: 'Schemas', hash: '#schemas', needs: ['cluster:read'], Content: SchemasView },
   { title: 'Series', hash: '#series', needs: ['kvstore:list'], Content: SeriesView },
   { title: 'Watch', hash: '#watch', needs: ['kvstore:read'], Content: WatchView },
   { title: 'Locks', hash: '#locks', needs: ['kvstore:list'], Content: LocksView },

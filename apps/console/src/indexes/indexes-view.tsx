@@ -1,8 +1,9 @@
 /** The indexes of all namespaces, and a search in one of them. The address names the index and the search. */
 import { useState } from 'preact/hooks';
-import { Badge, Confirm, Field, Form, Outcome, Problem, Table } from '../parts/controls.tsx';
+import { Badge, Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
 import { count } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
+import { PagedTable } from '../parts/paged-table.tsx';
 import { fieldsOf, viewLink } from '../parts/links.ts';
 import { firstRange, may } from '../permissions.ts';
 import type { Session } from '../session.ts';
@@ -75,7 +76,9 @@ function Listed({ session, search }: { session: Session; search: Search }) {
         </button>
       )}
       {isAdding && <AddIndex session={session} onClose={() => setAdding(false)} />}
-      <Table
+      <PagedTable
+        noun="indexes"
+        textsOf={({ prefix, fields = [] }) => [prefix, ...fields]}
         title="Indexes of all namespaces"
         rows={indexes}
         idOf={({ namespace, name }) => `${namespace}/${name}`}

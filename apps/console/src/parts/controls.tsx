@@ -250,7 +250,7 @@ export function Confirm({ label, of, question, onConfirm }: ConfirmProps) {
 
 type Column<Row> = readonly [title: string, cell: (row: Row) => ComponentChildren];
 
-interface TableProps<Row> {
+export interface TableProps<Row> {
   readonly title: string;
   readonly rows: readonly Row[] | undefined;
   readonly idOf: (row: Row) => string | number | undefined;
@@ -261,15 +261,27 @@ interface TableProps<Row> {
   readonly isStale?: boolean;
   /** On a phone, a row takes several lines and does not scroll sideways. */
   readonly wraps?: boolean;
+  /** Controls between the title and the rows. */
+  readonly children?: ComponentChildren;
 }
 
-export function Table<Row>({ title, rows, idOf, columns, empty, isStale, wraps }: TableProps<Row>) {
+export function Table<Row>({
+  title,
+  rows,
+  idOf,
+  columns,
+  empty,
+  isStale,
+  wraps,
+  children,
+}: TableProps<Row>) {
   const shown = columns.filter((each) => each !== false);
   const classOf = (name: string) =>
     name === 'Actions' ? 'actions' : name.startsWith('#') ? 'number' : undefined;
   return (
     <section aria-label={title} class={isStale ? 'stale' : undefined}>
       <h2>{title}</h2>
+      {children}
       {rows?.length === 0 && <p class="faint">{empty}</p>}
       {rows !== undefined && rows.length > 0 && (
         <div class="scrolls">

@@ -1,0 +1,81 @@
+/** The JSON Schemas of a namespace. The address names the namespace, and the prefix and version of an open schema. */
+import { Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
+import { useAction, useLoaded } from '../parts/hooks.ts';
+import { fieldsOf, viewLink } from '../parts/links.ts';
+import { PagedTable } from '../parts/paged-table.tsx';
+import { firstRange, may } from '../permissions.ts';
+import type { Session } from '../session.ts';
+import { SchemaDetails, schemaLink } from './schema-details.tsx';
+
+export function SchemasView({ session, query }: { session: Session; query: string }) {
+  const defaults = { namespace: firstRange(session.standing).namespace, prefix: '', version: '' };
+  const { namespace, prefix, version } = fieldsOf(query, defaults);
+  if (version === '') return <SchemaList key={query} session={session} namespace={namespace} />;
+  return (
+    <SchemaDetails
+      key={query}
+      session={session}
+      id={{ namespace, prefix, version: Number(version) }}
+    />
+  );
+}
+
+function SchemaList({
+  session: { kv, standing },
+  namespace,
+}: {
+  session: Session;
+  namespace: string;
+}) {
+  const list = useLoaded(() => kv.call('SchemaList', { namespace }), [kv]);
+  const action = useAction(list.again);
+  const remove = async (prefix: string): Promise<string> => {
+    await kv.call('SchemaDelete', { namespace, prefix });
+    return `The schema of ${prefix}* is deleted.`;
+  };
+  return (
+    <>
+      <Form onSubmit={(fields) => (location.hash = viewLink('#schemas', fields))}>
+        <Field label="Namespace" name="namespace" defaultValue={namespace} />
+        <button>Show</button>
+      </Form>
+      <Problem of={list.error} />
+      <PagedTable
+        noun="schemas"
+        title={`Schemas of ${namespace}`}
+        rows={list.value?.schemas}
+        idOf={({ prefix = '' }) => prefix}
+        empty={
+          <>
+            There is none. <code>kvstore schema set</code> makes the store check the values of a
+            prefix.
+          </>
+        }
+        columns={[
+          [
+            'Keys',
+            ({ prefix = '', version = 0 }) => (
+              <a class="key" href={schemaLink({ namespace, prefix, version })}>
+                {prefix}*
+              </a>
+            ),
+          ],
+          ['#Version', ({ version }) => version],
+          ['Compatibility', ({ compatibility }) => compatibility],
+          may(standing, 'cluster:write') && [
+            'Actions',
+            ({ prefix = '' }) => (
+              <Confirm
+                label="Delete"
+                of={`${prefix}*`}
+                question={`Delete the schema of ${prefix}* with all its versions? The keys stay, but writes are no longer checked against it.`}
+                onConfirm={() => action.run(() => remove(prefix))}
+              />
+            ),
+          ],
+        ]}
+      />
+      <Outcome of={action} />
+    </>
+  );
+}
