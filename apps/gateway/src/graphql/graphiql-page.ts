@@ -5,37 +5,7 @@
  * would store with its history.
  */
 import type { FramedPage } from '../http/pages/page-frame.ts';
-
-const EXAMPLES = `# Ctrl+Enter runs the operation at the cursor.
-# Ctrl+Space completes a name.
-
-mutation Write {
-  put(input: { key: "greeting", text: "hello" }) {
-    revision
-  }
-}
-
-query Read {
-  keys(first: 10) {
-    nodes {
-      key
-      text
-      version
-    }
-  }
-}
-
-subscription Watch {
-  watch(prefix: "") {
-    revision
-    events {
-      type
-      key
-      text
-    }
-  }
-}
-`;
+import { EXAMPLES_SCRIPT } from './graphiql-examples.ts';
 
 /** GraphiQL takes colours as hue, saturation and lightness: these are --accent, --text and --page of the console. */
 const STYLE = `
@@ -66,7 +36,7 @@ const STYLE = `
   }
 `;
 
-const SCRIPT = `
+const SCRIPT = `${EXAMPLES_SCRIPT}
   // The dialogs of GraphiQL add a style element with it.
   window.__webpack_nonce__ = document.currentScript.nonce;
   const url = new URL('graphql', document.baseURI).href;
@@ -127,7 +97,7 @@ const SCRIPT = `
   function show(headers) {
     root.render(React.createElement(GraphiQL, {
       fetcher: fetcherWith(headers),
-      defaultQuery: ${JSON.stringify(EXAMPLES)},
+      defaultQuery: sessionStorage.examples,
       query: link.get('query') ?? undefined,
       variables: link.get('variables') ?? undefined,
       storage: sessionStorage,
@@ -140,11 +110,29 @@ const SCRIPT = `
     }));
   }
 
+  /** Replaces the examples in the editor, unless the user has changed them. */
+  function offerExamples(standing) {
+    const editor = document.querySelector('.graphiql-query-editor .CodeMirror')?.CodeMirror;
+    const isUnchanged = editor?.getValue() === sessionStorage.examples;
+    sessionStorage.examples = examplesFor(standing);
+    if (isUnchanged) editor?.setValue(sessionStorage.examples);
+  }
+
+  /** A visitor may have rights without a login, by a client certificate or a public role. */
+  async function start() {
+    if (sessionStorage.examples === undefined) {
+      const answer = await fetch('api/v1/whoami').catch(() => undefined);
+      offerExamples(answer?.ok ? await answer.json() : { everything_allowed: true });
+    }
+    show({});
+  }
+
   async function logIn(user, headers) {
     const answer = await fetch('api/v1/whoami', { headers });
-    const { principal, detail } = await answer.json();
-    if (!answer.ok) throw new Error(detail);
-    account.firstChild.textContent = 'Logged in as ' + (user || principal);
+    const standing = await answer.json();
+    if (!answer.ok) throw new Error(standing.detail);
+    account.firstChild.textContent = 'Logged in as ' + (user || standing.principal);
+    offerExamples(standing);
     login.reset();
     askForLogin(false);
     document.querySelector('.result-window .CodeMirror')?.CodeMirror.setValue('');
@@ -162,7 +150,7 @@ const SCRIPT = `
   });
   // Credentials, results and subscriptions go with the page. The tabs stay.
   account.lastChild.addEventListener('click', () => location.reload());
-  show({});
+  start();
 `;
 
 export const GRAPHIQL_PAGE: FramedPage = {

@@ -61,7 +61,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await choose('Write');
     await shows('"revision": 1');
     await choose('Read');
-    await shows('"text": "hello"');
+    await shows('"message": "hello"');
     await choose('Watch');
     await shows('"events": []');
     const markup = '<img src=x onerror=alert(1)>';
@@ -159,6 +159,42 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await store.close();
     }
     await shows('The connection to the gateway was lost. Run the subscription again.');
+  });
+
+  test('the examples use the prefix and the namespace of the user', async () => {
+    const store = new GatewayHarness();
+    await store.start({}, [], userAuthenticator(store, { password: async () => true }));
+    try {
+      const password = 'a long password';
+      const open = new KvClient(originOf(store));
+      await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
+      await open.call('RoleSet', {
+        role: 'member',
+        permissions: ['kvstore:read:news/*', 'kvstore:*:users/bob/*'],
+      });
+      await open.call('UserSet', { username: 'ann', roles: ['admin'], password });
+      const admin = new KvClient(originOf(store), { user: { username: 'ann', password } });
+      await admin.call('UserSet', {
+        username: 'bob',
+        roles: ['member'],
+        namespaces: ['board'],
+        password,
+      });
+      await browser.open(`${originOf(store)}/graphql`);
+      await until(editor('.graphiql-query-editor'));
+      await logIn('bob', password);
+      await hasSchema();
+      await until(`sessionStorage['graphiql:query']?.includes('users/bob/')`);
+      await choose('Write');
+      await shows('"revision"');
+      await choose('Read');
+      await shows('"key": "users/bob/greeting"');
+      await choose('Watch');
+      await shows('"events": []');
+    } finally {
+      await browser.open('about:blank');
+      await store.close();
+    }
   });
 
   test('a client in a page of another origin asks when that origin is named', async () => {
