@@ -92,6 +92,7 @@ type KVStoreClient interface {
 	SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error)
 	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
 	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	// Example: {"key": "profile", "patch": "{}"}
 	Patch(ctx context.Context, in *PatchRequest, opts ...grpc.CallOption) (*PatchResponse, error)
 	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
 	// revision.
@@ -1293,6 +1294,7 @@ type KVStoreServer interface {
 	SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error)
 	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
 	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	// Example: {"key": "profile", "patch": "{}"}
 	Patch(context.Context, *PatchRequest) (*PatchResponse, error)
 	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
 	// revision.

@@ -823,7 +823,12 @@ export const declarationTexts = (): DeclarationTexts => ({
         "ttl_seconds": 1800
       }
     ],
-    "Patch": [],
+    "Patch": [
+      {
+        "key": "profile",
+        "patch": "{}"
+      }
+    ],
     "DeleteRange": [
       {
         "prefix": "example/"

@@ -1687,7 +1687,7 @@ export const operations = {
   Patch: {
     name: 'Patch',
     path: '/kvstore.v1.KVStore/Patch',
-    routes: [{"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"patch","answer":""}],
+    routes: [{"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"patch","answer":""},{"method":"PATCH","path":"/api/v1/patch/{key=**}","body":"patch","answer":""}],
     request: PatchRequest,
     reply: PatchResponse,
   } as Operation<messages.PatchRequest, messages.PatchResponse>,

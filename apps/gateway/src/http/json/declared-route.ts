@@ -7,8 +7,9 @@ import { requireJson } from '../accept.ts';
 import { explainCondition, presentTag } from '../conditions.ts';
 import type { HttpCall } from '../http-call.ts';
 import { NodeExchange } from '../keys/key-exchange.ts';
+import { MERGE_PATCH_TYPE } from './patch-body.ts';
 import { requestDecoder } from './request.ts';
-import { OF_ONE_KEY, replySender } from './send-reply.ts';
+import { KEY_PATHS, replySender } from './send-reply.ts';
 
 export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'>(
   calls: Calls,
@@ -31,16 +32,15 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
 }
 
 /** A failed condition of one key is reported as on the routes of its value, with the present tag. */
-export function answerProblem(call: HttpCall, why: Failure, { path }: Route): void {
+export function answerProblem(call: HttpCall, why: Failure, { path, method }: Route): void {
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();
   call.reply.hijack();
-  const isOfKey = path === OF_ONE_KEY && why.code === 'CONDITION_FAILED' && why.http === undefined;
+  const isOfKey = KEY_PATHS.has(path) && why.code === 'CONDITION_FAILED' && why.http === undefined;
   const etag = isOfKey ? presentTag(why) : undefined;
-  writeProblem(
-    raw,
-    isOfKey ? explainCondition(call, why) : why,
-    call.requestId,
-    etag ? { etag } : {},
-  );
+  const isPatch = method === 'PATCH' && KEY_PATHS.has(path);
+  writeProblem(raw, isOfKey ? explainCondition(call, why) : why, call.requestId, {
+    ...(etag && { etag }),
+    ...(isPatch && { 'accept-patch': MERGE_PATCH_TYPE }),
+  });
 }

@@ -41,7 +41,9 @@ function endpointOf(
   if (name === 'List') return listRoute(calls, route);
   const serve = declaredRoute(calls, name, route);
   if (name !== 'Patch') return serve;
-  const setTtl = declaredRoute(calls, 'SetTtl', operationOf('SetTtl').routes[0] as Route);
+  const shared = operationOf('SetTtl').routes.find(({ path }) => path === route.path);
+  if (shared === undefined) return serve;
+  const setTtl = declaredRoute(calls, 'SetTtl', shared);
   return (call) => (hasPatch(call) ? serve(call) : setTtl(call));
 }
 

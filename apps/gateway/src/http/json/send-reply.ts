@@ -13,7 +13,11 @@ import { ListPage, type OperationContext, TransactionAnswer } from '@kvstore/ser
 import type { KeyExchange } from '../keys/key-exchange.ts';
 import { sendJson } from '../send-answer.ts';
 
-export const OF_ONE_KEY = '/api/v1/keys/{key=**}';
+/** The paths whose answers have the `ETag` of a key. */
+export const KEY_PATHS: ReadonlySet<string> = new Set([
+  '/api/v1/keys/{key=**}',
+  '/api/v1/patch/{key=**}',
+]);
 const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
 
 type SendReply = (
@@ -56,6 +60,6 @@ function revisionLines(reply: object, { path }: Route): string {
     readonly mod_revision?: unknown;
   };
   if (typeof revision !== 'number') return '';
-  const isOfOneKey = path === OF_ONE_KEY && typeof modRevision === 'number';
+  const isOfOneKey = KEY_PATHS.has(path) && typeof modRevision === 'number';
   return `${isOfOneKey ? `etag: "${modRevision}"\r\n` : ''}kv-revision: ${revision}\r\n`;
 }

@@ -92,6 +92,27 @@ test('each response has one media type, so a client that accepts what the docume
   expect((await gateway.request('/api/v1/keys/accepted', { headers })).text).toBe('the value');
 });
 
+test('a parameter that may be repeated is an array', () => {
+  const { parameters } = documented.operation('GET /api/v1/indexes/{name}');
+  expect(parameters?.find(({ name }) => name === 'eq')).toMatchObject({
+    schema: { type: 'array' },
+  });
+});
+
+test.each([
+  ['keys', 'SetTtl'],
+  ['patch', 'Patch'],
+])('PATCH /api/v1/%s is the operation %s, and names the type that it takes', async (path, id) => {
+  expect(documented.operation(`PATCH /api/v1/${path}/{key}`).operationId).toBe(id);
+  const init = {
+    method: 'PATCH',
+    headers: { 'content-type': 'application/json-patch+json' },
+    body: '[]',
+  };
+  const { status, headers } = await gateway.request(`/api/v1/${path}/a`, init);
+  expect([status, headers['accept-patch']]).toEqual([400, 'application/merge-patch+json']);
+});
+
 test('an answer that is not as the document says would be seen', async () => {
   const route = 'GET /api/v1/namespaces';
   const answer = await gateway.request('/api/v1/namespaces');
@@ -125,6 +146,7 @@ test('each example answers as the document says', async () => {
     .filter((route) => route !== 'PUT /api/v1/admin/active/{namespace}')
     .toSorted((a, b) => placeOf(a) - placeOf(b));
   await gateway.put('/api/v1/keys/greeting');
+  await gateway.put('/api/v1/keys/profile', '{}');
   let lease = '4096';
   for (const route of routes) {
     const storage = route.endsWith('/work-limit') ? withMemory : undefined;

@@ -3,8 +3,8 @@
  * that the routes use, so it describes what is really served.
  *
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
- * its message. Generated clients use these names. OpenAPI has one operation for a route, so `Patch` is
- * described within `SetTtl`, whose id was released first.
+ * its message. Generated clients use these names. OpenAPI has one operation for a route, so the route
+ * that `Patch` shares with `SetTtl` keeps that released id. `Patch` is the id of its second route.
  *
  * Invariant: a response has one media type. Generated clients put all of them into `Accept`, or choose
  * one, and their types become unions. Other representations are named in the description.
@@ -20,6 +20,7 @@ import {
 import { STREAM_TYPE } from '../json/entry-stream.ts';
 import { MERGE_PATCH_TYPE } from '../json/patch-body.ts';
 import { pathFields, queryFields } from '../json/query-fields.ts';
+import { KEY_PATHS } from '../json/send-reply.ts';
 import {
   answerHeaders,
   headerComponents,
@@ -53,8 +54,7 @@ export function openApiDocument(version: string): Schema {
   const schemas = new Schemas();
   const paths: Record<string, Record<string, unknown>> = {};
   for (const name of operationNames) {
-    if (name === 'Patch') continue;
-    for (const [i, route] of operationOf(describedAs(name)).routes.entries()) {
+    for (const [i, route] of routesOf(name).entries()) {
       const id = i === 0 ? name : `${name}${i + 1}`;
       const item = (paths[route.path.replace('=**}', '}')] ??= {});
       for (const [method, operation] of operationsOf(name, route, schemas)) {
@@ -98,6 +98,12 @@ export function openApiDocument(version: string): Schema {
 
 const describedAs = (name: OperationName): OperationName => (name === 'SetTtl' ? 'Patch' : name);
 
+function routesOf(name: OperationName): readonly Route[] {
+  const { routes } = operationOf(describedAs(name));
+  if (name === 'SetTtl') return routes.slice(0, 1);
+  return name === 'Patch' ? routes.slice(1) : routes;
+}
+
 type Entry = readonly [method: string, operation: Schema];
 
 function operationsOf(name: OperationName, route: Route, schemas: Schemas): readonly Entry[] {
@@ -137,18 +143,26 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
       ...headerParameters(headersOf(request, route)),
     ],
     ...(route.body === '*' && { requestBody: bodyOf(name, route, schemas) }),
-    ...(route.body === 'patch' && { requestBody: PATCH_BODY }),
+    ...(route.body === 'patch' && {
+      requestBody: name === 'Patch' ? PATCH_BODY : OPTIONAL_PATCH_BODY,
+    }),
     responses: { 200: successOf(name, route, schemas), ...errors },
   };
   return [[method, operation]];
 }
 
+const MERGING =
+  'Objects are merged, `null` removes a member, and any other value replaces the stored one.';
+const PATCH_EXAMPLE = { theme: 'dark', trial: null };
 const PATCH_BODY: Schema = {
+  required: true,
+  description: MERGING,
+  content: { [MERGE_PATCH_TYPE]: { schema: {}, example: PATCH_EXAMPLE } },
+};
+const OPTIONAL_PATCH_BODY: Schema = {
   required: false,
-  description:
-    'Objects are merged, `null` removes a member, and any other value replaces the stored one. ' +
-    'Without a body, only the time to live changes, and the value need not be JSON.',
-  content: { [MERGE_PATCH_TYPE]: { schema: { examples: [{ theme: 'dark', trial: null }] } } },
+  description: `${MERGING} Without a body, only the time to live changes, and the value need not be JSON.`,
+  content: { [MERGE_PATCH_TYPE]: { schema: { examples: [PATCH_EXAMPLE] } } },
 };
 
 /** The first sentence becomes the title. */
@@ -187,7 +201,7 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
   const { reply } = operationOf(name);
   const inner = reply.byName.get(answer)?.type as MessageSchema | undefined;
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
-  const isOfOneKey = path === '/api/v1/keys/{key=**}';
+  const isOfOneKey = KEY_PATHS.has(path);
   return {
     description: name === 'List' ? LISTED : 'Done.',
     headers: answerHeaders([

@@ -110,7 +110,9 @@ function told(
   if (field === undefined)
     throw new Error(`${message} has a query parameter ${name} without a text`);
   const description = declarationTexts().comments[`${message}.${field.name}`];
-  return { ...(description && { description }), schema: schemas.single(field.type, 'request') };
+  const single = schemas.single(field.type, 'request');
+  const schema = field.rule === 'list' ? { type: 'array', items: single } : single;
+  return { ...(description && { description }), schema };
 }
 
 const KEY: Told = {

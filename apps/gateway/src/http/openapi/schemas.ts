@@ -29,6 +29,7 @@ const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
   ListResponse: ['entries', 'revision'],
   PutResponse: ['key', 'namespace', 'version', 'revision', 'created_at', 'updated_at'],
   BatchGetResult: ['key', 'status'],
+  UserDeleteResponse: ['access_revision', 'existed'],
 };
 
 /** Responses that show unknown fields as null instead of leaving them out. */
@@ -55,6 +56,12 @@ const COMPARISON: Readonly<Record<string, Schema>> = {
     description:
       'What the target is compared with: text for `value`, a number, or whether it exists.',
   },
+};
+
+const LEASE_TTL: Schema = {
+  type: ['string', 'integer'],
+  description:
+    'A duration such as `30s`, or a number of seconds. Give either this or `ttl_seconds`.',
 };
 
 export class Schemas {
@@ -117,6 +124,7 @@ export class Schemas {
       properties: {
         ...Object.fromEntries(properties),
         ...(message.name === 'Compare' && COMPARISON),
+        ...(message.name === 'LeaseGrantRequest' && { ttl: LEASE_TTL }),
         ...(side === 'request' && takesJsonValue(message) && { json: JSON_VALUE }),
         ...(side === 'answer' && hasTypedValue(message) && { json: ANSWERED_JSON }),
         ...(message.hasBytes && { encoding: ENCODING }),
@@ -163,7 +171,7 @@ const ENCODING: Schema = {
 };
 
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {
-  if (side === 'request') return rule === 'required';
+  if (side === 'request') return rule === 'required' && message.name !== 'LeaseGrantRequest';
   if (WITH_NULLS.has(message.name)) return !LEFT_OUT.has(`${message.name}.${name}`);
   return ALWAYS_THERE[message.name]?.includes(name) ?? (rule !== 'optional' && rule !== 'map');
 }

@@ -70,7 +70,8 @@ export function valueOperations(
         content: {
           'text/plain': { schema: { type: 'string' }, example: example['value'] },
           'application/octet-stream': { schema: BYTES },
-          // For typed clients, which send an object as JSON. Why not that type: generators prefer it, also for bytes.
+          // A generator that keeps one type prefers this one. Without it, hey-api sends an object as "[object Object]".
+          'application/json': { schema: {} },
           '*/*': { schema: {} },
         },
       },
