@@ -90,7 +90,12 @@ export {
   RequestMonitor,
   TRACE_RESPONSE,
 } from './monitoring/request-monitor.ts';
-export { decodeCursor, encodeCursor, type Listing } from './operations/listings/cursor.ts';
+export {
+  decodeCursor,
+  encodeCursor,
+  unpinCursor,
+  type Listing,
+} from './operations/listings/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, decodeKey } from './operations/entry.ts';
 export {
   bytesOf,
@@ -103,7 +108,7 @@ export {
 } from './operations/fields.ts';
 export { historyCursor } from './operations/listings/history.ts';
 export { ListPage } from './operations/listings/list-page.ts';
-export { boundOf, cursorBehind } from './operations/listings/list.ts';
+export { boundOf, cursorBehind, presentListCursor } from './operations/listings/list.ts';
 export type {
   Call,
   DeclaredName,

@@ -145,6 +145,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
 /** Fields of GraphQL, each with the operation that it is. */
 export const fields: Readonly<Record<string, readonly [OperationName, string]>> = {
   key: ['Get', 'key(key: "own/a") { text }'],
+  node: ['Get', 'node(id: "default/own/a") { id }'],
   keys: ['List', 'keys(prefix: "own/") { nodes { text } }'],
   index: ['IndexQuery', 'index(name: "own") { nodes { text } }'],
   history: ['History', 'history(key: "own/a") { nodes { text } }'],

@@ -9,6 +9,7 @@ import {
   graphql,
   type GraphQLObjectType,
   type GraphQLOutputType,
+  isAbstractType,
   isListType,
 } from 'graphql';
 import { SCHEMA } from '../schema.ts';
@@ -147,7 +148,7 @@ test('a long list is answered whole, and lets other work run meanwhile', async (
   expect(hasOtherRun).toBe(true);
 });
 
-test('the introspection of the real schema is that of graphql-js, and has no abstract type', async () => {
+test('the introspection of the real schema is that of graphql-js, and each abstract type has one possible type', async () => {
   const real = buildSchema(SCHEMA);
   const document = getIntrospectionQuery();
   const prepared = new DocumentCache(real).prepare({
@@ -157,5 +158,7 @@ test('the introspection of the real schema is that of graphql-js, and has no abs
   });
   const { data } = await execute(prepared, undefined);
   expect(data).toBe(JSON.stringify((await graphql({ schema: real, source: document })).data));
-  expect(data).not.toMatch(/"kind":"(UNION|INTERFACE)"/);
+  for (const type of Object.values(real.getTypeMap()).filter(isAbstractType)) {
+    expect(real.getPossibleTypes(type)).toHaveLength(1);
+  }
 });

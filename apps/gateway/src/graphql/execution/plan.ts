@@ -3,7 +3,7 @@
  * `@include` resolved, and with the resolver and the type of each field (ADR 32).
  *
  * A plan is data, and no code is generated. It holds for all requests that give the same values to
- * the variables of `@skip` and `@include`. The schema may have no interfaces and no unions.
+ * the variables of `@skip` and `@include`. An interface or union of the schema must have exactly one possible type.
  */
 import { assert } from '@kvstore/std';
 import {
@@ -111,9 +111,10 @@ export function planOf(
     const type = getNullableType(declared);
     if (isLeafType(type)) return { kind: 'leaf', isNullable, type };
     if (isListType(type)) return { kind: 'list', isNullable, item: shapeOf(type.ofType, nodes) };
-    assert(isObjectType(type), 'plans do not support interfaces and unions');
-    return objectOf(type, isNullable, () =>
-      collectSubfields(schema, fragments, variables, type, nodes),
+    const [only, other] = isObjectType(type) ? [type] : schema.getPossibleTypes(type);
+    assert(only !== undefined && other === undefined, 'a field has several possible types');
+    return objectOf(only, isNullable, () =>
+      collectSubfields(schema, fragments, variables, only, nodes),
     );
   }
 

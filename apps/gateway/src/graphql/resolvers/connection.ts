@@ -12,12 +12,19 @@ export interface Page {
   /** It is called for each field that needs them. */
   readonly entries: () => readonly ListedEntry[];
   readonly next: string | null | undefined;
+  /** The next page begins right after the last entry. `next` would skip keys that are created before its own first one. */
+  readonly endsAtLastEntry?: boolean;
 }
 
 export interface Connection {
   readonly edges: () => readonly Edge[];
   readonly nodes: () => readonly ListedEntry[];
-  readonly pageInfo: object;
+  readonly pageInfo: {
+    readonly hasNextPage: boolean;
+    readonly hasPreviousPage: boolean;
+    readonly startCursor: () => string | undefined;
+    readonly endCursor: () => string | null | undefined;
+  };
 }
 
 interface Edge {
@@ -30,7 +37,7 @@ interface Edge {
  * that of the request. `cursorBehind` returns the cursor of a page that begins after an entry.
  */
 export function connectionOf(
-  { entries, next }: Page,
+  { entries, next, endsAtLastEntry }: Page,
   request: { readonly namespace: string; readonly cursor: string },
   cursorBehind: (entry: ListedEntry) => string,
 ): Connection {
@@ -45,7 +52,7 @@ export function connectionOf(
       hasNextPage: Boolean(next),
       hasPreviousPage: request.cursor !== '',
       startCursor: () => cursorOf(entries()[0]),
-      endCursor: () => next || cursorOf(entries().at(-1)),
+      endCursor: () => (next && !endsAtLastEntry ? next : (cursorOf(entries().at(-1)) ?? next)),
     },
   };
 }

@@ -4,6 +4,7 @@
  * Invariant: a past version never has the id of the present key. Otherwise a history would overwrite
  * the present value in a cache, and all its versions would be one object.
  */
+import { refuse } from '@kvstore/contract';
 import { DEFAULT_NAMESPACE } from '@kvstore/service';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -28,6 +29,14 @@ export function asPast<Entry extends object>(entry: Entry): Entry {
 export function entryId({ namespace, key, mod_revision: revision, isPast }: Identified): string {
   const version = isPast === true ? `@${revision}` : '';
   return `${(namespace as string | undefined) || DEFAULT_NAMESPACE}${version}/${key as string}`;
+}
+
+/** The arguments of `key` that read the entry with this id. Throws `FailureException`. */
+export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
+  const [, namespace, revision = 0, key] =
+    /^([^/@]+)(?:@([1-9]\d*))?\/(.+)$/s.exec(id) ??
+    refuse('The id is not that of an entry: pass the field id of an Entry unchanged.');
+  return { namespace, key, revision: Number(revision) };
 }
 
 /** Reads exactly what a mutation wrote, whatever was written since. It need not ask the leader. */

@@ -1,17 +1,30 @@
 /**
- * A page after a cursor shows the revision of the first page, so its entries may be outdated.
+ * A page after a cursor shows the revision of the first page, so its entries may be outdated. The argument
+ * `present` makes it read the present instead.
  *
  * Invariant: such an entry has the id of the present key only if a read after the page has found it
  * unchanged. Otherwise it would replace a newer value in a normalised cache.
  */
-import { FailureException, Limits } from '@kvstore/contract';
+import { FailureException, Limits, refuse } from '@kvstore/contract';
 import type { GraphqlContext } from '../graphql-context.ts';
-import type { ListedEntry } from './connection.ts';
+import { limitOf, type ListedEntry } from './connection.ts';
 import { asPast } from './entry-identity.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
+
+/** The arguments of a paged field as its request has them. `presentCursor` unpins the cursor of such a request. */
+export function pageArguments(
+  args: Arguments,
+  presentCursor: (asked: Arguments) => string,
+): Arguments {
+  const { after, present, revision } = args;
+  if (present && revision)
+    refuse('The arguments present and revision contradict each other: give one.');
+  const asked = { ...args, limit: limitOf(args), cursor: after };
+  return present && after ? { ...asked, cursor: presentCursor(asked) } : asked;
+}
 
 /** Returns a function that marks an entry of the page unless it is the present version of its key. */
 export async function pastMarker(
@@ -21,7 +34,7 @@ export async function pastMarker(
   readPresent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   if (args['revision']) return asPast;
-  if (!args['after'] || !selected.includes('id')) return (entry) => entry;
+  if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
   const present = keys.length === 0 ? [] : await readPresent(keys).catch(noneIfRefused);
   const revisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));

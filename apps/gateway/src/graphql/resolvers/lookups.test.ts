@@ -50,6 +50,57 @@ test.each([
   });
 });
 
+async function pageOf<Shape>(query: string, variables?: object): Promise<Shape> {
+  const { data, errors } = await ask(gateway, query, variables);
+  expect(errors).toEqual([]);
+  return data?.['page'] as Shape;
+}
+
+test.each(['keys(prefix: "e/"', 'keys(prefix: "e/", every: 1', 'index(name: "from"'])(
+  'with present, page 2 of %s) has the keys of now under their usual ids',
+  async (field) => {
+    const query = `query ($first: Int, $after: String) {
+      page: ${field}, present: true, first: $first, after: $after) { nodes { id modRevision } pageInfo { endCursor } }
+    }`;
+    const { pageInfo } = await pageOf<Page['page']>(query, { first: 1 });
+    await kv.put('e/aa', { from: 'aa' });
+    const { revision } = await kv.put('e/b', { from: 'b' });
+    const second = await pageOf(query, { first: 2, after: pageInfo?.endCursor });
+    await kv.delete('e/aa');
+    expect(second).toMatchObject({
+      nodes: [{ id: 'default/e/aa' }, { id: 'default/e/b', modRevision: revision }],
+    });
+  },
+);
+
+test('the cursor of each edge of an index continues after that edge', async () => {
+  await kv.call('IndexAdd', { name: 'tags', prefix: 't/', fields: ['each:/tags'] });
+  for (const key of ['ad', 'b', 'bc', 'ca', 'd']) await kv.put(`t/${key}`, { tags: key.split('') });
+  type Edges = { edges: { cursor: string }[] };
+  for (const range of ['', 'reverse: true', 'from: "b"', 'to: "d", reverse: true', 'eq: "b"']) {
+    const query = `query ($after: String) { page: index(name: "tags", after: $after ${range}) { edges { cursor node { key } } } }`;
+    const { edges } = await pageOf<Edges>(query);
+    expect(edges.length).toBeGreaterThan(1);
+    for (const [at, { cursor }] of edges.entries()) {
+      expect(await pageOf(query, { after: cursor })).toEqual({ edges: edges.slice(at + 1) });
+    }
+  }
+});
+
+test('node fetches an entry by its id, also a past version', async () => {
+  const { revision } = await kv.put('n/a@1', 'old');
+  await kv.put('n/a@1', 'new');
+  const query = 'query ($id: ID!) { page: node(id: $id) { __typename id ... on Entry { text } } }';
+  for (const [id, text] of [
+    ['default/n/a@1', 'new'],
+    [`default@${revision}/n/a@1`, 'old'],
+  ]) {
+    expect(await pageOf(query, { id })).toEqual({ __typename: 'Entry', id, text });
+  }
+  expect(await pageOf(query, { id: 'default/none' })).toBeNull();
+  expect((await ask(gateway, query, { id: 'none' })).code).toBe('INVALID_ARGUMENT');
+});
+
 test('two traversals keep their own depths in the cache', async () => {
   const from = (start: string) =>
     gql`{ traverse(index: "from", start: ["${start}"], follow: "/to") { nodes { name depth } } }`;

@@ -4,15 +4,15 @@
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
-import { cursorBehind, historyCursor } from '@kvstore/service';
+import { cursorBehind, historyCursor, presentListCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { requestOf } from '../messages.ts';
 import { askedFields, needsOnlyCount } from './asked-fields.ts';
 import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
-import { asPast } from './entry-identity.ts';
-import { pastMarker, presentOfRange } from './later-pages.ts';
+import { asPast, parseEntryId } from './entry-identity.ts';
+import { pageArguments, pastMarker, presentOfRange } from './later-pages.ts';
 import { readEntry } from './read-entry.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
@@ -33,13 +33,22 @@ export class QueryResolver {
   }
 
   @Query()
+  node(
+    @Args('id') id: string,
+    @Context() context: GraphqlContext,
+    @Info() info: FieldInfo,
+  ): Promise<ReplyOf<'Get'> | null> {
+    return this.key(parseEntryId(id), context, info);
+  }
+
+  @Query()
   async keys(
     @Args() args: Arguments,
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
     const { own: ofPage, ofEntries } = askedFields(info);
-    const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
+    const asked = pageArguments(args, (given) => presentListCursor(requestOf('List', given)));
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
       const { every } = requestOf('List', args);
       const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
@@ -56,8 +65,9 @@ export class QueryResolver {
     );
     const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', asked);
+    const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     return {
-      ...connectionOf({ entries, next: page.next_cursor }, request, ({ key }) =>
+      ...connectionOf({ entries, next: page.next_cursor, endsAtLastEntry }, request, ({ key }) =>
         cursorBehind(request, page, key ?? ''),
       ),
       revision: page.revision,

@@ -34,8 +34,14 @@ input TagInput {
   value: String!
 }
 
+"An object that the query node can fetch again, as Relay expects."
+interface Node {
+  "The id of the object, unique within the store."
+  id: ID!
+}
+
 "A key with its value. In a history also its removal, which has no value, content type, version or creation."
-type Entry {
+type Entry implements Node {
   "For normalised caches. It is the same in every read of the key as it is now. Each version from a history, an earlier revision or previous has its own."
   id: ID!
   "The namespace that the key is in."
@@ -186,6 +192,11 @@ type Query {
     "Wait until the store has reached this revision."
     minRevision: BigInt
   ): Entry
+  "The entry with this id; null when its key does not exist. The id of a past version reads that version."
+  node(
+    "The id of an entry."
+    id: ID!
+  ): Node
 }
 
 "What can be written. The fields run one after another, in the order of the document, also after one that failed."

@@ -17,6 +17,8 @@ extend type Query {
     first: Int = 100
     "The endCursor of the page before, or the cursor of an entry; all other arguments stay as they were."
     after: String
+    "With true, each page reads the present instead of the revision of the first page. Use it with a normalised cache, so that mutations and events update every row."
+    present: Boolean
     "From the last key to the first one."
     reverse: Boolean
     "\\"default\\" when it is left out."

@@ -10,14 +10,10 @@ import {
   type AnswerMemory,
   boundOf,
   checkNamespace,
-  decodeCursor,
-  encodeCursor,
   ENTRY_BYTES,
   type Handler,
   keysWithPrefix,
   knownNamespace,
-  type Listing,
-  ListPage,
   type OperationContext,
   PageRoom,
   QueryRun,
@@ -32,7 +28,9 @@ import {
   type IndexSpec,
   type RangeResult,
 } from '@kvstore/state-machine';
-import { assertNever, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { assertNever } from '@kvstore/std';
+import { positionOf } from './index-cursor.ts';
+import { IndexPage } from './index-page.ts';
 
 const FIELDS_MAX = 3;
 /** The most keys that a storage counts in one answer. */
@@ -48,8 +46,7 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
   if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
   // Older storages cannot filter by prefix. The client's collections send one, and must work during an upgrade.
-  const page = await pageOf(run, { ...query, prefix: undefined }, request, context);
-  return { ...page, entries: page.entries?.filter(({ key }) => key?.startsWith(request.prefix)) };
+  return pageOf(run, { ...query, prefix: undefined }, request, context);
 };
 
 async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'IndexQuery'>> {
@@ -68,13 +65,10 @@ async function pageOf(
   first: IndexQuery,
   request: RequestOf<'IndexQuery'>,
   context: OperationContext,
-): Promise<ReplyOf<'IndexQuery'>> {
-  const { namespace, name, equal, reverse } = first;
-  const { from, to, revision, cursor } = request;
-  // The cursor is not bound to the prefix: its position is valid for any prefix, and older gateways ignore prefixes.
-  const listing: Listing = ['index', namespace, name, from, to, reverse, revision, ...equal];
+): Promise<IndexPage> {
+  const { namespace, name } = first;
   const room = new PageRoom(request.limit);
-  let { at, resumeAt } = cursor === '' ? first : decodeCursor(cursor, listing, readPosition);
+  let { at, resumeAt } = request.cursor === '' ? first : positionOf(request);
   const parts: RangeResult[] = [];
   let last: FoundResult;
   let needsMore: boolean;
@@ -93,8 +87,7 @@ async function pageOf(
     const detail = `There was no time to search the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
   }
-  const next_cursor = resumeAt && encodeCursor(listing, writePosition(at, resumeAt));
-  return new ListPage(namespace, parts, { next_cursor, revision: at.revision }).message();
+  return new IndexPage({ request, query: first, spec: last.spec, parts });
 }
 
 export function pageFootprint({ page }: IndexResult): number {
@@ -204,19 +197,4 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
     at: revision && { revision, logTime: undefined },
     resumeAt: undefined,
   };
-}
-
-/** u64 revision · u64 log time (0: none) · u16+row to resume at */
-function writePosition(at: RangeResult['at'], resumeAt: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(resumeAt.length + 18).u64(at.revision).u64(at.logTime ?? 0);
-  return writer.bytes16(resumeAt).finish();
-}
-
-function readPosition(bytes: Uint8Array): Pick<IndexQuery, 'at' | 'resumeAt'> {
-  const reader = new ByteReader(bytes);
-  const revision = reader.u64() as Revision;
-  const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-  const resumeAt = reader.bytes16();
-  reader.end();
-  return { at: { revision, logTime }, resumeAt };
 }

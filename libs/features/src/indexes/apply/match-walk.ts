@@ -79,19 +79,26 @@ export class MatchWalk {
   }
 
   #isFirstRowOf(record: Uint8Array): boolean {
-    const { from, to, reverse } = this.#selection.bounds;
     const terms = this.#index.terms.termsOf(decodeRecord(record) as ValueRecord);
     assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
     this.#slice.spend(terms.length);
-    const first = reverse
-      ? terms.findLast((term) => to === undefined || compareBytes(term, to) < 0)
-      : terms.find((term) => compareBytes(term, from) >= 0);
+    const first = firstTermWithin(terms, this.#selection.bounds);
     return first !== undefined && sharesPrefix(this.rows.rowKey, first, first.length);
   }
 }
 
 export function readSteps(recordBytes: number): number {
   return STEPS_PER_READ + (recordBytes >> 10);
+}
+
+/** The term at which a query visits a matching key with these sorted terms. */
+export function firstTermWithin(
+  terms: readonly Uint8Array[],
+  { from, to, reverse }: RowBounds,
+): Uint8Array | undefined {
+  return reverse
+    ? terms.findLast((term) => to === undefined || compareBytes(term, to) < 0)
+    : terms.find((term) => compareBytes(term, from) >= 0);
 }
 
 function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {

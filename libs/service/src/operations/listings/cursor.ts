@@ -13,6 +13,8 @@ import { DecodeError } from '@kvstore/std';
 const DIGEST_BYTES = 8;
 /** A position holds at most two keys, or one row of an index. */
 const POSITION_BYTES_MAX = 16 * 1024;
+/** A position in a range or an index begins with the revision and the log time of its first page. */
+const READ_POINT_BYTES = 16;
 const CURSOR = /^[A-Za-z0-9_-]+$/;
 
 /** Everything in which two listings can differ. */
@@ -38,6 +40,12 @@ export function decodeCursor<Position>(
     if (error instanceof DecodeError) throw invalid();
     throw error;
   }
+}
+
+/** The cursor of the same place in a range or an index, with revision 0: the present. Throws `FailureException`. */
+export function unpinCursor(cursor: string, listing: Listing): string {
+  const position = decodeCursor(cursor, listing, (bytes) => Uint8Array.from(bytes));
+  return encodeCursor(listing, position.fill(0, 0, READ_POINT_BYTES));
 }
 
 function digestOf(listing: Listing, position: Uint8Array): Buffer {

@@ -5,7 +5,7 @@ import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-ma
 import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
-import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { decodeCursor, encodeCursor, type Listing, unpinCursor } from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
 import {
   bytesOf,
@@ -110,6 +110,13 @@ export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: 
   const point = next ? decodeCursor(next, listing, readPosition).at : undefined;
   const at = point ?? { revision: revision as Revision, logTime: undefined };
   return encodeCursor(listing, writePosition(at, resumeAt));
+}
+
+/** The cursor of the request, changed to read the present. Throws `FailureException`. */
+export function presentListCursor(request: ListRequest): string {
+  const { cursor, every } = request;
+  const listing = listingOf(request);
+  return unpinCursor(cursor, every > 0 ? [...listing, every] : listing);
 }
 
 /** The requested range, without the position of the page. Throws `FailureException`. */

@@ -5,7 +5,7 @@
  * Invariant: all pages together have keys number 0, N, 2N … of one state, wherever a page ends.
  * Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
  *
- *   position: u64 revision · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
+ *   position: u64 revision (0: the present) · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
  */
 import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
@@ -20,7 +20,7 @@ import { PageRoom } from './page-room.ts';
 import type { QueryRun } from '../query-run.ts';
 
 interface Position {
-  readonly at: ReadPoint;
+  readonly at: ReadPoint | undefined;
   /** Keys from `resumeAt` on that come before the next split point. */
   readonly skip: number;
   readonly resumeAt: Uint8Array;
@@ -76,7 +76,7 @@ export function cursorAfterPoint(
 
 function writePosition({ at, skip, resumeAt }: Position): Uint8Array {
   const writer = ByteWriter.pooled(resumeAt.length + 22);
-  writer.u64(at.revision).u64(at.logTime ?? 0);
+  writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
   return writer.u32(skip).bytes16(resumeAt).finish();
 }
 
@@ -84,7 +84,8 @@ function readPosition(bytes: Uint8Array): Position {
   const reader = new ByteReader(bytes);
   const revision = reader.u64() as Revision;
   const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-  const position = { at: { revision, logTime }, skip: reader.u32(), resumeAt: reader.bytes16() };
+  const at = revision === 0 ? undefined : { revision, logTime };
+  const position = { at, skip: reader.u32(), resumeAt: reader.bytes16() };
   reader.end();
   return position;
 }

@@ -15,8 +15,10 @@ extend type Query {
     prefix: String
     "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
     first: Int = 100
-    "The nextCursor of the page before; all other arguments stay as they were."
+    "The endCursor or nextCursor of the page before, or the cursor of an entry; all other arguments stay as they were."
     after: String
+    "With true, each page reads the present instead of the revision of the first page. Use it with a normalised cache, so that mutations and events update every row."
+    present: Boolean
     "From the highest value to the lowest one."
     reverse: Boolean
     "\\"default\\" when it is left out."
@@ -45,8 +47,12 @@ extend type Query {
   ): Entry
 }
 
-"A page of the entries that an index finds."
+"A page of the entries that an index finds. It is a connection for Relay."
 type IndexPage {
+  "The entries with their cursors."
+  edges: [EntryEdge!]!
+  "The cursors of this page, and whether another page follows."
+  pageInfo: PageInfo!
   "The entries."
   nodes: [Entry!]!
   "With this as after, the next page follows. Null: this is the last one."

@@ -1,11 +1,13 @@
 /** Resolves `index` and `findOne`. */
 import { refuse } from '@kvstore/contract';
+import { type IndexPage, presentIndexCursor } from '@kvstore/features/indexes/api';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../../execution/plan.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
+import { requestOf } from '../../messages.ts';
 import { askedFields, needsOnlyCount } from '../../resolvers/asked-fields.ts';
-import { limitOf, type ListedEntry } from '../../resolvers/connection.ts';
-import { pastMarker, presentOfKeys } from '../../resolvers/later-pages.ts';
+import { connectionOf, type ListedEntry } from '../../resolvers/connection.ts';
+import { pageArguments, pastMarker, presentOfKeys } from '../../resolvers/later-pages.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -17,7 +19,9 @@ export class IndexResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
+    const asked = pageArguments(args, (given) =>
+      presentIndexCursor(requestOf('IndexQuery', given)),
+    );
     const { own: ofPage, ofEntries } = askedFields(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
@@ -25,14 +29,25 @@ export class IndexResolver {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
-    const page = await context.run('IndexQuery', asked);
+    const page = (await context.run('IndexQuery', asked)) as IndexPage;
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       presentOfKeys(keys, args, context),
     );
+    const { next_cursor: next, revision } = page;
+    const connection = connectionOf(
+      {
+        entries: () => page.entries.map(markPast),
+        next,
+        endsAtLastEntry: args['present'] === true,
+      },
+      requestOf('IndexQuery', asked),
+      ({ key }) => page.cursorAfter(key ?? ''),
+    );
     return {
-      ...page,
-      nodes: page.entries?.map(markPast) ?? [],
-      totalCount: async () => (await countAt(page.revision)).count,
+      ...connection,
+      revision,
+      nextCursor: next && connection.pageInfo.endCursor,
+      totalCount: async () => (await countAt(revision)).count,
     };
   }
 

@@ -1,0 +1,55 @@
+/** A page of an index query. Its public fields are the reply, and it can make a cursor for each of its entries. */
+import type { Draft, Entry, RequestOf } from '@kvstore/api';
+import { ListPage } from '@kvstore/service';
+import type { IndexQuery, IndexSpec, RangeResult } from '@kvstore/state-machine';
+import { firstTermWithin, TermReader } from '../apply/index.ts';
+import { indexCursor } from './index-cursor.ts';
+
+interface Source {
+  readonly request: RequestOf<'IndexQuery'>;
+  readonly query: IndexQuery;
+  readonly spec: IndexSpec;
+  /** The answers of the storage, at least one. */
+  readonly parts: readonly RangeResult[];
+}
+
+export class IndexPage {
+  readonly entries: readonly Draft<Entry>[];
+  readonly next_cursor: string | undefined;
+  readonly revision: number;
+  readonly #source: Source;
+  /** The entries before the prefix is applied, in the order of the parts. */
+  readonly #unfiltered: readonly Draft<Entry>[];
+  #stored: RangeResult['entries'] | undefined;
+  #terms: TermReader | undefined;
+
+  constructor(source: Source) {
+    const { request, query, parts } = source;
+    const { at, resumeAt } = parts.at(-1) as RangeResult;
+    this.#source = source;
+    this.#unfiltered =
+      new ListPage(query.namespace, parts, { revision: at.revision }).message().entries ?? [];
+    // Older storages cannot filter by prefix.
+    this.entries = this.#unfiltered.filter(({ key }) => key?.startsWith(request.prefix));
+    this.next_cursor = resumeAt && indexCursor(request, at, resumeAt);
+    this.revision = at.revision;
+  }
+
+  /** The cursor of a page that begins after this key. The page must have been read with its values. */
+  cursorAfter(key: string): string {
+    const { request, query, spec, parts } = this.#source;
+    this.#stored ??= parts.flatMap(({ entries }) => entries);
+    this.#terms ??= new TermReader(spec.fields);
+    const stored = this.#stored[this.#unfiltered.findIndex((entry) => entry.key === key)];
+    const terms = stored?.record && this.#terms.termsOf(stored.record);
+    const range = this.#terms.rangeOf(query);
+    const term =
+      Array.isArray(terms) &&
+      typeof range !== 'string' &&
+      firstTermWithin(terms, { ...range, reverse: query.reverse });
+    if (!stored || !term) throw new Error('an entry of an index page does not match its query');
+    // An ascending page includes its position, so it gets the successor of the row.
+    const position = Buffer.concat([term, stored.key, Buffer.alloc(query.reverse ? 0 : 1)]);
+    return indexCursor(request, (parts[0] as RangeResult).at, position);
+  }
+}
