@@ -17,6 +17,9 @@ import {
 import type { Page, PageOptions } from './page.ts';
 import { CHECK_RESULT, type MergePatch, type PatchOptions } from './patch.ts';
 import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
+import { identityOf } from './view/view-cache.ts';
+import type { View } from './view/view.ts';
+import { type ViewOptions, type ViewScope, watchView } from './view/watch-view.ts';
 import { putEvent, type WatchEvent } from './watch/events.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
@@ -48,12 +51,22 @@ export class Collection<Schema extends StandardSchema> {
   readonly #prefix: string;
   readonly #schema: ValueSchema;
   readonly #putLater: PutLater;
+  readonly #viewScope: ViewScope;
+  readonly #schemaId: number | undefined;
 
-  constructor(kv: Keys, prefix: string, schema: Schema, putLater?: PutLater) {
+  constructor(
+    kv: Keys,
+    prefix: string,
+    schema: Schema,
+    putLater?: PutLater,
+    viewScope: ViewScope = { connection: kv },
+  ) {
     checkText(prefix, 'the prefix');
     this.#kv = kv;
     this.#prefix = prefix;
     this.#schema = new ValueSchema(schema);
+    this.#schemaId = identityOf(schema);
+    this.#viewScope = viewScope;
     this.#putLater = putLater ?? (async (key, value, options) => kv.put(key, await value, options));
   }
 
@@ -156,6 +169,13 @@ export class Collection<Schema extends StandardSchema> {
   /** As `KvClient.watch`. A value that does not fit the schema throws when it is read, and the watch continues. */
   watch(options?: WatchOptions): Watch<OutputOf<Schema>> {
     return Watch.converted(this.#kv.watch(this.#prefix, options), (event) => this.#eventOf(event));
+  }
+
+  /** As `KvClient.view`. Collections with the same prefix and the same schema object share their views. */
+  view(options: ViewOptions = {}): View<Entry<OutputOf<Schema>>> {
+    return watchView(this.#viewScope, [this.#prefix, this.#schemaId], options, (given) =>
+      this.watch(given),
+    );
   }
 
   async #eventOf(event: WatchEvent): Promise<WatchEvent<OutputOf<Schema>>> {

@@ -74,6 +74,8 @@ import { type KeyRange, rangeOf } from './range.ts';
 import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
 import type { StandardSchema } from './value-schema.ts';
 import { isBytes, suits } from './value.ts';
+import type { View } from './view/view.ts';
+import { type ViewOptions, type ViewScope, watchView } from './view/watch-view.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
 
@@ -389,6 +391,17 @@ export class KvClient implements AsyncDisposable {
     return new Watch<Value>(of, options);
   }
 
+  /** The live entries of a range or of an index query. Equal arguments return the same view, which watches while it has subscribers. */
+  view<Value = unknown>(range: KeyRange = '', options: ViewOptions = {}): View<Entry<Value>> {
+    return watchView(this.#viewScope, rangeOf(range), options, (given) =>
+      this.watch<Value>(range, given),
+    );
+  }
+
+  get #viewScope(): ViewScope {
+    return { connection: this.#connection, namespace: this.#namespace };
+  }
+
   /** Several changes, all or none of them. */
   atomic(): Atomic {
     return new Atomic(
@@ -437,7 +450,13 @@ export class KvClient implements AsyncDisposable {
 
   /** Typed values below a prefix. */
   collection<Schema extends StandardSchema>(prefix: string, schema: Schema): Collection<Schema> {
-    return new Collection(this, prefix, schema, (...put) => this.#putLater(...put));
+    return new Collection(
+      this,
+      prefix,
+      schema,
+      (...put) => this.#putLater(...put),
+      this.#viewScope,
+    );
   }
 
   /** Any operation of the API by its name, with the fields that the reference of the API has. */

@@ -4,6 +4,7 @@
  * Invariant: `entries` shows one revision of the store. A snapshot replaces it only when it is complete.
  */
 import { KvError } from '../errors.ts';
+import { sortEntries } from '../view/entry-order.ts';
 
 export interface KeyEvent {
   readonly type: string;
@@ -20,16 +21,25 @@ const MISSING_FIELDS =
   'a LiveView needs the fields snapshot { first last } and events { type key }';
 const MISSING_SNAPSHOT =
   'a LiveView has missed the beginning of its snapshot: subscribe with current: true and no revision, ' +
-  'and do not join a subscription that is already running';
+  'and do not join a subscription that is already running; components share one with sharedView';
 
 export class LiveView<Event extends KeyEvent = KeyEvent> {
   #entries = new Map<string, Event>();
   #loading: Map<string, Event> | undefined;
   #isLoaded = false;
+  #sorted: readonly Event[] = [];
+  #isSorted = false;
 
-  /** The last PUT of each key. Later changes modify this map, so copy it to keep a state. */
+  /** The last PUT of each key. Later changes modify this map, so render `sorted` instead. */
   get entries(): ReadonlyMap<string, Event> {
     return this.#entries;
+  }
+
+  /** The entries in key order, or in index order if the events have `order`. Each change makes a new, frozen array. */
+  get sorted(): readonly Event[] {
+    if (!this.#isSorted) this.#sorted = sortEntries(this.#entries, this.#sorted);
+    this.#isSorted = true;
+    return this.#sorted;
   }
 
   /** Takes every result, in order. Returns whether there is a new state to show. */
@@ -49,6 +59,7 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     this.#entries = target;
     this.#loading = undefined;
     this.#isLoaded = true;
+    this.#isSorted = false;
     return true;
   }
 }

@@ -1,0 +1,139 @@
+/** The shared views of the TypeScript client, over its own socket and over GraphQL. */
+import 'reflect-metadata';
+import { KvClient, type View, type ViewSnapshot } from '@kvstore/client';
+import { resuming, sharedView } from '@kvstore/client/graphql';
+import { useView } from '@kvstore/client/react';
+import { eventually, forSeeds } from '@kvstore/testing';
+import { type Client, createClient } from 'graphql-ws';
+import { createElement } from 'react';
+import { renderToString } from 'react-dom/server';
+import { z } from 'zod';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { openWatches } from '../../test-support/watch-client.ts';
+
+type Row = { readonly key: string };
+
+const QUERY = `subscription ($from: BigInt, $prefix: String, $index: String) {
+  watch(prefix: $prefix, index: $index, current: true, fromRevision: $from) {
+    revision snapshot { first last } events { type key order }
+  }
+}`;
+/** JavaScript and the store sort the last two differently. */
+const NAMES = ['a', 'ab', 'B', 'é', '\uff5e', '😀'];
+
+let gateway: GatewayHarness;
+let kv: KvClient;
+let graphql: Client;
+
+beforeAll(async () => {
+  gateway = await new GatewayHarness().start();
+  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  kv = new KvClient(address, { timeout: '60s' });
+  graphql = resuming(createClient, { url: `ws://${address}/graphql` });
+  await kv.call('IndexAdd', { name: 'rank', fields: ['number:/rank'] });
+});
+afterAll(async () => {
+  await Promise.all([kv.close(), graphql.dispose()]);
+  await gateway.close();
+});
+
+const VIEWS = {
+  websocket: (prefix: string, index?: string): View<Row> =>
+    kv.namespace('default').view(prefix, index ? { index } : {}),
+  graphql: (prefix: string, index?: string): View<Row> =>
+    sharedView(graphql, { query: QUERY, variables: { prefix, index } }),
+};
+const keysOf = (rows: readonly Row[]) => rows.map(({ key }) => key);
+
+async function until(
+  view: View<Row>,
+  holds: (snapshot: ViewSnapshot<Row>) => boolean,
+): Promise<ViewSnapshot<Row>> {
+  const { promise, resolve } = Promise.withResolvers<ViewSnapshot<Row>>();
+  return promise.finally(view.subscribe((snapshot) => holds(snapshot) && resolve(snapshot)));
+}
+
+describe.each(['websocket', 'graphql'] as const)('over %s', (protocol) => {
+  const viewOf = VIEWS[protocol];
+  afterEach(() => eventually('the watch has ended', () => openWatches(gateway, protocol) === 0));
+
+  test.each([undefined, 'rank'])(
+    'each snapshot stays the query at its revision, in order (index: %s)',
+    (index) =>
+      forSeeds(1, async (dice) => {
+        const view = viewOf('m/', index);
+        const snapshots: ViewSnapshot<Row>[] = [];
+        const unsubscribe = view.subscribe((snapshot) => snapshots.push(snapshot));
+        for (let step = 0; step < 15; step++) {
+          const written = dice.pick(NAMES);
+          const change = kv.atomic().set(`m/${written}`, { rank: dice.pick([-1, 2, 10]) });
+          for (const name of NAMES.filter((each) => each !== written)) {
+            if (dice.oneIn(5)) change.delete(`m/${name}`);
+            else if (dice.oneIn(3)) change.set(`m/${name}`, dice.pick([{}, { rank: 2 }]));
+          }
+          const { revision } = await change.commit();
+          await until(view, (snapshot) => snapshot.revision >= revision);
+        }
+        unsubscribe();
+        for (const { revision, entries } of snapshots.filter((each) => each.revision > 0)) {
+          const query = index
+            ? kv.find(index, {}, { prefix: 'm/', revision })
+            : kv.list('m/', { revision });
+          expect(keysOf(entries)).toEqual(keysOf(await Array.fromAsync(query)));
+        }
+      }),
+  );
+
+  test('a late subscriber gets the snapshot of the one watch, and unchanged entries keep their identity', async () => {
+    const prefix = `${protocol}/`;
+    await kv.put(`${prefix}b`, 1);
+    const first = await until(viewOf(prefix), ({ status }) => status === 'ready');
+    const late = jest.fn();
+    const unsubscribe = viewOf(prefix).subscribe(late);
+    expect(late.mock.calls).toEqual([[first]]);
+    await kv.put(`${prefix}a`, 1);
+    const second = await until(viewOf(prefix), ({ entries }) => entries.length === 2);
+    expect(second.entries[1]).toBe(first.entries[0]);
+    expect(Object.isFrozen(second.entries)).toBe(true);
+    expect(openWatches(gateway, protocol)).toBe(1);
+    unsubscribe();
+  });
+
+  test('a view of a missing index fails, and loads on retry once the index exists', async () => {
+    const view = viewOf('none/', protocol);
+    const unsubscribe = view.subscribe(() => undefined);
+    expect((await until(view, ({ status }) => status === 'failed')).error).toMatchObject({
+      code: 'KEY_NOT_FOUND',
+    });
+    await kv.addIndex(protocol, { prefix: 'none/', fields: ['/a'] });
+    view.retry();
+    expect(await until(view, ({ status }) => status !== 'loading')).toMatchObject({
+      status: 'ready',
+      entries: [],
+    });
+    unsubscribe();
+  });
+});
+
+test('only equal queries share a view', () => {
+  const view = kv.view('a/', { index: 'rank', eq: 1 });
+  expect(kv.view('a/', { eq: [1], index: 'rank' })).toBe(view);
+  expect(kv.view('a/', { index: 'rank', eq: 2 })).not.toBe(view);
+  expect(kv.namespace('other').view('a/', { index: 'rank', eq: 1 })).not.toBe(view);
+  expect(() => kv.view('a/', { index: 'rank', eq: undefined as never })).toThrow('eq must be');
+});
+
+test('the view of a collection has its keys and checked values', async () => {
+  const schema = z.object({ isDone: z.boolean().default(false) });
+  await kv.put('c/1', {});
+  const view = kv.collection('c/', schema).view();
+  expect(kv.collection('c/', schema).view()).toBe(view);
+  expect(kv.collection('c/', z.string()).view()).not.toBe(view);
+  const { entries } = await until(view, ({ status }) => status === 'ready');
+  expect(entries).toMatchObject([{ key: '1', value: { isDone: false } }]);
+});
+
+test('useView renders on a server, and without a view', () => {
+  const Status = () => `${useView(kv.view('a/')).status} ${useView(undefined).status}`;
+  expect(renderToString(createElement(Status))).toBe('loading loading');
+});

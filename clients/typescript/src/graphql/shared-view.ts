@@ -1,0 +1,52 @@
+/** The view of a `watch` subscription. It subscribes below Apollo and urql, whose late subscribers would miss the snapshot. */
+import { checkText } from '../checks.ts';
+import { KvError, type KvErrorCode } from '../errors.ts';
+import { cachedView } from '../view/view-cache.ts';
+import type { View } from '../view/view.ts';
+import { type KeyEvent, LiveView, type WatchChange } from './live-view.ts';
+import type { Payload, Result } from './resuming-subscription.ts';
+
+interface IteratingClient {
+  iterate(payload: Payload): AsyncIterableIterator<Result>;
+}
+
+interface GraphqlError {
+  readonly message?: string;
+  readonly extensions?: { readonly code?: KvErrorCode };
+}
+
+/**
+ * `client` is one of `resuming`. The subscription needs `current: true`, and the fields that `resuming` and
+ * `LiveView` need. The same client, document and variables return the same view.
+ */
+export function sharedView<Event extends KeyEvent = KeyEvent>(
+  client: IteratingClient,
+  payload: Payload,
+): View<Event> {
+  checkText(payload.query, 'query');
+  const request = { ...payload, variables: { ...payload.variables } };
+  return cachedView(client, request, async (publish, signal) => {
+    const view = new LiveView<Event>();
+    try {
+      const results = client.iterate(request);
+      signal.addEventListener('abort', () => void results.return?.().catch(() => undefined));
+      for await (const { data, errors } of results) {
+        if (errors?.length) throw errorOf(errors);
+        const [change] = Object.values(data ?? {}) as (WatchChange<Event> & { revision: number })[];
+        if (change && view.apply(change)) publish(view.sorted, change.revision);
+      }
+    } catch (thrown) {
+      throw errorOf(thrown);
+    }
+    throw new KvError('UNAVAILABLE', 'the client was disposed');
+  });
+}
+
+/** The GraphQL clients fail with an `Error`, a list of GraphQL errors, or an event of their socket. */
+function errorOf(cause: unknown): Error {
+  if (cause instanceof Error) return cause;
+  const [{ message = 'the subscription has failed', extensions } = {}] = [
+    cause,
+  ].flat() as GraphqlError[];
+  return new KvError(extensions?.code ?? 'UNAVAILABLE', message, { cause });
+}

@@ -1,0 +1,49 @@
+/** The views of `KvClient` and of collections, which are fed by a watch with `current`. */
+import { checkBoolean, checkMembers, type Rules } from '../checks.ts';
+import type { Entry } from '../entry.ts';
+import { KvError } from '../errors.ts';
+import { textsOf } from '../find.ts';
+import type { PutEvent } from '../watch/events.ts';
+import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts';
+import type { Watch, WatchOptions } from '../watch/watch.ts';
+import { sortEntries } from './entry-order.ts';
+import { cachedView } from './view-cache.ts';
+import type { View } from './view.ts';
+
+export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
+
+/** Where views are shared. */
+export interface ViewScope {
+  readonly connection: object;
+  readonly namespace?: string;
+}
+
+const RULES: Rules = { ...LIVE_QUERY_RULES, omitLarge: checkBoolean };
+
+/** `keys` is plain data that identifies what `open` watches. */
+export function watchView<Value>(
+  { connection, namespace }: ViewScope,
+  keys: unknown,
+  options: ViewOptions,
+  open: (options: WatchOptions) => Watch<Value>,
+): View<Entry<Value>> {
+  checkMembers(options, 'options', RULES);
+  // Why by its presence: `{ eq: user.id }` must not show everyone's entries if that is undefined.
+  const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
+  return cachedView(connection, [namespace, keys, query], async (publish, signal) => {
+    const byKey = new Map<string, PutEvent<Value>>();
+    let sorted: readonly PutEvent<Value>[] = [];
+    for await (const { revision, events } of open({ ...query, current: true, signal }).batches()) {
+      for (const event of events) {
+        if (event.type === 'put') byKey.set(event.key, event);
+        else byKey.delete(event.key);
+      }
+      sorted = sortEntries(byKey, sorted);
+      publish(
+        sorted.map(({ entry }) => entry),
+        revision,
+      );
+    }
+    throw new KvError('UNAVAILABLE', 'the client was closed');
+  });
+}
