@@ -1,10 +1,17 @@
 /**
  * GraphQL subscriptions beside the server-sent events of the REST API, on one node: deliveries a second
- * to many subscribers of one prefix, and the memory for each idle subscriber.
+ * to many subscribers of one prefix, and the memory for each idle subscriber. `--live` measures live queries instead.
  */
-import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MARK, PREFIX, subscribe, type Transport, TRANSPORTS } from './load/subscribers.ts';
+import { benchLiveQueries } from './live-queries.ts';
+import {
+  MARK,
+  PREFIX,
+  subscribe,
+  subscribeAll,
+  type Transport,
+  TRANSPORTS,
+} from './load/subscribers.ts';
 import { proportionalMemory } from './measure/process-usage.ts';
 import { median, round, sum } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
@@ -15,21 +22,25 @@ import { startKvstoreNode } from './systems/kvstore-node.ts';
 import { Teardown } from './teardown.ts';
 
 const WRITERS = 16;
-const OPENING_AT_ONCE = 50;
 const DELIVERY_MS_MAX = 60_000;
 const VALUE = MARK.padEnd(VALUE_BYTES, 'v');
 
 export async function benchSubscriptions(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, {
-    subscribers: { type: 'string', default: '500' },
+    live: { type: 'boolean', default: false },
+    subscribers: { type: 'string' },
     idle: { type: 'string', default: '10000' },
     seconds: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '5' },
   });
-  const subscribers = positiveInteger('subscribers', given.subscribers);
+  const subscribers = positiveInteger(
+    'subscribers',
+    given.subscribers ?? (given.live ? '5000' : '500'),
+  );
   const idle = positiveInteger('idle', given.idle);
   const seconds = positiveInteger('seconds', given.seconds);
   const roundCount = positiveInteger('rounds', given.rounds);
+  if (given.live) return benchLiveQueries({ subscribers, idle, seconds, rounds: roundCount });
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
@@ -85,7 +96,7 @@ async function deliveriesPerSecond(
 ): Promise<number> {
   let delivered = 0;
   let expected = 0;
-  const sockets = await subscribeAll(transport, url, count, () => delivered++);
+  const sockets = await subscribeAll(count, () => subscribe(transport, url, () => delivered++));
   const startMs = performance.now();
   const endMs = startMs + seconds * 1_000;
   const write = async (key: number): Promise<void> => {
@@ -119,25 +130,9 @@ async function kibPerSubscriber(
     sum(proportionalMemory(node.processes()).map((each) => each.megabytes));
   (await subscribe(transport, http, () => undefined)).destroy();
   const before = megabytes();
-  const sockets = await subscribeAll(transport, http, count, () => undefined);
+  const sockets = await subscribeAll(count, () => subscribe(transport, http, () => undefined));
   const grown = megabytes() - before;
   for (const socket of sockets) socket.destroy();
   await node.stop();
   return (grown * 1024) / count;
-}
-
-async function subscribeAll(
-  transport: Transport,
-  url: string,
-  count: number,
-  onChange: () => void,
-): Promise<readonly Socket[]> {
-  const sockets: Socket[] = [];
-  while (sockets.length < count) {
-    const length = Math.min(OPENING_AT_ONCE, count - sockets.length);
-    sockets.push(
-      ...(await Promise.all(Array.from({ length }, () => subscribe(transport, url, onChange)))),
-    );
-  }
-  return sockets;
 }

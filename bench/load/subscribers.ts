@@ -1,5 +1,5 @@
 /**
- * Subscribers of one prefix, each on a connection of its own. They only count a mark in the bytes that
+ * Subscribers, each on a connection of its own. They only count a mark in the bytes that
  * arrive, so they cost the same for every protocol.
  */
 import { once } from 'node:events';
@@ -15,9 +15,42 @@ export const PREFIX = 'watched/';
 export const MARK = '#mark#';
 
 /** The fields of an event of the REST API. */
-const QUERY = `subscription { watch(prefix: "${PREFIX}") {
-  revision events { type namespace key text contentType version createRevision modRevision }
-} }`;
+const FIELDS =
+  'revision events { type namespace key text contentType version createRevision modRevision }';
+const QUERY = `subscription { watch(prefix: "${PREFIX}") { ${FIELDS} } }`;
+const SELECTING_QUERY = `subscription ($prefix: String, $index: String, $eq: [String!]) {
+  watch(prefix: $prefix, index: $index, eq: $eq) { ${FIELDS} }
+}`;
+const OPENING_AT_ONCE = 50;
+
+export type Selector =
+  { readonly prefix: string } | { readonly index: string; readonly eq: readonly string[] };
+
+export async function subscribeAll(
+  count: number,
+  open: (n: number) => Promise<Socket>,
+): Promise<readonly Socket[]> {
+  const sockets: Socket[] = [];
+  while (sockets.length < count) {
+    const length = Math.min(OPENING_AT_ONCE, count - sockets.length);
+    sockets.push(
+      ...(await Promise.all(Array.from({ length }, (_, n) => open(sockets.length + n)))),
+    );
+  }
+  return sockets;
+}
+
+/** As `subscribe` over graphql-ws, for other keys than those of `PREFIX`. */
+export async function subscribeTo(
+  selector: Selector,
+  url: string,
+  onChange: () => void,
+): Promise<Socket> {
+  return countMarks(
+    await openSocket(url, { query: SELECTING_QUERY, variables: selector }),
+    onChange,
+  );
+}
 
 /** Resolves when the watch is open. The caller destroys the socket. */
 export async function subscribe(
@@ -25,7 +58,13 @@ export async function subscribe(
   url: string,
   onChange: () => void,
 ): Promise<Socket> {
-  const socket = await (transport === 'graphql-ws' ? openSocket(url) : openStream(transport, url));
+  const socket = await (transport === 'graphql-ws'
+    ? openSocket(url, { query: QUERY })
+    : openStream(transport, url));
+  return countMarks(socket, onChange);
+}
+
+function countMarks(socket: Socket, onChange: () => void): Socket {
   let tail = '';
   socket.removeAllListeners('data').on('data', (bytes: Buffer) => {
     const text = tail + bytes.toString('latin1');
@@ -35,13 +74,14 @@ export async function subscribe(
   return socket;
 }
 
-async function openSocket(url: string): Promise<Socket> {
+async function openSocket(url: string, payload: object): Promise<Socket> {
   const socket = new WebSocket(`${url}/graphql`, ['graphql-transport-ws']);
   const [upgraded] = await Promise.all([once(socket, 'upgrade'), once(socket, 'open')]);
   socket.send(JSON.stringify({ type: 'connection_init' }));
   await once(socket, 'message');
-  socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload: { query: QUERY } }));
-  await once(socket, 'message');
+  socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload }));
+  const first = String(await once(socket, 'message'));
+  if (!first.includes('"next"')) throw new Error(`the subscription was refused: ${first}`);
   // Pings are not parsed from here on.
   const alive = setInterval(() => socket.pong(), 15_000).unref();
   return (upgraded[0] as IncomingMessage).socket.on('close', () => clearInterval(alive));
