@@ -1,4 +1,4 @@
-/** The examples of `docs/build/indexes.md`, word for word. */
+/** The examples of `docs/build/indexes.md` and `live-queries.md`, word for word. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
@@ -44,6 +44,15 @@ export function testIndexes(store: Store): void {
   test('an index on an array, without case', async () => {
     const { stdout } = await shell(example('Arrays and case', 'sh'));
     expect(stdout.trim()).toBe(example('Arrays and case', 'text').trim());
+  });
+
+  test('the live query', async () => {
+    const code = codeOf('docs/build/live-queries.md', 'Quick start', 'js')
+      .replace('http://127.0.0.1:8080', store.rest)
+      .replace("'kvstore/", "'@kvstore/");
+    const words = ['--input-type=module', '--eval', code];
+    const { stdout } = await run(process.execPath, words, { cwd: root });
+    expect(stdout).toBe('put cards/1\ndelete cards/1\n');
   });
 
   test('the program', async () => {

@@ -63,8 +63,8 @@ export class LiveQueryModel {
     }
   }
 
-  /** Connects all viewers, and compares the revisions since the last check. Returns the last of them. */
-  async check(): Promise<number> {
+  /** Connects all viewers, and compares the revisions since the last check that history still has. */
+  async check(): Promise<void> {
     for (const viewer of this.viewers) viewer.connect();
     const views = [...this.viewers, ...this.#clientViews].map(({ view }) => view);
     const marks = this.#kv.atomic();
@@ -77,9 +77,9 @@ export class LiveQueryModel {
         () => view.revision >= revision || view.error !== undefined,
         WAIT_MS,
       );
-      await view.compare(this.#kv);
     }
-    return revision;
+    const { oldest = 0 } = await this.#kv.call('Retention', {});
+    await Promise.all(views.map((view) => view.compare(this.#kv, oldest)));
   }
 
   /** Counts the events of a kind that the viewers have had, to show that a run has covered it. */
@@ -259,10 +259,12 @@ class View {
     this.revision = revision;
   }
 
-  async compare(kv: KvClient): Promise<void> {
+  async compare(kv: KvClient, oldest: number): Promise<void> {
     const { index, prefix, match } = this.query;
     expect([this.name, this.error]).toEqual([this.name, undefined]);
     for (const [revision, shown] of this.#states) {
+      this.#states.delete(revision);
+      if (revision < oldest) continue;
       const { entries = [] } = await kv.call('IndexQuery', {
         name: index,
         ...match,
@@ -273,7 +275,6 @@ class View {
       });
       const found = entries.map(({ key, version }) => `${key}@${version}`);
       expect([this.name, revision, shown]).toEqual([this.name, revision, found]);
-      this.#states.delete(revision);
     }
   }
 }
