@@ -58,7 +58,7 @@ import {
 import type { BatchLimits } from './batch-limits.ts';
 import type { WriteRoute } from './call-tracer.ts';
 import { Deferrals } from './deferrals/deferrals.ts';
-import { mayShareKey } from './deferrals/flows.ts';
+import { RefusedBatches, waitsForRoom } from './refused-batches.ts';
 import { Gathering } from './gathering.ts';
 import {
   noteAttempt,
@@ -104,7 +104,6 @@ const OUTCOME_PATIENCE_MS = 20;
 const OUTCOME_ANSWER_MS = 1_100;
 const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
-const ROOM_WAIT = { pauseMsMin: 10, pauseMsMax: 250 };
 const RETRY_AFTER_MS = 1_000;
 
 export class Writer {
@@ -117,8 +116,8 @@ export class Writer {
   readonly #gathering: Gathering;
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
-  /** Outstanding batches for which the leader had no room. No new batch is sent until they have ended. */
-  readonly #refusedBatches = new Set<OutstandingBatch>();
+  /** No new batch is sent until these have ended. */
+  readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
   /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
@@ -234,7 +233,7 @@ export class Writer {
       return;
     }
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
-    if (this.#refusedBatches.size > 0) return;
+    if (!this.#refusedBatches.isEmpty) return;
     let taken = 0;
     while (taken < this.#queue.length && !this.#session.full) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
@@ -365,40 +364,18 @@ export class Writer {
 
   #refused(batch: OutstandingBatch, reason: RefusalReason): void {
     assert(reason !== RefusalReason.malformed, 'the leader refused a batch of ours as malformed');
-    if (reason === RefusalReason.overloaded) return this.#waitForRoom(batch);
+    if (reason === RefusalReason.overloaded) {
+      return this.#refusedBatches.add(batch, this.#options.clock.monotonicMs());
+    }
     const why = failure('UNAVAILABLE', 'the disk of the leader is full: nothing was written', {
       retryAfterMs: RETRY_AFTER_MS,
     });
     this.#finish(batch, () => why);
   }
 
-  /** Why no proposal just before the deadline: its outcome would be unknown, and now it is certain. */
-  #waitForRoom(batch: OutstandingBatch): void {
-    const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
-    const nextMs = this.#options.clock.monotonicMs() + pauseMs;
-    this.#refusedBatches.add(batch);
-    batch.attempts = 0;
-    batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
-  }
-
-  /** Batches nearly always end in order, and then no keys are compared. */
-  #noteLogged({ batchNo, waiting }: OutstandingBatch): void {
-    for (const earlier of this.#outstanding.values()) {
-      if (earlier.batchNo > batchNo) return;
-      if (earlier.committedAt === undefined)
-        earlier.isOvertaken ||= mayShareKey(earlier.waiting, waiting);
-    }
-  }
-
-  /** Refused batches go one at a time and in order, because a later one may write the same keys. */
   #retryRefused(batch: OutstandingBatch, now: number): void {
-    if (batch.isOvertaken || batch.earliestDeadlineMs <= now)
-      return this.#finish(batch, overloaded);
-    if (now < batch.nextActionMs) return;
-    for (const other of this.#outstanding.values()) {
-      if (other.batchNo < batch.batchNo || !waitsForRoom(other)) return;
-    }
-    this.#propose(batch);
+    if (batch.isOvertaken || batch.earliestDeadlineMs <= now) this.#finish(batch, overloaded);
+    else if (this.#refusedBatches.isDue(batch, now)) this.#propose(batch);
   }
 
   // --- outcomes ---------------------------------------------------------------------------------
@@ -453,8 +430,7 @@ export class Writer {
 
   #end(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
-    this.#refusedBatches.delete(batch);
-    if (batch.copies > 0) this.#noteLogged(batch);
+    this.#refusedBatches.onFinished(batch);
     this.#session?.end(batch.batchNo);
     this.#heldBytes -= batch.bytesMax;
     this.#sentBytes -= batch.bytesMax;
@@ -559,7 +535,7 @@ export class Writer {
     const { leader, home } = this.#options.routing;
     if (session.full || leader === undefined || home === undefined) return;
     // Why not now: as a later batch, it would let writes overtake those that wait.
-    const isWaiting = this.#deferrals.isDraining || this.#refusedBatches.size > 0;
+    const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (isWaiting && this.#outstanding.size > 0) return;
     this.#owesKeepAlive = false;
     const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
@@ -645,7 +621,7 @@ export class Writer {
   }
 
   #notSent(): Failure {
-    if (this.#refusedBatches.size > 0) return overloaded();
+    if (!this.#refusedBatches.isEmpty) return overloaded();
     // Why before the leader: a heavy entry delays its marks, too.
     if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
@@ -658,10 +634,6 @@ export class Writer {
           'the time ran out before the write was sent: nothing was written',
         );
   }
-}
-
-function waitsForRoom({ refusals, copies }: OutstandingBatch): boolean {
-  return refusals > 0 && copies === 0;
 }
 
 function commitUnknown(): Failure {

@@ -1,0 +1,60 @@
+/**
+ * The batches for which the leader had no room, and when each is proposed again.
+ *
+ * Invariant: refused batches go one at a time and in order, because a later one may write the same keys.
+ */
+import { backoffMs } from '@kvstore/std';
+import type { OutstandingBatch } from './outstanding-batch.ts';
+import { mayShareKey } from './deferrals/flows.ts';
+
+const ROOM_WAIT = { pauseMsMin: 10, pauseMsMax: 250 };
+
+export class RefusedBatches {
+  /** All batches of the writer that are under way, in order. */
+  readonly #outstanding: ReadonlyMap<number, OutstandingBatch>;
+  readonly #refused = new Set<OutstandingBatch>();
+
+  constructor(outstanding: ReadonlyMap<number, OutstandingBatch>) {
+    this.#outstanding = outstanding;
+  }
+
+  get isEmpty(): boolean {
+    return this.#refused.size === 0;
+  }
+
+  /** Plans no proposal just before the deadline: its outcome would be unknown, and now it is certain. */
+  add(batch: OutstandingBatch, nowMs: number): void {
+    const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
+    const nextMs = nowMs + pauseMs;
+    this.#refused.add(batch);
+    batch.attempts = 0;
+    batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
+  }
+
+  isDue(batch: OutstandingBatch, nowMs: number): boolean {
+    if (nowMs < batch.nextActionMs) return false;
+    return [...this.#outstanding.values()].every(
+      (other) => other.batchNo >= batch.batchNo && waitsForRoom(other),
+    );
+  }
+
+  /** Marks the batches that this one has overtaken. Batches nearly always end in order, and then no keys are compared. */
+  onFinished(batch: OutstandingBatch): void {
+    this.#refused.delete(batch);
+    if (batch.copies === 0) return;
+    for (const earlier of this.#outstanding.values()) {
+      if (earlier.batchNo > batch.batchNo) return;
+      if (earlier.committedAt === undefined) {
+        earlier.isOvertaken ||= mayShareKey(earlier.waiting, batch.waiting);
+      }
+    }
+  }
+
+  clear(): void {
+    this.#refused.clear();
+  }
+}
+
+export function waitsForRoom({ refusals, copies }: OutstandingBatch): boolean {
+  return refusals > 0 && copies === 0;
+}
