@@ -23,3 +23,4 @@ export type { ControlServerOptions, ControlService } from './control/control-ser
 export { Self } from './control/self.ts';
 export { ServiceApp } from './service-app.ts';
 export { BodyRoom } from './http/body-room.ts';
+export { onClosed } from './http/on-closed.ts';

@@ -15,9 +15,9 @@ import {
   methods,
   partsOf,
 } from '@kvstore/features/etcd/api';
-import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { onClosed, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type AnswerMemory, type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { isBackedUp, onClosed, writeParts } from '../http/node-response.ts';
+import { isBackedUp, writeParts } from '../http/node-response.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 

@@ -1,5 +1,6 @@
 /** Flow control for responses of node:http. */
 import type { ServerResponse } from 'node:http';
+import { onClosed } from '@kvstore/nest-kit';
 
 /** A pipelined response has no socket until those before it are sent. */
 export function isBackedUp({ socket }: ServerResponse): boolean {
@@ -22,26 +23,6 @@ export function isDrained(response: ServerResponse, stallMsMax: number): Promise
     const stopListening = onClosed(response, closed);
     response.on('drain', drained);
   });
-}
-
-/** Calls back once when the response is sent or its connection is lost. Returns a function that cancels this. */
-export function onClosed(response: ServerResponse, callback: () => void): () => void {
-  // Why the socket too: a pipelined response gets no event when its connection closes.
-  const { socket } = response.req;
-  const cancel = (): void => {
-    response.off('close', closed);
-    socket.off('close', closed);
-  };
-  const closed = (): void => {
-    cancel();
-    callback();
-  };
-  if (response.destroyed || socket.destroyed) queueMicrotask(callback);
-  else {
-    response.on('close', closed);
-    if (response.socket === null) socket.setMaxListeners(0).on('close', closed);
-  }
-  return cancel;
 }
 
 /** Writes the parts as fast as the client reads, and ends the response. If `parts` throws, cuts the connection and throws the same. */

@@ -7,6 +7,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { ByteSemaphore } from '@kvstore/std';
+import { onClosed } from './on-closed.ts';
 
 export interface BodyRoomOptions {
   readonly bytesMax: number;
@@ -48,7 +49,6 @@ export class BodyRoom {
     const bytes = this.#bytesOf(request);
     const ahead = this.#lastWaiting.get(socket);
     if (bytes === 0 && ahead === undefined) return then(true);
-    // Its response would never report that it is closed.
     if (socket.destroyed) return then(false);
     const queue = ahead?.queue ?? (bytes <= SMALL_BYTES_MAX ? this.#small : this.#large);
     let timer: NodeJS.Timeout | undefined;
@@ -64,7 +64,7 @@ export class BodyRoom {
       clearTimeout(timer);
       permit.release();
     };
-    whenClosed(response, socket, release);
+    onClosed(response, release);
     if (permit.isGranted) return then(true);
     this.#lastWaiting.set(socket, { request, queue });
     timer = setTimeout(endWait, this.#options.waitMsMax(request), false);
@@ -77,12 +77,4 @@ export class BodyRoom {
     const largest = this.#options.largest(request);
     return Math.min(Number(announced ?? largest), largest);
   }
-}
-
-/** A pipelined response that has not had its turn is not closed with its connection. */
-function whenClosed(response: ServerResponse, socket: Socket, then: () => void): void {
-  response.once('close', then);
-  if (response.socket !== null) return;
-  socket.setMaxListeners(0).once('close', then);
-  response.once('close', () => socket.off('close', then));
 }

@@ -1,0 +1,22 @@
+/** The end of a response of node:http, also of a pipelined one. */
+import type { ServerResponse } from 'node:http';
+
+/** Calls back once when the response is sent or its connection is lost. Returns a function that cancels this. */
+export function onClosed(response: ServerResponse, callback: () => void): () => void {
+  // Why the socket too: a pipelined response gets no event when its connection closes.
+  const { socket } = response.req;
+  const cancel = (): void => {
+    response.off('close', closed);
+    socket.off('close', closed);
+  };
+  const closed = (): void => {
+    cancel();
+    callback();
+  };
+  if (response.destroyed || socket.destroyed) queueMicrotask(callback);
+  else {
+    response.on('close', closed);
+    if (response.socket === null) socket.setMaxListeners(0).on('close', closed);
+  }
+  return cancel;
+}
