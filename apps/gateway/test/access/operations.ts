@@ -73,7 +73,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Retention: { request: {}, needs: ['cluster:read'] },
   SetRetention: { request: { age_seconds: 600, revisions: 0 }, needs: ['cluster:write'] },
   WorkLimitGet: { request: {}, needs: ['cluster:read'] },
-  WorkLimitSet: { request: { automatic: true }, needs: ['cluster:write', 'cluster:read'] },
+  WorkLimitSet: { request: { bytes: 2 ** 25 }, needs: ['cluster:write', 'cluster:read'] },
   Compact: { request: { revision: 1 }, needs: ['cluster:write'] },
   AuditAnchors: { request: {}, needs: ['cluster:read'] },
   QuotaSet: { request: { namespace: 'spare', keys: 1 }, needs: ['cluster:write'] },

@@ -35,15 +35,14 @@ export const workLimitHandlers = {
     }
     const time = new TimeLeft(timeoutMs);
     const view = workLimitView(orThrow(await kv.status(Math.ceil(timeoutMs / 2))));
+    const chosenBytes = bytes ?? (view && automaticBytes(view));
+    if (chosenBytes === undefined) return NO_STORAGE;
     const command = {
       kind: 'set-work-limit',
       namespace: DEFAULT_NAMESPACE,
       principal,
       idempotencyKey: undefined,
-      limit: {
-        bytes: bytes ?? (view ? automaticBytes(view) : WORK_LIMIT_MIN),
-        isAutomatic: automatic,
-      },
+      limit: { bytes: chosenBytes, isAutomatic: automatic },
       ifAutomatic: false,
     } as const;
     const done = await kv.write(command, Math.max(time.ms, 1));
