@@ -14,7 +14,9 @@
  * Invariants
  *   1. A round answers only reads that arrived before it started. The index of a lease is taken after they arrived, too. That
  *      is enough: it was right at a moment between their arrival and their answer, so the lease may expire meanwhile.
- *   2. A round that is abandoned (time-out, refusal, newer term) answers no read. Its reads join a fresh one.
+ *   2. The reads of a round that is abandoned (overdue, refusal, newer term) join a fresh one. Each takes the first index that
+ *      one of its rounds gets, so reads are served even if every answer of a busy leader is overdue.
+ *   3. A read keeps its index when it is retried. With a new one, it would never be served by storages that lag steadily.
  */
 import {
   type Bus,
@@ -26,7 +28,14 @@ import {
   FrameKind,
   type Subjects,
 } from '@kvstore/contract';
-import { DecodeError, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
+import {
+  type Clock,
+  DecodeError,
+  logIndex,
+  type LogIndex,
+  type NodeId,
+  type Timers,
+} from '@kvstore/std';
 import { Gathering } from './gathering.ts';
 import type { Routing } from './routing.ts';
 import type { WaitingRead } from './waiting-read.ts';
@@ -36,6 +45,7 @@ export interface ReadRoundsOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly routing: Routing;
+  readonly clock: Clock;
   readonly timers: Timers;
   /** See `ClusterClientOptions.lease`. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
@@ -52,7 +62,15 @@ export interface ReadSink {
   wouldQueue(reads: readonly WaitingRead[]): boolean;
 }
 
-const ROUND_TIMEOUT_MS = 100;
+interface Round {
+  readonly reads: readonly WaitingRead[];
+  readonly overdueAtMs: number;
+}
+
+/** After this time without an answer, the next round starts. */
+const ROUND_OVERDUE_MS = 100;
+/** An overdue answer is still used within this time. */
+const ROUND_TIMEOUT_MS = 5_000;
 const NO_INDEX = logIndex(0);
 const BUSY_READS_MIN = 32;
 /** Why several: if other reads follow in the same turn after all, they have to wait for a second round. */
@@ -67,8 +85,10 @@ export class ReadRounds {
   #direct: WaitingRead[] = [];
   /** Reads that need none if there is a lease when they are about to be sent. */
   #leased: WaitingRead[] = [];
-  /** The open round. Answers to any other round are ignored: it was abandoned. */
-  #round: { readonly reads: readonly WaitingRead[] } | undefined;
+  /** Reads that no storage has answered, by their index. */
+  #retries = new Map<LogIndex, WaitingRead[]>();
+  /** The open round. */
+  #round: Round | undefined;
   /** How many reads the last round had. */
   #lastReads = 0;
   /** How many reads in a row needed a round, and found no other read waiting for one. */
@@ -98,9 +118,11 @@ export class ReadRounds {
     else this.#gathering.begin();
   }
 
-  /** Reads that no storage answered. Linearizable ones get a fresh round. The next sweep sends them. */
-  retryLater(reads: readonly WaitingRead[]): void {
-    for (const read of reads) if (!read.settled) this.#put(read);
+  /** Reads that no storage answered. The next sweep sends them. */
+  retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void {
+    const retries = this.#retries.get(minIndex) ?? [];
+    retries.push(...reads);
+    this.#retries.set(minIndex, retries);
   }
 
   /** Starts a round that was put off. */
@@ -110,7 +132,15 @@ export class ReadRounds {
 
   /** Drops settled reads and sends waiting ones. */
   sweep(): void {
-    this.#linearizable = this.#linearizable.filter((read) => !read.settled);
+    const { clock, routing } = this.#options;
+    if (this.#round !== undefined && this.#round.overdueAtMs <= clock.monotonicMs()) {
+      this.#abandon(this.#round.reads);
+      routing.callForLeader();
+    }
+    this.#linearizable = this.#linearizable.filter(needsIndex);
+    const retries = this.#retries;
+    this.#retries = new Map();
+    for (const [minIndex, reads] of retries) this.#sink.send(reads, minIndex);
     this.#gathering.begin();
   }
 
@@ -152,7 +182,8 @@ export class ReadRounds {
       this.#options.routing.callForLeader();
       return;
     }
-    const round = { reads: this.#linearizable };
+    const overdueAtMs = this.#options.clock.monotonicMs() + ROUND_OVERDUE_MS;
+    const round = { reads: this.#linearizable, overdueAtMs };
     this.#linearizable = [];
     this.#round = round;
     // Why two rounds: clients that wait for their answers take turns, and may be split unevenly.
@@ -161,20 +192,22 @@ export class ReadRounds {
     this.#lastReads = round.reads.length;
     this.#askIndex(leader, isBusy).then(
       (index) => {
-        if (this.#round !== round) return;
-        if (index === undefined) {
-          this.#abandon(round.reads);
-          return;
-        }
-        this.#round = undefined;
-        this.#sink.send(round.reads, index);
-        this.#startRound();
+        if (index !== undefined) this.#grant(round, index);
+        else if (this.#round === round) this.#abandon(round.reads);
       },
       (error: unknown) => this.#options.onFatal(error),
     );
   }
 
-  /** Its reads join a fresh round, which the sweep or a new leader starts. */
+  #grant(round: Round, index: LogIndex): void {
+    if (this.#round === round) this.#round = undefined;
+    const reads = round.reads.filter(needsIndex);
+    for (const read of reads) read.hasIndex = true;
+    this.#sink.send(reads, index);
+    this.#startRound();
+  }
+
+  /** The reads join a fresh round, which the sweep or a new leader starts. */
   #abandon(reads: readonly WaitingRead[]): void {
     this.#round = undefined;
     this.#linearizable.push(...reads);
@@ -199,9 +232,15 @@ export class ReadRounds {
       if (reply.kind === 'not-leader') routing.hint(leader, reply.leader);
       return reply.kind === 'granted' ? reply.index : undefined;
     } catch (error) {
-      if (error instanceof BusError) routing.callForLeader();
-      else if (!(error instanceof DecodeError)) throw error;
+      if (error instanceof BusError) {
+        // The sweep has called for the leader long before a timeout.
+        if (error.code !== 'TIMEOUT') routing.callForLeader();
+      } else if (!(error instanceof DecodeError)) throw error;
       return undefined;
     }
   }
+}
+
+function needsIndex({ settled, hasIndex }: WaitingRead): boolean {
+  return !settled && !hasIndex;
 }

@@ -54,6 +54,7 @@ class ScriptedCluster {
   rounds = 0;
   /** What the last of these requests said. */
   isGatewayBusy = false;
+  answerRound = (grant: () => void): unknown => grant();
   areStoragesHealthy = true;
   /** The most gets that one request has had. */
   largestBatch = 0;
@@ -74,7 +75,7 @@ class ScriptedCluster {
       this.isGatewayBusy = body.isBusy;
       this.rounds += 1;
       const granted = encodeReadIndexReply({ kind: 'granted', index: logIndex(1) });
-      respond(codec.seal(FrameKind.readIndexReply, term(1), granted));
+      this.answerRound(() => respond(codec.seal(FrameKind.readIndexReply, term(1), granted)));
     });
     for (const node of nodes) this.#listen(node);
     this.#heartbeat = setInterval(() => this.#announce(), 5);
@@ -230,7 +231,7 @@ describe('a reader', () => {
     const answers = [client.get(get('first asked'), 5_000)];
     await eventually('it waits there', () => cluster.asked.get(leader)!.includes('first asked'));
     await eventually('it is given up soon', () => performance.now() - asking > 200);
-    // Fresh reads all the while: the one that is asked again finds them in its round.
+    // Fresh reads all the while, with the same index as the one that is asked again.
     for (let read = 0; performance.now() - asking < 400; read++) {
       answers.push(client.get(get(`key-${read}`), 5_000));
       await new Promise(setImmediate);
@@ -273,14 +274,29 @@ describe('a reader', () => {
     expect(['a', 'b'].map((key) => cluster.awaited.get(key))).toEqual([1, 1]);
   });
 
-  test('takes a new index for a read that a storage did not answer', async () => {
+  test('keeps the index of a retried read, so that a lagging storage can reach it', async () => {
     cluster.silent.add(leader);
     leased = logIndex(3);
     const answer = client.get(get('a', 'lease'), 5_000);
     await eventually('it waits there', () => cluster.asked.get(leader)!.includes('a'));
     leased = logIndex(4);
     expect((await answer).kind).toBe('not-found');
-    expect(cluster.awaited.get('a')).toBe(4);
+    expect(cluster.awaited.get('a')).toBe(3);
+  });
+
+  test('uses an overdue answer of the leader, for the reads of that round alone', async () => {
+    const held: (() => void)[] = [];
+    cluster.answerRound = (grant) => held.push(grant);
+    const early = client.get(get('early'), 60_000);
+    await eventually('the round is overdue', () => held.length >= 3);
+    const before = held.splice(0);
+    const late = client.get(get('late'), 60_000);
+    await eventually('newer rounds have begun', () => held.length >= 3);
+    for (const grant of before) grant();
+    expect((await early).kind).toBe('not-found');
+    expect(cluster.awaited.has('late')).toBe(false);
+    for (const grant of held) grant();
+    expect((await late).kind).toBe('not-found');
   });
 
   test('asks for the rest of an answer that ended early, in order and each read once more', async () => {

@@ -4,7 +4,6 @@
  * Invariant: every read is answered exactly once, at the latest at its deadline.
  */
 import { type Failure, failure } from '@kvstore/contract';
-import type { Clock } from '@kvstore/std';
 import type { Query } from '@kvstore/state-machine';
 import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
 import type { AccessView } from './access-view.ts';
@@ -16,7 +15,6 @@ import { NEVER, Sweeper } from './sweeper.ts';
 import { fail, waitingGet, waitingQuery, type WaitingRead } from './waiting-read.ts';
 
 export interface ReaderOptions extends ReadRoundsOptions {
-  readonly clock: Clock;
   readonly access: AccessView;
   readonly batchLimits: BatchLimits;
   readonly waitingReadsMax: number;
@@ -38,7 +36,7 @@ export class Reader {
   constructor(options: ReaderOptions) {
     this.#options = options;
     const storages = new StorageReads(options, {
-      retryLater: (reads) => this.#rounds.retryLater(reads),
+      retryLater: (reads, minIndex) => this.#rounds.retryLater(reads, minIndex),
       onBacklogSent: () => this.#rounds.resume(),
     });
     this.#rounds = new ReadRounds(options, storages);

@@ -59,7 +59,7 @@ export interface StorageReadsOptions {
 /** Where reads come from. */
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
-  retryLater(reads: readonly WaitingRead[]): void;
+  retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;
   /** No range of a round waits for its turn any more. */
   onBacklogSent(): void;
 }
@@ -212,11 +212,11 @@ export class StorageReads {
   ): void {
     const { routing, onFatal } = this.#options;
     const storages = routing.storages();
-    // Why the `tried` of all: retried reads travel together with new ones.
+    // Why the `tried` of all: retried reads of several attempts travel together.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
     const storage = untried ?? storages[0] ?? routing.lastResort;
     if (storage === undefined) {
-      this.#source.retryLater(reads);
+      this.#source.retryLater(reads, minIndex);
       return;
     }
     if (exchange.isLimited) this.#rangesSent += 1;
@@ -230,7 +230,7 @@ export class StorageReads {
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
         const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
         noteTried([...reads, ...unaware], storage, storages.length);
-        this.#source.retryLater(reads);
+        this.#source.retryLater(reads, minIndex);
       } else if (answer.status === ReadStatus.overloaded) {
         for (const read of reads) fail(read, overloaded());
       } else if (answer.status === ReadStatus.failed) {

@@ -13,6 +13,8 @@ interface Waiting {
   readonly deadlineMs: number;
   /** Storages that did not serve it. Emptied when all have been tried. */
   tried: readonly NodeId[];
+  /** A ReadIndex round has answered for this read. */
+  hasIndex: boolean;
   settled: boolean;
 }
 
@@ -50,6 +52,7 @@ export function waitingGet(
     deadlineMs,
     resolve,
     tried: NONE,
+    hasIndex: false,
     settled: false,
   };
 }
@@ -69,6 +72,7 @@ export function waitingQuery(
     deadlineMs,
     resolve,
     tried: NONE,
+    hasIndex: false,
     settled: false,
   };
 }
