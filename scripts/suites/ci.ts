@@ -11,6 +11,8 @@ export const CI_SUITES = [
   'test/integration/forced-faults',
   'test/e2e/{disk-full,durability,older-copy,transfers}',
   'test/chaos/short',
+  // Heavy requests against a capped node.
+  'test/heavy/factors',
   // Members, backups and recovery.
   'test/e2e/{membership,second-store,backup-damage,recover,restore}',
   // Access and encryption.
