@@ -22,6 +22,7 @@ import { some } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { jsonOf, protobufOf, restRequestOf, withBase64 } from './extreme-fields/encoding.ts';
+import { rootFields } from './extreme-fields/graphql-fields.ts';
 import { type Answer, sendGrpc, sendHttp } from './extreme-fields/transports.ts';
 import {
   etcdFieldsOf,
@@ -94,6 +95,25 @@ test(
           ],
         );
       }
+    }
+    expect(await node.stop()).toBe(0);
+  },
+  TEST_MS,
+);
+
+test(
+  'no argument of a GraphQL field causes an internal error',
+  async () => {
+    await prepareExamples();
+    await rest('IndexAdd', { name: 'own', prefix: 'own/', fields: ['tag:a'] });
+    for (const { name, fields, example, requestOf } of inOrder(rootFields())) {
+      await rest('Put', { key: 'own/a', value: '{}' });
+      await sweep(
+        name,
+        `http://${node.grpc}`,
+        variantsOf(fields, example),
+        (message, _, waitMs) => [sendHttp(node.rest, requestOf(message), waitMs)],
+      );
     }
     expect(await node.stop()).toBe(0);
   },
@@ -189,19 +209,22 @@ async function sweep(
   session.on('error', (error) => wrong.push(String(error)));
   const sendAll = async (): Promise<void> => {
     for (const message of queue) {
-      const mayWait = STAYS_OPEN.has(name) || 'min_revision' in message;
+      const mayWait = STAYS_OPEN.has(name) || 'min_revision' in message || 'minRevision' in message;
       const waitMs = mayWait ? OPEN_MS : ANSWER_MS;
-      for (const { status, text } of await Promise.all(send(message, session, waitMs))) {
+      for (const { status, text, cause = '' } of await Promise.all(
+        send(message, session, waitMs),
+      )) {
         if (status === 'none' && mayWait) continue;
         if (ETCD_REFUSAL.test(text)) continue;
-        if (SUCCESS.test(status) || (!INTERNAL.test(status) && text !== '')) continue;
+        const isInternal = INTERNAL.test(status) || text.includes('"code":"INTERNAL"');
+        if (!isInternal && (SUCCESS.test(status) || text !== '')) continue;
         const shown = inspect(message, {
           depth: 4,
           maxStringLength: 30,
           maxArrayLength: 1,
           breakLength: Infinity,
         });
-        wrong.push(`${name} ${shown}: ${status} ${text}`);
+        wrong.push(`${name} ${shown}: ${status} ${text}${cause}`);
       }
     }
   };

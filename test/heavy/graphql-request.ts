@@ -1,30 +1,13 @@
 /** Spells a request in GraphQL, by the published schema. The document selects the fields of the answer. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { OperationName } from '@kvstore/api';
-import {
-  buildSchema,
-  getNamedType,
-  type GraphQLType,
-  isInputObjectType,
-  isObjectType,
-} from 'graphql';
+import { getNamedType, type GraphQLType, isInputObjectType } from 'graphql';
 import { fields } from '../../apps/gateway/test/access/operations.ts';
-import { root } from '../support/node-process.ts';
+import { documentOf, type Input, schema } from '../support/graphql-documents.ts';
 import type { HttpRequest } from './http-request.ts';
 import { type Fields, TIMEOUT } from './rest-request.ts';
 
-interface Input {
-  readonly name: string;
-  readonly type: GraphQLType;
-}
-
-const schema = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
 /** Names that the schema has in place of the declared ones. */
 const RENAMED: Readonly<Record<string, string>> = { value: 'text', limit: 'first' };
-/** `edges` and `value` repeat `nodes` and `text`, for which a large answer is refused. `json` is an error for other values. */
-const UNSELECTED = new Set(['edges', 'value', 'json']);
-
 /** Undefined: GraphQL does not have the operation. */
 export function graphqlRequest(name: OperationName, request: Fields): HttpRequest | undefined {
   const [fieldName = ''] = Object.entries(fields).find(([, [served]]) => served === name) ?? [];
@@ -32,26 +15,12 @@ export function graphqlRequest(name: OperationName, request: Fields): HttpReques
   const field = mutation ?? schema.getQueryType()?.getFields()[fieldName];
   if (field === undefined) return undefined;
   const variables = membersOf(mutation ? { input: request } : request, field.args);
-  const given = field.args.filter((each) => each.name in variables);
-  const list = (spell: (input: Input) => string) =>
-    given.length === 0 ? '' : `(${given.map(spell).join()})`;
-  const head =
-    (mutation ? 'mutation' : 'query') + list((each) => `$${each.name}: ${String(each.type)}`);
-  const call = fieldName + list((each) => `${each.name}: $${each.name}`);
-  const query = `${head} { ${call} ${selectionOf(field.type)} }`;
-  return graphqlPost(JSON.stringify({ query, variables }));
+  return graphqlPost(JSON.stringify({ query: documentOf(field, variables), variables }));
 }
 
 export function graphqlPost(body: string, accept = 'application/json'): HttpRequest {
   const headers = { 'content-type': 'application/json', accept };
   return { method: 'POST', target: `/graphql?${TIMEOUT}`, headers, body };
-}
-
-function selectionOf(type: GraphQLType): string {
-  const named = getNamedType(type);
-  if (!isObjectType(named)) return '';
-  const selected = Object.values(named.getFields()).filter(({ name }) => !UNSELECTED.has(name));
-  return `{ ${selected.map((field) => `${field.name} ${selectionOf(field.type)}`).join(' ')} }`;
 }
 
 function membersOf(message: Fields, inputs: readonly Input[]): Fields {

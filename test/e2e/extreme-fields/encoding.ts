@@ -6,6 +6,7 @@ export interface HttpRequest {
   readonly method: string;
   readonly path: string;
   readonly body: string;
+  readonly accept?: string;
 }
 
 export function protobufOf(fields: readonly Field[], message: Message): Buffer {
@@ -51,7 +52,7 @@ export function jsonOf(value: unknown): string {
   return marked.replaceAll(/"bigint:(-?\d+)"/g, '$1');
 }
 
-/** etcd's JSON has bytes as base64. */
+/** GraphQL and etcd's JSON have bytes as base64. */
 export function withBase64(fields: readonly Field[], message: Message): Message {
   const entries = fields.map((field) => {
     const convert = (value: unknown): unknown => {

@@ -7,26 +7,32 @@ export interface Answer {
   /** An HTTP status, `grpc` with a gRPC status, or `none`. */
   readonly status: string;
   readonly text: string;
+  /** The error of the connection, if there is no answer. */
+  readonly cause?: string;
 }
 
 const NO_ANSWER = { status: 'none', text: '' };
+/** The rest of an answer is dropped: a Txn of many ranges can exceed the longest string. */
+const TEXT_LENGTH_MAX = 4_000_000;
 
 export function sendHttp(
   origin: string,
-  { method, path, body }: HttpRequest,
+  { method, path, body, accept }: HttpRequest,
   waitMs: number,
 ): Promise<Answer> {
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-  const headers = body === '' ? {} : { 'content-type': type };
+  const headers = { ...(body && { 'content-type': type }), ...(accept && { accept }) };
   return new Promise((resolve) => {
     const sent = request(origin, { method, path, headers }, (response) => {
       let text = '';
-      response.on('data', (chunk: Buffer) => (text += chunk.toString()));
+      response.on('data', (chunk: Buffer) => {
+        if (text.length < TEXT_LENGTH_MAX) text += chunk.toString();
+      });
       response.on('close', () => resolve({ status: String(response.statusCode), text }));
     });
     const timer = setTimeout(() => sent.destroy(), waitMs);
     sent.on('close', () => clearTimeout(timer));
-    sent.on('error', () => resolve(NO_ANSWER)).end(body);
+    sent.on('error', (error) => resolve({ ...NO_ANSWER, cause: String(error) })).end(body);
   });
 }
 
