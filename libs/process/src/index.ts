@@ -58,3 +58,4 @@ export { OtherStoreAlarm } from './monitoring/other-store-alarm.ts';
 export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';
 export { unfinishedWorkIn } from './files/unfinished-work.ts';
+export { memoryLimitBytes } from './memory/memory-limit.ts';

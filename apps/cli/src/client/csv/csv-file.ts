@@ -10,13 +10,14 @@ import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import { encodingOf } from './encoding.ts';
 import { type CsvOptions, hasQuoting } from './options.ts';
+import { QuoteTracker } from './quote-tracker.ts';
 
 export interface Row {
   /** Where it begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** The text of the row with its quotes. Only `rawRows` sets it. */
-  readonly raw?: string | undefined;
+  /** Has 1 at the position of each cell in quotes. Only `rowsWithQuotes` sets it. */
+  readonly quotes?: Uint8Array | undefined;
 }
 
 export interface Preview {
@@ -30,8 +31,6 @@ export const GIVEN_HEADER_LINE = 0;
 /** The comma is last, because the cells of the other files often have one. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
-/** Bounds the raw text of a row, in which the parser counts neither spaces nor quotes. */
-const RAW_CHARS_PER_CELL = 16;
 /** Parsed at once. A preview needs little more. */
 const PIECE_BYTES = 8_192;
 const PLAIN_QUOTES = 'if quotes are plain text, add --quote none';
@@ -71,6 +70,13 @@ export class CsvFile {
       try {
         const lenient = { relax_quotes: true };
         for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
+          // With a wrong separator, a huge row is one cell. The preview would only keep it in memory.
+          if (
+            part[0]?.cells.length === 1 &&
+            (part[0].cells[0] ?? '').length > cellsMax &&
+            rows.length > 0
+          )
+            break;
           if (rows.push(...part.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
           for (const { cells } of part)
             size += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
@@ -91,23 +97,24 @@ export class CsvFile {
     return this.#parse(separator, firstLine, {});
   }
 
-  /** Like `rows`, with the member `raw`. */
-  rawRows(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
-    return this.#parse(separator, firstLine, { raw: true });
+  /** Like `rows`, with the member `quotes`. */
+  rowsWithQuotes(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
+    const tracker = hasQuoting(this.#options)
+      ? new QuoteTracker(separator, this.#options)
+      : undefined;
+    return this.#parse(separator, firstLine, {}, tracker);
   }
 
   async *#parse(
     separator: string,
     firstLine: number,
     options: Options,
+    tracker?: QuoteTracker,
   ): AsyncGenerator<readonly Row[], void> {
     const { quote, cellsMax, skipFooter = 0 } = this.#options;
-    const rawCharsMax =
-      options.raw === true ? Limits.valueBytesMax + RAW_CHARS_PER_CELL * cellsMax : Infinity;
     const rows: Row[] = [];
     const takeRows = () => rows.splice(0, rows.length - skipFooter);
     let line = firstLine;
-    let rawChars = 0;
     const parser = parse({
       ...options,
       delimiter: separator,
@@ -119,17 +126,14 @@ export class CsvFile {
       max_record_size: Limits.valueBytesMax,
       // The parser does not count empty cells for the size of a row. Further separators become the text of one last cell.
       ignore_last_delimiters: cellsMax + 1,
-      on_record(parsed: string[] | { record: string[]; raw: string }) {
-        const { record: cells, raw } = Array.isArray(parsed)
-          ? { record: parsed, raw: undefined }
-          : parsed;
+      on_record(cells) {
+        const quotes = tracker?.takeRow();
         if (cells.length > cellsMax && !isPadding(cells.pop() ?? '', separator))
-          throw tooLong(line, `${cellsMax} cells`);
+          throw tooWide(line, cellsMax);
         if (cells.some((cell) => cell !== ''))
-          rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, raw });
+          rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, quotes });
         for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
         line += 1;
-        rawChars = 0;
         return undefined;
       },
     });
@@ -138,8 +142,7 @@ export class CsvFile {
     let error: unknown;
     const texts = decoded(inPieces(this.#source()), this.#encoding);
     for await (const text of fromLine(texts, firstLine)) {
-      rawChars += text.length;
-      if (rawChars > rawCharsMax) throw tooLong(line, `${rawCharsMax} characters`);
+      tracker?.write(text);
       error = await new Promise((resolve) => parser.write(text, resolve));
       if (error) break;
       yield takeRows();
@@ -162,10 +165,10 @@ function isPadding(text: string, separator: string): boolean {
   return true;
 }
 
-function tooLong(line: number, limit: string): Unreadable {
+function tooWide(line: number, cellsMax: number): Unreadable {
   return new Unreadable(
     `line ${line}`,
-    `the row has more than ${limit}: check its line breaks and --separator, or give the command more memory`,
+    `the row has more than ${cellsMax} cells: check its line breaks and --separator, or give the command more memory`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** The options of every command that reads CSV. Without one, the content decides. */
-import { totalmem } from 'node:os';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { memoryLimitBytes } from '@kvstore/process';
 import { notice } from '../../terminal.ts';
 import { quoted } from '../json-scanner.ts';
 
@@ -44,7 +44,6 @@ export function csvOptionsOf(given: Arguments): CsvOptions {
   const skipFooter = given.number('skip-footer', 0);
   if ((skipFooter ?? 0) > FOOTER_ROWS_MAX)
     throw new UsageError(`--skip-footer is at most ${FOOTER_ROWS_MAX}`);
-  const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
   return {
     separator: separator && separatorOf(separator),
     decimal: choiceOf(given, 'decimal', ['point', 'comma']),
@@ -54,7 +53,7 @@ export function csvOptionsOf(given: Arguments): CsvOptions {
     quote: choiceOf(given, 'quote', QUOTE_STYLES),
     // A string in JSON may have a decimal comma, too.
     csvOption: Object.keys(CSV_OPTIONS).find((option) => option !== 'decimal' && given.has(option)),
-    cellsMax: Math.min(Math.floor(memoryBytes / MEMORY_BYTES_PER_CELL), ARRAY_LENGTH_MAX),
+    cellsMax: Math.min(Math.floor(memoryLimitBytes() / MEMORY_BYTES_PER_CELL), ARRAY_LENGTH_MAX),
     warn: notice,
   };
 }

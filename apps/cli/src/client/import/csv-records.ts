@@ -14,7 +14,7 @@ import {
 } from '../csv/csv-file.ts';
 import { findHeader, type HeaderOptions, type Heading } from '../csv/header.ts';
 import { advised } from '../csv/options.ts';
-import { quotedCells, SwallowedRows } from '../csv/quotes.ts';
+import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { SuspectRows } from '../csv/suspect-rows.ts';
 import { quoted } from '../json-scanner.ts';
 import { type Records, Unreadable } from './imported.ts';
@@ -46,14 +46,13 @@ export async function surveyCsv(
   const swallowed = new SwallowedRows(header, separator, options);
   let last: Row | undefined;
   let hasFirstCells = false;
-  for await (const rows of file.rawRows(separator, firstLine)) {
+  for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
     for (const row of rows.filter((each) => !isHeader(each, written))) {
       checkWidth(row, header);
       suspects.note(row);
       swallowed.note(row);
       repeats.note(row.cells[keyAt] ?? '');
-      const quotes = quotedCells(row, separator, options);
-      for (const column of columns) column.note(row, quotes[column.index] === 1);
+      for (const column of columns) column.note(row, row.quotes?.[column.index] === 1);
       hasFirstCells ||= row.cells[0] !== '';
       last = row;
     }

@@ -35,7 +35,7 @@ export function* dotenvRecords(file: string, options: DotenvOptions): Generator<
     ...options,
     warn: () => undefined,
   })) {
-    if (last.get(key) === start)
+    if (last.isLast(key, start))
       yield { place, key, value: valueOf(source), contentType: 'text/plain' };
   }
 }

@@ -89,6 +89,7 @@ test.each([
   ['id,groups\na,"1,2"', 'may be a list'],
   ['id,a\nk,x\nid,b', 'line 3 may be the header of another table'],
   ['id,n\n1.23457E+15,a', 'the key "1.23457E+15" in line 2 looks rounded'],
+  ['id,a,n\r\n\r\nk,"x,""\r\n",1\rl,,"2"', '"2" in line 5 is in quotes'],
   ['id;ean\na;4,00638E+12', 'looks rounded'],
 ])('%j gets a warning', async (text, warning) => {
   const warn = jest.fn();

@@ -11,6 +11,7 @@ const FREE = -1;
 export class LastAssignments {
   readonly #offsets: Int32Array;
   readonly #nameAt: (offset: number) => string | undefined;
+  #hasRepeats = false;
 
   constructor(textLength: number, nameAt: (offset: number) => string | undefined) {
     this.#offsets = new Int32Array(Math.ceil(textLength / ASSIGNMENT_CHARS_MIN) + 1).fill(FREE);
@@ -18,12 +19,14 @@ export class LastAssignments {
   }
 
   set(name: string, offset: number): void {
-    this.#offsets[this.#slotOf(name)] = offset;
+    const slot = this.#slotOf(name);
+    this.#hasRepeats ||= this.#offsets[slot] !== FREE;
+    this.#offsets[slot] = offset;
   }
 
-  /** Returns -1 for a name that was not set. */
-  get(name: string): number {
-    return this.#offsets[this.#slotOf(name)] ?? FREE;
+  /** Takes an assignment that was set. */
+  isLast(name: string, offset: number): boolean {
+    return !this.#hasRepeats || this.#offsets[this.#slotOf(name)] === offset;
   }
 
   #slotOf(name: string): number {

@@ -9,7 +9,7 @@ import { remedyForText } from '../csv/column.ts';
 import { type Row, widthOf } from '../csv/csv-file.ts';
 import { DecimalSurvey, NO_VALUE, numberForm, numberText, withoutUnit } from '../csv/numbers.ts';
 import type { Decimal } from '../csv/options.ts';
-import { SwallowedRows } from '../csv/quotes.ts';
+import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { Unreadable } from '../import/imported.ts';
 import { Repeats } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';

@@ -1,0 +1,63 @@
+/**
+ * Finds which cells are in quotes. The tracker reads each piece of text before the parser does, and agrees
+ * with it on every row that the parser accepts.
+ *
+ * Why not the parser's options: `cast` builds several objects for every cell, and `raw` copies each row twice.
+ */
+import type { CsvOptions } from './options.ts';
+
+const NONE = new Uint8Array();
+
+export class QuoteTracker {
+  readonly #separator: string;
+  readonly #options: CsvOptions;
+  /** The rows that have ended, but that the parser has not reported yet. */
+  readonly #rows: Uint8Array[] = [];
+  #flags = NONE;
+  #column = 0;
+  #state: 'plain' | 'quoted' | 'escaped' = 'plain';
+  #previous = '';
+
+  constructor(separator: string, options: CsvOptions) {
+    this.#separator = separator;
+    this.#options = options;
+  }
+
+  write(text: string): void {
+    for (const char of text) {
+      if (this.#state === 'plain') this.#readPlain(char);
+      else if (this.#state === 'escaped') this.#state = 'quoted';
+      else if (char === '"') this.#state = 'plain';
+      else if (char === '\\' && this.#options.quote === 'backslash') this.#state = 'escaped';
+      this.#previous = char;
+    }
+  }
+
+  /** Returns the next row, with 1 at the position of each cell in quotes. */
+  takeRow(): Uint8Array {
+    return this.#rows.shift() ?? this.#flags;
+  }
+
+  #readPlain(char: string): void {
+    if (char === this.#separator) {
+      this.#column += 1;
+    } else if (char === '"') {
+      this.#state = 'quoted';
+      this.#markCell();
+    } else if (char === '\r' || (char === '\n' && this.#previous !== '\r')) {
+      this.#rows.push(this.#flags);
+      this.#flags = NONE;
+      this.#column = 0;
+    }
+  }
+
+  #markCell(): void {
+    if (this.#column >= this.#options.cellsMax) return;
+    if (this.#column >= this.#flags.length) {
+      const longer = new Uint8Array(2 * (this.#column + 1));
+      longer.set(this.#flags);
+      this.#flags = longer;
+    }
+    this.#flags[this.#column] = 1;
+  }
+}
