@@ -26,7 +26,11 @@ const verifiers: Verifiers = {
 const gateway = new GatewayHarness();
 beforeAll(async () => {
   const logins = loginsOf({ jwtGroupRoles: [EVERYBODY] });
-  await gateway.start({}, [], new GatewayAuthenticator({ access: gateway.access, verifiers, logins }));
+  await gateway.start(
+    {},
+    [],
+    new GatewayAuthenticator({ access: gateway.access, verifiers, logins }),
+  );
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
   const document = encodeDocument({ roles: [MEMBER], users: [] });
   await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);

@@ -8,12 +8,15 @@ import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { type Login, loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
 import { openWatches } from '../../test-support/watch-client.ts';
 
-type Selector = Readonly<Record<string, string>>;
+type Selector = Readonly<Record<string, string | boolean | readonly string[]>>;
 /** Opens a watch, reports everything that arrives, and returns a function that closes it. */
 type Open = (login: Login, selector: Selector, report: (message: unknown) => void) => () => unknown;
 
 const store = new PeopleHarness();
-beforeAll(() => store.start());
+beforeAll(async () => {
+  await store.start();
+  await store.admin.addIndex('team', { prefix: '', fields: ['/team'] });
+});
 afterAll(() => store.close());
 
 function openStream(url: string, init: RequestInit, report: (text: string) => void): () => void {
@@ -27,13 +30,21 @@ function openStream(url: string, init: RequestInit, report: (text: string) => vo
 }
 
 function subscriptionOf(selector: Selector): { query: string } {
-  const given = Object.entries(selector).map(([name, value]) => `${name}: "${value}"`);
+  const given = Object.entries(selector).map(
+    ([name, value]) => `${name}: ${JSON.stringify(value)}`,
+  );
   return { query: `subscription { watch(${given.join()}) { events { key text } } }` };
 }
 
 const overSse: Open = (headers, { prefix, ...others }, report) => {
-  const query = new URLSearchParams(others).toString();
-  return openStream(`http://${store.address}/api/v1/watch/${prefix}?${query}`, { headers }, report);
+  const query = Object.entries(others)
+    .map(([name, value]) => `${name}=${String(value)}`)
+    .join('&');
+  return openStream(
+    `http://${store.address}/api/v1/watch/${String(prefix)}?${query}`,
+    { headers },
+    report,
+  );
 };
 
 const overWebSocket: Open = (headers, selector, report) => {
@@ -65,7 +76,10 @@ const overGraphqlStream: Open = (login, selector, report) => {
   return openStream(`http://${store.address}/graphql`, { method: 'POST', headers, body }, report);
 };
 
-describe.each<[string, Selector]>([['a prefix', {}]])('a watch of %s', (_, selector) => {
+describe.each<[string, Selector]>([
+  ['a prefix', {}],
+  ['a shared index, with its current keys', { index: 'team', eq: ['v'], current: true }],
+])('a watch of %s', (_, selector) => {
   test.each([
     ['SSE', 'sse', overSse],
     ['WebSocket', 'websocket', overWebSocket],

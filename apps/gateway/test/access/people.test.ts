@@ -159,6 +159,9 @@ test('a lease serves only its owner', async () => {
     await expect(use()).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' });
   for (const use of uses(store.as({}), 'public/a'))
     await expect(use()).rejects.toMatchObject(DENIED);
+  const renewal = `/api/v1/watch/users/bob/?lease=${lease}`;
+  const refused = await store.gateway.request(renewal, { headers: await loginOf('bob') });
+  expect(refused.json()).toMatchObject({ code: 'LEASE_NOT_FOUND' });
   for (const use of uses(ann, 'users/ann/a')) await use();
 });
 

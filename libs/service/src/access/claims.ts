@@ -33,7 +33,7 @@ export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
   };
 }
 
-export interface ClaimValues {
+interface ClaimValues {
   readonly usable: readonly string[];
   /** Why the claim, or the first of its elements, is not usable. */
   readonly fault: string | undefined;
