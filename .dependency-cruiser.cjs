@@ -1,7 +1,7 @@
 /** The layers of ARCHITECTURE.md: imports go strictly downward. */
 const layers = [
   ['std'],
-  ['raft', 'lsm', 'state-machine', 'outbound', 'options', 'files'],
+  ['raft', 'lsm', 'state-machine', 'outbound', 'options', 'files', 'system'],
   ['contract', 'api', 'encryption'],
   ['sequencer', 'replica', 'cluster-client'],
   ['disk', 'sqlite', 'bus', 'event-log', 'grpc'],

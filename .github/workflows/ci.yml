@@ -25,6 +25,18 @@ jobs:
       part: ${{ matrix.part }}
       seed: ${{ inputs.seed }}
 
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci && npm test
+
   # The runner's own Docker engine pulls the real base images.
   compose:
     strategy:

@@ -8,6 +8,7 @@ import { killLeftovers, NodeProcess } from './node-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 export type StoreKind = 'npm start' | Layout;
+type Variables = Readonly<Record<string, string>>;
 
 /** Its addresses stay the same as long as it is there. */
 export interface Store {
@@ -28,7 +29,7 @@ interface Running extends Omit<Store, 'url' | 'rest'> {
 }
 
 /** Called in a `describe` block or a file: the store is there for its tests, and has to stop in good order behind them. */
-export function storeForTests(kind: StoreKind): Store {
+export function storeForTests(kind: StoreKind, env: Variables = {}): Store {
   let directory: ReturnType<typeof temporaryDirectory>;
   let running: Running | undefined;
   const store = (): Running => {
@@ -38,8 +39,8 @@ export function storeForTests(kind: StoreKind): Store {
   beforeAll(async () => {
     directory = temporaryDirectory();
     running = await (kind === 'npm start'
-      ? startNode(directory.path)
-      : startCluster(directory.path, kind));
+      ? startNode(directory.path, env)
+      : startCluster(directory.path, kind, env));
   });
   afterAll(async () => {
     const code = await running?.stop();
@@ -67,8 +68,9 @@ export function storeForTests(kind: StoreKind): Store {
   };
 }
 
-async function startNode(dataDir: string): Promise<Running> {
+async function startNode(dataDir: string, variables: Variables): Promise<Running> {
   const env = {
+    ...variables,
     KVSTORE_HTTP_PORT: String(await freePort()),
     KVSTORE_GRPC_PORT: String(await freePort()),
     KVSTORE_METRICS_PORT: String(await freePort()),
@@ -87,8 +89,8 @@ async function startNode(dataDir: string): Promise<Running> {
   };
 }
 
-async function startCluster(dataDir: string, layout: Layout): Promise<Running> {
-  const cluster = await ClusterProcess.start({ dataDir, args: LAYOUTS[layout] });
+async function startCluster(dataDir: string, layout: Layout, env: Variables): Promise<Running> {
+  const cluster = await ClusterProcess.start({ dataDir, args: LAYOUTS[layout], env });
   const [grpc = ''] = cluster.grpc;
   const [first = ''] = cluster.processesOf('gateway');
   return {

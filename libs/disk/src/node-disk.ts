@@ -19,6 +19,7 @@ import * as nodeFileSystem from 'node:fs';
 import { dirname, join } from 'node:path';
 import { asDiskError, assert, DiskError } from '@kvstore/std';
 import type { Disk, DiskFile } from '@kvstore/std';
+import { descriptorPath } from '@kvstore/system';
 
 /** The calls of node:fs that are used. Tests replace them to inject faults. */
 export type FileSystemCalls = Pick<
@@ -208,8 +209,8 @@ class NodeFile implements DiskFile {
 
   /** Why not opened by its path: the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
-    const same = `/proc/self/fd/${this.#descriptor}`;
-    if (process.platform !== 'linux') return undefined;
+    const same = descriptorPath(this.#descriptor);
+    if (same === undefined) return undefined;
     return call<number>(`open ${this.#absolute} again`, (done) =>
       this.#calls.open(same, DURABLE, done),
     ).catch(() => undefined);

@@ -1,5 +1,5 @@
 /** What a process reads from and writes to disks and the network. Linux reports it; elsewhere there are no series. */
-import { readFileSync } from 'node:fs';
+import { readProc } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
 export function observeIo(registry: MetricRegistry): void {
@@ -17,23 +17,18 @@ export function observeIo(registry: MetricRegistry): void {
 }
 
 function diskBytes(name: string): number | undefined {
-  const line = linesOf('/proc/self/io').find(([label]) => label === `${name}:`);
+  const line = linesOf('self/io').find(([label]) => label === `${name}:`);
   return line && Number(line[1]);
 }
 
 /** The file has a line of names, and below it one of their values. */
 function networkBytes(name: string): number | undefined {
-  const [names, values] = linesOf('/proc/self/net/netstat').filter(([of]) => of === 'IpExt:');
+  const [names, values] = linesOf('self/net/netstat').filter(([of]) => of === 'IpExt:');
   const value = values?.[names?.indexOf(name) ?? -1];
   return value === undefined ? undefined : Number(value);
 }
 
 function linesOf(path: string): readonly (readonly string[])[] {
-  try {
-    return readFileSync(path, 'utf8')
-      .split('\n')
-      .map((line) => line.split(' '));
-  } catch {
-    return [];
-  }
+  const lines = readProc(path)?.toString().split('\n') ?? [];
+  return lines.map((line) => line.split(' '));
 }

@@ -6,8 +6,8 @@
  * below are in use, without counting them.
  */
 import diagnostics from 'node:diagnostics_channel';
-import { readdirSync, readFileSync } from 'node:fs';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
+import { listProc, readProc } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
 /** Each accepted connection of every server in this process. */
@@ -56,20 +56,13 @@ function descriptorOf(message: unknown): number {
 }
 
 function openFiles(): number | undefined {
-  try {
-    // Less the one that reads the folder.
-    return readdirSync('/proc/self/fd').length - 1;
-  } catch {
-    return undefined;
-  }
+  const descriptors = listProc('self/fd');
+  // Less the one that reads the folder.
+  return descriptors && descriptors.length - 1;
 }
 
 function openFilesMax(): number | undefined {
-  try {
-    const limits = readFileSync('/proc/self/limits', 'utf8');
-    const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-    return soft === undefined ? undefined : Number(soft);
-  } catch {
-    return undefined;
-  }
+  const limits = readProc('self/limits')?.toString() ?? '';
+  const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
+  return soft === undefined ? undefined : Number(soft);
 }

@@ -61,6 +61,8 @@ function prepare(connection: Connection): void {
   // it could until the directory is synced.
   connection.pragma('journal_mode = TRUNCATE');
   connection.pragma('synchronous = EXTRA');
+  // On macOS, a plain fsync leaves the data in the drive's cache. Node.js flushes that for our other files.
+  connection.pragma('fullfsync = ON');
   // VACUUM writes a copy first. It needs no other directory then.
   connection.pragma('temp_store = MEMORY');
   const verdict = connection.pragma('integrity_check(1)', { simple: true }) as string;

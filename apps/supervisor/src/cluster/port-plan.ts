@@ -15,10 +15,10 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { randomInt } from 'node:crypto';
 import { hostPort } from '@kvstore/std';
+import { readProc } from '@kvstore/system';
 import type { ClusterOptions } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';
 
@@ -337,13 +337,9 @@ async function claim(port: number): Promise<boolean> {
 const FIRST_OUTGOING_DEFAULT = 32_768;
 
 function firstOutgoingPort(): number {
-  try {
-    const range = readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8');
-    const first = Number(range.split(/\s+/)[0]);
-    return first > 20_000 ? first : FIRST_OUTGOING_DEFAULT;
-  } catch {
-    return FIRST_OUTGOING_DEFAULT;
-  }
+  const range = readProc('sys/net/ipv4/ip_local_port_range')?.toString();
+  const first = Number(range?.split(/\s+/)[0]);
+  return first > 20_000 ? first : FIRST_OUTGOING_DEFAULT;
 }
 
 /** The listening server, or the code of the error. */

@@ -4,11 +4,12 @@
  * time splits the work of a turn into many small batches, each with cold caches. No process's CPU
  * share changes, and no privilege is needed.
  */
+import { isLinux } from '@kvstore/system';
 import { directoriesOf, findExecutable } from './executables.ts';
 import type { Program } from './supervised-process.ts';
 
 /** `chrt` executes the program, so the pid is the program's. */
 export function batchScheduled(program: Program, path: string | undefined): Program {
-  const chrt = findExecutable('chrt', directoriesOf(path));
+  const chrt = isLinux() ? findExecutable('chrt', directoriesOf(path)) : undefined;
   return chrt === undefined ? program : [chrt, '--batch', '0', ...program];
 }

@@ -3,8 +3,8 @@
  * directories. A process is killed only if the last `cluster.json` names it and its environment
  * shows that it belongs to this data directory, so a reused pid is left alone.
  */
-import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { readProc } from '@kvstore/system';
 import { readClusterFile } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { signal } from './signal.ts';
@@ -31,10 +31,6 @@ export async function killLeftovers(dataDir: string): Promise<readonly string[]>
 
 /** Always false on systems that do not expose environments. */
 function belongsTo(pid: number, dataDir: string): boolean {
-  try {
-    const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-    return environment.includes(`KVSTORE_DATA_DIR=${dataDir}`);
-  } catch {
-    return false;
-  }
+  const environment = readProc(`${pid}/environ`)?.toString().split('\0') ?? [];
+  return environment.includes(`KVSTORE_DATA_DIR=${dataDir}`);
 }

@@ -3,6 +3,7 @@ import type { LsmConfig } from '@kvstore/lsm';
 import type { EntryMonitor } from '@kvstore/replica';
 import { type StateMachine, WORK_LIMIT_MAX, workLimitFor } from '@kvstore/state-machine';
 import { sizeText } from '@kvstore/std';
+import { containerMemoryBytes } from '@kvstore/system';
 import { BackupError } from '../backup-error.ts';
 
 const MIB = 1024 ** 2;
@@ -15,7 +16,7 @@ const LIMITS_MAX = 3;
 
 /** Infinity without a limit. */
 export function containerMemory(): number {
-  return process.constrainedMemory() || Infinity;
+  return containerMemoryBytes() ?? Infinity;
 }
 
 export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {

@@ -7,7 +7,7 @@
  * returned when it is freed. And code in large pages cannot be reclaimed, whereas file-backed code
  * is part of the page cache.
  */
-import { readFileSync } from 'node:fs';
+import { readProc } from '@kvstore/system';
 
 export interface CommandLine {
   readonly args: readonly string[];
@@ -33,9 +33,9 @@ export function lowMemoryCommand({ args, env }: CommandLine): CommandLine | unde
 
 /** Does not return if it re-executes. Linux only. */
 export function reExecForLowMemory(): void {
-  if (process.platform !== 'linux' || process.execve === undefined) return;
   // Why not `process.argv`: a program may have changed it for what it runs.
-  const words = readFileSync('/proc/self/cmdline', 'utf8').split('\0').slice(0, -1);
+  const words = readProc('self/cmdline')?.toString().split('\0').slice(0, -1);
+  if (words === undefined || process.execve === undefined) return;
   const lean = lowMemoryCommand({ args: words, env: process.env });
   if (lean !== undefined) process.execve(process.execPath, lean.args, { ...lean.env });
 }

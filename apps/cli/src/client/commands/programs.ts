@@ -2,6 +2,7 @@
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
+import { isLinux } from '@kvstore/system';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -62,7 +63,7 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
 }
 
 /** Linux takes no more for `NAME=value` and the NUL after it. */
-const VARIABLE_BYTES_MAX = process.platform === 'linux' ? 131_072 : Infinity;
+const VARIABLE_BYTES_MAX = isLinux() ? 131_072 : Infinity;
 
 export async function variablesOf(
   prefix: string,

@@ -1,6 +1,6 @@
 /** The processes of this machine that have not ended: from /proc on Linux, else from `ps`. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { listProc, readProc } from '@kvstore/system';
 
 export interface ProcessRow {
   readonly pid: number;
@@ -11,18 +11,19 @@ export interface ProcessRow {
 }
 
 export function processTable(): readonly ProcessRow[] {
-  return existsSync('/proc/self/stat') ? tableOfProc() : tableOfPs();
+  const names = listProc();
+  return names?.includes('self') === true ? tableOfProc(names) : tableOfPs();
 }
 
 /** Whether the process was started with this variable. Known only on Linux, and only for the user's own processes. */
 export function hasVariable(pid: number, name: string): boolean {
-  return readProc(pid, 'environ').includes(`${name}=`);
+  return fileOf(pid, 'environ').includes(`${name}=`);
 }
 
-function tableOfProc(): readonly ProcessRow[] {
-  return readdirSync('/proc').flatMap((name) => {
+function tableOfProc(names: readonly string[]): readonly ProcessRow[] {
+  return names.flatMap((name) => {
     const pid = Number(name);
-    const stat = Number.isInteger(pid) ? readProc(pid, 'stat') : '';
+    const stat = Number.isInteger(pid) ? fileOf(pid, 'stat') : '';
     // The name of the program comes first, in parentheses, and may contain anything.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state, parent, group] = fields;
@@ -34,12 +35,8 @@ function tableOfProc(): readonly ProcessRow[] {
 }
 
 /** Empty when the process has ended, or belongs to another user. */
-function readProc(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
-  } catch {
-    return '';
-  }
+function fileOf(pid: number, file: string): string {
+  return readProc(`${pid}/${file}`)?.toString('latin1') ?? '';
 }
 
 export function tableOfPs(): readonly ProcessRow[] {

@@ -1,0 +1,2 @@
+/** system: the calls that only Linux has. */
+export { containerMemoryBytes, descriptorPath, isLinux, listProc, readProc } from './linux.ts';

@@ -1,0 +1,39 @@
+/**
+ * The only module that reads `/proc` or cgroups, or asks whether this is Linux. On other systems each call
+ * returns undefined, so the compiler makes every caller handle them.
+ *
+ * Tests set `KV_PLATFORM=darwin` to run that handling on Linux. Why not `process.platform`: native addons
+ * choose their binaries by it.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+
+export function isLinux(): boolean {
+  return process.platform === 'linux' && process.env['KV_PLATFORM'] !== 'darwin';
+}
+
+/** Reads a file such as `self/io`. Also undefined for a process that has ended or belongs to another user. */
+export function readProc(path: string): Buffer | undefined {
+  return onLinux(() => readFileSync(`/proc/${path}`));
+}
+
+export function listProc(path = ''): readonly string[] | undefined {
+  return onLinux(() => readdirSync(`/proc/${path}`));
+}
+
+/** A path that opens the file of `descriptor` again, with other flags. */
+export function descriptorPath(descriptor: number): string | undefined {
+  return onLinux(() => `/proc/self/fd/${descriptor}`);
+}
+
+/** The memory limit of this process's cgroup. Without a limit: undefined, or more than the machine has. */
+export function containerMemoryBytes(): number | undefined {
+  return onLinux(() => process.constrainedMemory() || undefined);
+}
+
+function onLinux<T>(call: () => T): T | undefined {
+  try {
+    return isLinux() ? call() : undefined;
+  } catch {
+    return undefined;
+  }
+}
