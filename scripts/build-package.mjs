@@ -27,6 +27,7 @@ process.env['GOGC'] ??= '400';
 /** Read at run time; the rest is in the bundles. */
 const FILES = [
   'proto',
+  'libs/outbound/package.json',
   'libs/process/package.json',
   'node_modules/swagger-ui-dist/swagger-ui-bundle.js.LICENSE.txt',
   'node_modules/better-sqlite3/prebuilds',

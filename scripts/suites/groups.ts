@@ -53,7 +53,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'apps/operator/**',
       'apps/gateway/test/proxy/*',
       'test/{compose,deploy,package}/*',
-      'test/e2e/{nest-cli,package}',
+      'test/e2e/{nest-cli,outbound-proxy,package}',
     ],
     resources: [
       'bench/*',

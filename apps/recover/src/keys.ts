@@ -1,11 +1,12 @@
 /** The keyring of `kvstore recover`, from the same options as that of a node. */
 import { loadConfig, processSources } from '@kvstore/config';
 import type { Keyring } from '@kvstore/encryption';
-import { openKeyring } from '@kvstore/process';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { configureOutbound, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 
 /** Other variables are no concern of this command, and must not stop it. */
-const VARIABLES = /^(KVSTORE_ENCRYPTION_|KVSTORE_CONFIG$|(?!KVSTORE_))/;
+const VARIABLES = /^(KVSTORE_(ENCRYPTION|OUTBOUND)_|KVSTORE_CONFIG$|(?!KVSTORE_))/;
 
 /** Undefined: no encryption key is set. Throws `StartError` or `KeyUnavailableError`. */
 export async function keyringFor(argv: readonly string[]): Promise<Keyring | undefined> {
@@ -14,7 +15,9 @@ export async function keyringFor(argv: readonly string[]): Promise<Keyring | und
   );
   const outcome = await loadConfig({ ...processSources(), argv, env });
   assert(outcome.kind === 'config', 'only flags with a value are passed on');
-  return openKeyring(outcome.config, {
+  const log: EventLog = {
     event: (_level, message) => void process.stderr.write(`kvstore: ${message}\n`),
-  });
+  };
+  configureOutbound(outcome.config, log);
+  return openKeyring(outcome.config, log);
 }

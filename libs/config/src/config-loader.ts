@@ -140,7 +140,10 @@ function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSour
   }
   const link = serviceLinkFault(setting.origin, String(setting.value));
   if (link !== undefined) throw startError(link);
-  const shown = option.secret ? 'a wrong value' : `the value ${JSON.stringify(setting.value)}`;
+  const given = JSON.stringify(setting.value);
+  // A URL may contain a password.
+  const isSecret = option.secret || (option.type.label.startsWith('url') && given.includes('@'));
+  const shown = isSecret ? 'a wrong value' : `the value ${given}`;
   throw configurationError(`${setting.origin} has ${shown}: ${value.reason}`);
 }
 

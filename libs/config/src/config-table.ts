@@ -13,6 +13,7 @@ import { connectionOptions } from './options/connections.ts';
 import { encryptionOptions } from './options/encryption.ts';
 import { listenerOptions } from './options/listeners.ts';
 import { monitoringOptions } from './options/monitoring.ts';
+import { outboundOptions } from './options/outbound.ts';
 import { storageOptions } from './options/storage.ts';
 import { tlsOptions } from './options/tls.ts';
 import { tuningOptions } from './options/tuning.ts';
@@ -22,7 +23,7 @@ export const TOPICS = [
   {
     name: 'network',
     title: 'Ports, proxies and connections',
-    rows: { ...listenerOptions, ...FEATURE_PORT_OPTIONS, ...connectionOptions },
+    rows: { ...listenerOptions, ...FEATURE_PORT_OPTIONS, ...connectionOptions, ...outboundOptions },
   },
   { name: 'storage', title: 'Disk and memory', rows: storageOptions },
   { name: 'cluster', title: 'Members, their links and NATS', rows: clusterOptions },

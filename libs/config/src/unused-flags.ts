@@ -54,6 +54,16 @@ const DEPENDENCIES: readonly Dependency[] = [
     isMet: ({ failoverWitness }) => failoverWitness !== undefined,
   },
   {
+    fields: ['outboundProxyUser'],
+    needs: '--outbound-proxy',
+    isMet: ({ outboundProxy }) => outboundProxy !== undefined,
+  },
+  {
+    fields: ['outboundProxyPassword'],
+    needs: '--outbound-proxy-user',
+    isMet: ({ outboundProxyUser }) => outboundProxyUser !== undefined,
+  },
+  {
     fields: ['natsPassword'],
     needs: '--nats-user',
     isMet: ({ natsUser }) => natsUser !== undefined,

@@ -8,7 +8,7 @@
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import type { Client } from 'ldapts';
-import { connectTls, judgedLookup, type ReadTls } from '@kvstore/outbound';
+import { connectTls, judgedDialOptions, type ReadTls } from '@kvstore/outbound';
 
 export interface LdapServer {
   readonly host: string;
@@ -47,7 +47,7 @@ export async function withConnection<Result>(
   const plain = connectPlain({
     host,
     port,
-    lookup: judgedLookup({ isLocal: security === 'none' }),
+    ...judgedDialOptions({ isLocal: security === 'none' }),
   });
   let socket = plain.on('error', () => undefined);
   try {

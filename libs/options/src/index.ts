@@ -26,6 +26,7 @@ export {
   interval,
   Invalid,
   keyPrefix,
+  listType,
   masterKeys,
   name,
   names,

@@ -41,7 +41,7 @@ function isScalar(given: unknown): given is string | number | boolean {
 }
 
 /** One text with commas, or a list of YAML. */
-function listType(
+export function listType(
   label: string,
   expected: string,
   parse: (items: readonly string[]) => readonly string[] | undefined,

@@ -2,9 +2,11 @@
  * One HTTP request and its answer, within the caller's limits. It follows no redirect and makes no retry.
  * `HttpClient` adds connections, trust and address checks.
  */
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import type { RequestOptions } from 'node:https';
+import { dialOptions } from './resolve-name.ts';
+import { USER_AGENT } from './user-agent.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -44,21 +46,32 @@ export async function exchange<Answer>(
   read: Reader<Answer>,
 ): Promise<Answer> {
   const request = moduleOf(target.protocol).request({
+    ...dialOptions(),
     ...target,
     method,
-    // Why: Node.js would send the body of a DELETE without a length.
-    headers:
-      body === undefined ? headers : { ...headers, 'content-length': Buffer.byteLength(body) },
+    headers: {
+      'user-agent': USER_AGENT,
+      ...headers,
+      // Why: Node.js would send the body of a DELETE without a length.
+      ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }),
+    },
     signal,
     timeout: silenceMs,
   });
+  // Why: a destroyed request reports its error only once it has a socket, which a proxy may delay.
+  const stop = (error: unknown): void => void (request.socket ?? request.emit('error', error));
+  const aborting = signal && addAbortListener(signal, () => stop(signal.reason));
   let expired: LimitError | undefined;
   const expire = (limitMs: number): void => {
     expired = new LimitError('TIMEOUT', `no answer within ${limitMs} ms`);
     request.destroy(expired);
+    stop(expired);
   };
   const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs, timeoutMs);
-  if (silenceMs !== undefined) request.on('timeout', () => expire(silenceMs));
+  if (silenceMs !== undefined) {
+    const waiting = setTimeout(expire, silenceMs, silenceMs).unref();
+    request.on('socket', () => clearTimeout(waiting)).on('timeout', () => expire(silenceMs));
+  }
   // Why: without a listener, an error after the response would end the process.
   request.on('error', () => undefined).end(body);
   try {
@@ -69,6 +82,7 @@ export async function exchange<Answer>(
     throw expired ?? error;
   } finally {
     clearTimeout(timer);
+    aborting?.[Symbol.dispose]();
   }
 }
 

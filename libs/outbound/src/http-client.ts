@@ -3,21 +3,24 @@
  *
  * Invariants
  *   1. A URL and the addresses that its name resolves to are checked before a connection is made.
- *   2. It never uses the global agent, which may send requests through a proxy, past that check.
+ *   2. Only `setProxy` names a proxy. The global agent is never used: it may take one from the environment.
  *   3. TLS sessions are not resumed: a resumed one would keep replaced certificates in force.
  */
 import type { Agent } from 'node:http';
 import { urlToHttpOptions } from 'node:url';
 import { exchange, type HttpRequest, moduleOf, type Reader } from './exchange.ts';
-import { AddressRefused, judgedLookup } from './judged-lookup.ts';
+import { AddressRefused, judgedDialOptions } from './judged-lookup.ts';
+import { currentProxy } from './proxy/proxy-settings.ts';
+import { routeThrough } from './proxy/tunnel.ts';
 import { refusedAddress } from './refused-address.ts';
+import { dialOptions } from './resolve-name.ts';
 import { type ReadTls, tlsOptions } from './tls-files.ts';
 
 export interface HttpClientOptions {
   readonly tls?: ReadTls | undefined;
   /**
    * By default `refusedAddress` applies, and plain HTTP stays on this machine. `plain` lets it leave.
-   * `any` checks nothing, for a program that can reach no more than its user.
+   * `any` checks only what a proxy would get, for a program that can reach no more than its user.
    */
   readonly allow?: 'plain' | 'any';
   /** Keeps idle connections until `close`. */
@@ -66,13 +69,15 @@ export class HttpClient {
   #addAgent(protocol: string): Agent {
     const { tls, allow, keepAlive, connectionsMax: maxSockets } = this.#options;
     const isLocal = protocol === 'http:' && allow === undefined;
-    const lookup = allow === 'any' ? undefined : judgedLookup({ isLocal });
-    const options = { keepAlive, maxSockets, lookup, maxCachedSessions: 0 };
+    const dial = allow === 'any' ? dialOptions() : judgedDialOptions({ isLocal });
+    const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };
     const agent: Agent = new (moduleOf(protocol).Agent)(options);
     if (protocol === 'https:' && tls !== undefined) {
       const connect = agent.createConnection.bind(agent);
       agent.createConnection = (to, done) => connect({ ...to, ...tlsOptions(tls()) }, done);
     }
+    const proxy = currentProxy();
+    if (proxy !== undefined && !isLocal) routeThrough(proxy, agent, protocol);
     this.#agents.set(protocol, agent);
     return agent;
   }

@@ -1,10 +1,16 @@
 /** outbound: connections to other programs over HTTP and TLS, with their trust, address checks and limits. */
+export { awsOptions } from './aws-options.ts';
 export { checkAcknowledged, RefusedError } from './batches/acknowledgement.ts';
 export { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from './batches/batch-sender.ts';
 export { discardBody, exchange, LimitError, readBody, textAnswer } from './exchange.ts';
 export { HttpClient } from './http-client.ts';
-export { AddressRefused, judgeHost, judgedAddresses, judgedLookup } from './judged-lookup.ts';
+export { AddressRefused, judgeHost, judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
+export { parseNoProxy } from './proxy/no-proxy.ts';
+export { currentProxy, setProxy } from './proxy/proxy-settings.ts';
+export { passesProxy } from './proxy/route.ts';
 export { refusedAddress, refusedHost, refusedResolved, targetOf } from './refused-address.ts';
+export { allowDistantServers, type DialOptions, dialOptions } from './resolve-name.ts';
 export { connectTls, reloading, tlsOptions } from './tls-files.ts';
 export type { ReadTls, ReloadLog, TlsFiles } from './tls-files.ts';
 export { trustAnchors } from './trust-anchors.ts';
+export { USER_AGENT } from './user-agent.ts';

@@ -3,17 +3,16 @@
  * so a name that changes in between leads nowhere else.
  */
 import type { LookupAddress } from 'node:dns';
-import { lookup } from 'node:dns/promises';
-import { isIP, type LookupFunction } from 'node:net';
-import { callbackify } from 'node:util';
+import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
 import { refusedHost, refusedResolved } from './refused-address.ts';
+import { type Addresses, type DialOptions, dialOptions, resolveName } from './resolve-name.ts';
 
 export interface JudgedLookup {
   /** The connection is not encrypted and must not leave this machine. */
   readonly isLocal: boolean;
-  /** For tests. */
-  readonly resolve?: (name: string) => Promise<LookupAddress[]>;
+  /** The default is `resolveName`. */
+  readonly resolve?: (name: string) => Promise<readonly LookupAddress[]>;
 }
 
 /** Its message is for operators: it has an address of their network. */
@@ -24,8 +23,8 @@ export class AddressRefused extends Error {
 /** At least one. Rejects if the name cannot be resolved, and with `AddressRefused` if any of its addresses is refused. */
 export async function judgedAddresses(
   name: string,
-  { isLocal, resolve = (name) => lookup(name, { all: true }) }: JudgedLookup,
-): Promise<readonly [LookupAddress, ...LookupAddress[]]> {
+  { isLocal, resolve = resolveName }: JudgedLookup,
+): Promise<Addresses> {
   const [first, ...others] = await resolve(name);
   if (first === undefined) throw new Error(`${name} has no address`);
   for (const { address } of [first, ...others]) {
@@ -56,13 +55,6 @@ export async function judgeHost(host: string, resolve?: JudgedLookup['resolve'])
   );
 }
 
-/** For the option `lookup` of `node:net`, `node:tls`, `node:http` and `node:https`. They do not ask it for IP addresses. */
-export function judgedLookup(options: JudgedLookup): LookupFunction {
-  return (name, { all }, callback) => {
-    callbackify(judgedAddresses)(name, options, (error, found) => {
-      if (error) callback(error, '');
-      else if (all === true) callback(null, [...found]);
-      else callback(null, found[0].address, found[0].family);
-    });
-  };
+export function judgedDialOptions(options: JudgedLookup): DialOptions {
+  return dialOptions((name) => judgedAddresses(name, options));
 }

@@ -1,5 +1,5 @@
 import type { LookupOptions } from 'node:dns';
-import { judgedAddresses, judgedLookup } from './judged-lookup.ts';
+import { judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
 import { refusedAddress, refusedResolved } from './refused-address.ts';
 
 const LINK_LOCAL = expect.stringContaining('link-local or metadata');
@@ -99,7 +99,7 @@ test('a name is judged by all that it stands for, each time that it is resolved'
 
 test('connections are given the addresses that were judged, and none if one is refused', async () => {
   const answerOf = (options: LookupOptions, ...addresses: readonly string[]) => {
-    const lookup = judgedLookup({
+    const { lookup } = judgedDialOptions({
       isLocal: false,
       resolve: async () => addresses.map((address) => ({ address, family: 4 })),
     });

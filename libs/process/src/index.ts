@@ -44,6 +44,7 @@ export { openNatsTls } from './network/nats-tls.ts';
 export { openLinks } from './network/open-links.ts';
 export type { LinkedLanes, LinksOptions } from './network/open-links.ts';
 export { openMember } from './open-member.ts';
+export { configureOutbound } from './network/configure-outbound.ts';
 export { runService } from './run-service.ts';
 export type { ServiceStart } from './run-service.ts';
 export { ServiceThread, threadStart } from './service-thread.ts';

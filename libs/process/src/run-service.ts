@@ -28,6 +28,7 @@ import { tuneHeaps } from './memory/heap.ts';
 import { reExecForLowMemory } from './memory/re-exec.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memory-budget.ts';
 import { memoryLimitBytes } from './memory/memory-limit.ts';
+import { configureOutbound } from './network/configure-outbound.ts';
 import { withGatewayOfNode } from './node-names.ts';
 import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
@@ -86,6 +87,7 @@ export function runService(
     if (odd !== undefined) log.event('warn', odd);
     for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
+    configureOutbound(config, log);
     // Why otherwise after the start: see `tuneHeaps`.
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });

@@ -11,6 +11,7 @@ import { Worker } from 'node:worker_threads';
 import type { PortEnd } from '@kvstore/bus';
 import { Shutdown } from '@kvstore/lifecycle';
 import type { MetricFamily } from '@kvstore/metrics';
+import { allowDistantServers } from '@kvstore/outbound';
 import { openKeyring } from './encryption/open-keyring.ts';
 import type { ServiceStart } from './run-service.ts';
 import { serviceLogger } from './service-logger.ts';
@@ -123,6 +124,7 @@ export async function threadStart({ config, memory }: ThreadData): Promise<Servi
       if (level !== 'info') log.event(level, ...line);
     },
   };
+  allowDistantServers();
   const keyring = await openKeyring(config, log);
   return { config, memory, log, keyring, shutdown: new Shutdown({ log: faults }) };
 }

@@ -10,41 +10,58 @@ import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace
 import { OTLPTraceExporter as ProtobufExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import type { SpanExporter } from '@opentelemetry/sdk-trace';
 import {
+  currentProxy,
   HttpClient,
   judgeHost,
+  passesProxy,
   type ReadTls,
   type ReloadLog,
   reloading,
   type TlsFiles,
   tlsOptions,
+  USER_AGENT as userAgent,
 } from '@kvstore/outbound';
 import { crash, withoutBrackets } from '@kvstore/std';
 import type { ExportSettings } from './span.ts';
 
+const GRPC_PROXY_VARIABLES = [
+  'grpc_proxy',
+  'https_proxy',
+  'http_proxy',
+  'no_grpc_proxy',
+  'no_proxy',
+];
+
 /** An address without a path is that of a receiver of all signals. */
 export function otlpExporter({ endpoint, protocol }: ExportSettings, log: ReloadLog): SpanExporter {
   const url = new URL(endpoint);
-  const host = withoutBrackets(url.hostname);
   const tls = reloading(filesOfVariables, 'tracing', log);
   if (protocol === 'grpc') {
     const isPlain = url.protocol === 'http:';
-    return judged(host, isPlain ? new GrpcExporter({ url: endpoint }) : secureGrpc(endpoint, tls));
+    return judged(
+      url,
+      isPlain ? new GrpcExporter({ url: endpoint, userAgent }) : secureGrpc(endpoint, tls),
+    );
   }
   if (url.pathname === '/') url.pathname = '/v1/traces';
   const client = new HttpClient({ tls, allow: 'plain', keepAlive: true });
   const Exporter = protocol === 'http/json' ? JsonExporter : ProtobufExporter;
   return judged(
-    host,
-    new Exporter({ url: url.href, httpAgentOptions: (scheme) => client.agentOf(scheme) }),
+    url,
+    new Exporter({
+      url: url.href,
+      userAgent,
+      httpAgentOptions: (scheme) => client.agentOf(scheme),
+    }),
   );
 }
 
 /** Exports nothing until the host has passed the address check. */
-function judged(host: string, exporter: SpanExporter): SpanExporter {
+function judged(url: URL, exporter: SpanExporter): SpanExporter {
   let judging: Promise<void> | undefined;
   const send = async (...[spans, done]: Parameters<SpanExporter['export']>): Promise<void> => {
     try {
-      await (judging ??= judgeHost(host));
+      await (judging ??= chooseRoute(url));
       exporter.export(spans, done);
     } catch (error) {
       judging = undefined;
@@ -55,6 +72,22 @@ function judged(host: string, exporter: SpanExporter): SpanExporter {
     export: (spans, done) => void send(spans, done).catch(crash),
     shutdown: () => exporter.shutdown(),
   };
+}
+
+/**
+ * Rejects with `AddressRefused`. Why variables: grpc-js takes its proxy only from them. The thread of the
+ * export has its own copy of the environment.
+ */
+async function chooseRoute(url: URL): Promise<void> {
+  for (const name of GRPC_PROXY_VARIABLES) delete process.env[name];
+  const host = withoutBrackets(url.hostname);
+  const port = Number(url.port || (url.protocol === 'http:' ? 80 : 443));
+  const proxy = currentProxy();
+  if (proxy === undefined || !(await passesProxy(proxy, { host, port }))) return judgeHost(host);
+  const address = new URL(proxy.url);
+  address.username = encodeURIComponent(proxy.login?.user ?? '');
+  address.password = encodeURIComponent(proxy.login?.password ?? '');
+  process.env['grpc_proxy'] = address.href;
 }
 
 /** A channel of grpc-js keeps its credentials, so changed files need a new exporter. */
@@ -69,6 +102,7 @@ function secureGrpc(url: string, tls: ReadTls): SpanExporter {
         const [root, ownKey, chain] = [ca, key, cert].map((pem) => (pem ? Buffer.from(pem) : null));
         const exporter = new GrpcExporter({
           url,
+          userAgent,
           credentials: credentials.createSsl(root, ownKey, chain),
         });
         current = { files, exporter };

@@ -15,7 +15,7 @@ Without a point it restores the latest state that was archived. For a cluster th
 Configure it like the new node: by KVSTORE_ variables, in kvstore.yaml, or with
   --data-dir <folder>   --cluster <name>   --node-id <name>   --config <file>
   --backup-folder <folder>   --backup-bucket <name>   --backup-prefix <text>   --backup-endpoint <url>   --backup-region <name>
-  --backup-key-file <file>   --backup-key-also-file <file>   --encryption-key-file <file>
+  --backup-key-file <file>   --backup-key-also-file <file>   --encryption-key-file <file>   --outbound-proxy <url>
 `;
 
 const NODE_FLAGS = [
@@ -31,6 +31,7 @@ const NODE_FLAGS = [
   'backup-key-file',
   'backup-key-also-file',
   'encryption-key-file',
+  'outbound-proxy',
 ];
 const OPTIONS: Options = {
   ...Object.fromEntries(NODE_FLAGS.map((name) => [name, { value: 'VALUE' }])),

@@ -4,7 +4,8 @@ import { resolve } from 'node:path';
 import { BackupError, destinationOf, openTarget } from '@kvstore/backup';
 import { type Config, loadConfig, processSources, UsageError } from '@kvstore/config';
 import { runMain, StartError } from '@kvstore/lifecycle';
-import { nodeIdOf, openKeyring } from '@kvstore/process';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { configureOutbound, nodeIdOf, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 import { explainError } from '../failure.ts';
 import { HELP, parseOptions, type RestorePoint } from './arguments.ts';
@@ -49,7 +50,9 @@ async function run(
     throw new StartError('CONFIGURATION', `the data directory ${dataDir} is a file`, remedy);
   }
   const node = nodeIdOf(config);
-  const keyring = await openKeyring(config, { event: (_level, message) => notice(message) });
+  const log: EventLog = { event: (_level, message) => notice(message) };
+  configureOutbound(config, log);
+  const keyring = await openKeyring(config, log);
   const target = await openTarget(destination.target).catch((error: unknown) => {
     throw withCopyHint(error, config);
   });

@@ -1,7 +1,7 @@
 /** Tries the master key once before any process starts: each of them would fail on it, and be restarted for ever. */
 import type { Config } from '@kvstore/config';
 import { asStartError, StartError } from '@kvstore/lifecycle';
-import { openKeyring } from '@kvstore/process';
+import { configureOutbound, openKeyring } from '@kvstore/process';
 
 /** Throws `StartError`. */
 export async function checkEncryption(config: Config, hasBackups: boolean): Promise<void> {
@@ -12,6 +12,9 @@ export async function checkEncryption(config: Config, hasBackups: boolean): Prom
       'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
+  configureOutbound(config, {
+    event: (_level, message) => void process.stderr.write(`kvstore: ${message}\n`),
+  });
   try {
     (await openKeyring(config, { event: () => undefined }))?.close();
   } catch (error) {

@@ -34,7 +34,7 @@ const READ = [
   TOKEN,
   ...TLS.map((name) => `KVSTORE_TLS_${name}`),
 ];
-const KEYS = /^KVSTORE_(ENCRYPTION_|BACKUP_KEY(_FILE)?$)/;
+const KEYS = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUPS = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
 /** Rejects with `CommandError` when a process could not read the file either. */

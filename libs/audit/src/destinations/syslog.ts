@@ -11,7 +11,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
-import { connectTls, judgedAddresses, judgedLookup, type ReadTls } from '@kvstore/outbound';
+import { connectTls, judgedAddresses, judgedDialOptions, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
 import type { Destination } from './destination.ts';
@@ -97,7 +97,7 @@ export class SyslogDestination implements Destination {
 
   #connect(): Socket {
     const { transport, host, port, tls } = this.#options;
-    const to = { host, port, lookup: judgedLookup({ isLocal: false }) };
+    const to = { host, port, ...judgedDialOptions({ isLocal: false }) };
     return transport === 'tcp' ? connect(to) : connectTls(to, tls());
   }
 }

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { isUint8Array } from 'node:util/types';
 import type * as S3 from '@aws-sdk/client-s3';
 import type * as S3Storage from '@aws-sdk/lib-storage';
+import { awsOptions } from '@kvstore/outbound';
 import { BackupError } from '../backup-error.ts';
 import { s3Location } from './s3-location.ts';
 
@@ -64,6 +65,7 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
   const { endpoint, region: named } = await s3Location(settings, process.env);
   const isForeign = endpoint !== undefined && !AMAZON.test(checkedUrl(endpoint).hostname);
   const region = named ?? (isForeign ? 'us-east-1' : undefined);
+  const { customUserAgent, requestHandler } = awsOptions();
   const config: S3.S3ClientConfig = {
     ...(endpoint !== undefined && { endpoint }),
     ...(region !== undefined && { region }),
@@ -73,7 +75,9 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     // Objects have checksums of their own, which a download that was continued keeps too.
     responseChecksumValidation: 'WHEN_REQUIRED',
     maxAttempts: limits.attempts,
+    customUserAgent,
     requestHandler: {
+      ...requestHandler,
       connectionTimeout: limits.connectMs,
       socketTimeout: limits.quietMs,
       requestTimeout: limits.answerMs,

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';
+import { dialOptions } from '@kvstore/outbound';
 import { type AuthenticatedLink, greet, HANDSHAKE_MS, type LinkIdentity } from './handshake.ts';
 import { LinkError } from './link-error.ts';
 import { checkDialled, linkTlsOptions } from './link-tls.ts';
@@ -27,8 +28,8 @@ export async function dialLink(
   signal: AbortSignal,
 ): Promise<AuthenticatedLink> {
   const tls = identity.tls?.();
-  const socket =
-    tls === undefined ? connect({ host, port }) : secure({ host, port, ...linkTlsOptions(tls) });
+  const peer = { host, port, ...dialOptions() };
+  const socket = tls === undefined ? connect(peer) : secure({ ...peer, ...linkTlsOptions(tls) });
   // `close` comes after each error.
   socket.on('error', () => undefined);
   const end = (): void => void socket.destroy();

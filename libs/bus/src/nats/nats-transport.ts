@@ -5,9 +5,9 @@
  * arrive, and drops a dead connection without waiting for its buffers to drain.
  */
 import { on, once } from 'node:events';
-import { connect as dial, type LookupFunction, type Socket } from 'node:net';
+import { connect as dial, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { connectTls, type ReadTls } from '@kvstore/outbound';
+import { connectTls, type DialOptions, dialOptions, type ReadTls } from '@kvstore/outbound';
 import { assert } from '@kvstore/std';
 import { checkOptions, type ConnectionOptions, type Server, type Transport } from 'nats';
 import { greeting, secure } from './nats-tls.ts';
@@ -16,8 +16,8 @@ import { greeting, secure } from './nats-tls.ts';
 export interface TransportOptions extends ConnectionOptions {
   readonly servers: string[];
   readonly readTls?: ReadTls | undefined;
-  /** Resolves the names of servers in place of the system. */
-  readonly lookup?: LookupFunction;
+  /** Resolves the names of servers. By default no address is refused. */
+  readonly dial?: DialOptions;
   /** Called with the socket of each dial that reaches a server. */
   readonly onSocket?: (socket: Socket) => void;
 }
@@ -37,7 +37,8 @@ export class SocketTransport implements Transport {
 
   async connect({ hostname, port, tlsName }: Server, options: TransportOptions): Promise<void> {
     const { signal } = this.#ended;
-    let socket = this.#use(dial({ host: hostname, port, noDelay: true, lookup: options.lookup }));
+    const resolving = options.dial ?? dialOptions();
+    let socket = this.#use(dial({ host: hostname, port, noDelay: true, ...resolving }));
     const { info, bytes } = await greeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {

@@ -3,6 +3,7 @@
  * Credentials and signatures come from the parts of the AWS SDK that backups to S3 use, too.
  */
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { awsOptions } from '@kvstore/outbound';
 import { Sha256 } from '@smithy/core/checksum';
 import { SignatureV4 } from '@smithy/signature-v4';
 import { KeyUnavailableError } from '../key-unavailable-error.ts';
@@ -32,7 +33,7 @@ export class KmsMasterKey implements MasterKey {
   /** `key`: an id, an ARN or `alias/NAME`. */
   constructor(settings: KmsSettings, key: string) {
     const { region } = settings;
-    const credentials = defaultProvider({ clientConfig: { region } });
+    const credentials = defaultProvider({ clientConfig: { region, ...awsOptions() } });
     this.#settings = settings;
     this.#key = key;
     this.#signer = new SignatureV4({ service: 'kms', region, credentials, sha256: Sha256 });

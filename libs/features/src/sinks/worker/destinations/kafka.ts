@@ -8,7 +8,13 @@
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
-import { judgedLookup, judgeHost, RefusedError, reloading, tlsOptions } from '@kvstore/outbound';
+import {
+  judgedDialOptions,
+  judgeHost,
+  RefusedError,
+  reloading,
+  tlsOptions,
+} from '@kvstore/outbound';
 import type { DestinationType, SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
@@ -55,7 +61,7 @@ export const kafka: DestinationType = {
               ...options,
               bootstrapBrokers: [address],
               ...(hasTls && {
-                tls: { ...tlsOptions(tls()), lookup: judgedLookup({ isLocal: false }) },
+                tls: { ...tlsOptions(tls()), ...judgedDialOptions({ isLocal: false }) },
               }),
               clientId,
               partitioner: compatibilityPartitioner,

@@ -1,0 +1,38 @@
+/**
+ * Decides whether a connection passes the proxy.
+ *
+ * Invariants
+ *   1. A connection to this machine never does: the proxy would connect to its own.
+ *   2. The proxy gets no refused address, and no name that resolves to one here. Other names are the proxy's to check.
+ */
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isLoopback } from '@kvstore/std';
+import { judgeHost } from '../judged-lookup.ts';
+import { type Addresses, resolveName } from '../resolve-name.ts';
+import { parseNoProxy, type Server } from './no-proxy.ts';
+import type { ProxySettings } from './proxy-settings.ts';
+
+/** Behind a proxy, the resolver may drop queries for outside names. */
+const LOOKUP_MS_MAX = 1_000;
+const THIS_MACHINE = /^((.+\.)?localhost\.?|0\.0\.0\.0|::|::ffff:7f[\da-f]{2}:[\da-f]+)$/i;
+
+/** Rejects with `AddressRefused`. */
+export async function passesProxy(
+  { noProxy }: ProxySettings,
+  server: Server,
+  resolve = (name: string): Promise<Addresses> => resolveName(name, 'all'),
+): Promise<boolean> {
+  const { host } = server;
+  if (isLoopback(host) || THIS_MACHINE.test(host)) return false;
+  if (noProxy.some((entry) => parseNoProxy(entry)?.(server))) return false;
+  const found =
+    isIP(host) === 0
+      ? await Promise.race([
+          resolve(host).catch(() => []),
+          sleep(LOOKUP_MS_MAX, [], { ref: false }),
+        ])
+      : [];
+  await judgeHost(host, () => Promise.resolve(found));
+  return !found.some(({ address }) => isLoopback(address));
+}

@@ -1,0 +1,75 @@
+/** The proxy and the server are on loopback, and no name server is asked. */
+import { promises as dns } from 'node:dns';
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import { startForwardProxy } from '../../../../test/support/forward-proxy.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { type HttpRequest, textAnswer } from '../exchange.ts';
+import { HttpClient } from '../http-client.ts';
+import { USER_AGENT } from '../user-agent.ts';
+import { setProxy } from './proxy-settings.ts';
+
+const folder = temporaryDirectory();
+let proxy: Awaited<ReturnType<typeof startForwardProxy>>;
+
+const logIn = (password: string): void =>
+  setProxy({ url: proxy.url, login: { user: 'ann', password }, noProxy: [] });
+const get = (url: string, limits: Partial<HttpRequest> = {}, client = new HttpClient()) =>
+  client.send(new URL(url), { method: 'GET', ...limits }, textAnswer());
+
+beforeEach(async () => {
+  jest.spyOn(dns, 'lookup').mockRejectedValue(new Error('no such name'));
+  proxy = await startForwardProxy('ann:secret');
+  logIn('secret');
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  setProxy(undefined);
+  proxy.close();
+});
+afterAll(() => folder.remove());
+
+withOpenssl(
+  'a tunnel is reused, checks the certificate, and hides the login from the server',
+  async () => {
+    const authority = new Authority(folder.path, 'ca');
+    const identity = authority.issue('far', { name: 'far', names: 'DNS:far.test,IP:127.0.0.1' });
+    const server = createServer(identity, ({ headers }, response) =>
+      response.end(`${headers['user-agent']} ${headers['proxy-authorization']}`),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    const client = new HttpClient({ tls: () => ({ ca: authority.ca }), keepAlive: true });
+    const ask = (host: string) => get(`https://${host}:${port}`, {}, client);
+    try {
+      for (const host of ['far.test', 'far.test', '127.0.0.1']) {
+        expect((await ask(host)).text).toMatch(/^kvstore\/\d\S+ undefined$/);
+      }
+      expect(proxy.requests).toMatchObject([
+        { target: `far.test:${port}`, headers: { 'user-agent': USER_AGENT } },
+      ]);
+      await expect(ask('other.test')).rejects.toThrow('does not match');
+    } finally {
+      server.close().closeAllConnections();
+    }
+  },
+);
+
+test('a refusal and an outage name the proxy', async () => {
+  logIn('wrong');
+  await expect(get('https://far.test')).rejects.toThrow(
+    `the proxy ${proxy.url} answers CONNECT far.test:443 with 407: check outbound_proxy_user`,
+  );
+  proxy.close();
+  await expect(get('https://far.test')).rejects.toThrow(/the proxy .* \(ECONNREFUSED\)/);
+});
+
+test("the caller's limits hold while the proxy is silent", async () => {
+  for (const limit of [{ timeoutMs: 20 }, { silenceMs: 20 }]) {
+    await expect(get('https://far.test:1', limit)).rejects.toThrow('no answer within 20 ms');
+  }
+  const signal = AbortSignal.timeout(20);
+  await expect(get('https://far.test:1', { signal })).rejects.toThrow('aborted');
+});

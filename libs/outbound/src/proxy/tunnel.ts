@@ -1,0 +1,69 @@
+/** Connections through a proxy, by the CONNECT requests of `node:http`. TLS runs inside the tunnel, up to the server. */
+import { once } from 'node:events';
+import type { Agent, ClientRequestArgs, IncomingMessage } from 'node:http';
+import { isIPv6, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { callbackify } from 'node:util';
+import { moduleOf } from '../exchange.ts';
+import { dialOptions } from '../resolve-name.ts';
+import { USER_AGENT } from '../user-agent.ts';
+import type { Server } from './no-proxy.ts';
+import type { ProxySettings } from './proxy-settings.ts';
+import { passesProxy } from './route.ts';
+
+const TUNNEL_MS_MAX = 10_000;
+
+/** The message is for operators. The error has no `code`, which callers would report as the server's. */
+class ProxyError extends Error {
+  override readonly name = 'ProxyError';
+}
+
+/** Makes `agent` choose, for each new connection, between a tunnel and its own way. */
+export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: string): void {
+  const connect = agent.createConnection.bind(agent) as (to: object) => Duplex;
+  const route = async (to: ClientRequestArgs): Promise<Duplex> => {
+    const server = { host: String(to.host), port: Number(to.port) };
+    if (!(await passesProxy(proxy, server))) return connect(to);
+    const socket = await openTunnel(proxy, server);
+    return protocol === 'https:' ? connect({ ...to, socket }) : socket;
+  };
+  agent.createConnection = (to, done) => {
+    callbackify(route)(to, (error, socket) => done?.(error, socket));
+    return undefined;
+  };
+}
+
+async function openTunnel({ url, login }: ProxySettings, { host, port }: Server): Promise<Socket> {
+  const target = `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  const basic = login && Buffer.from(`${login.user}:${login.password}`).toString('base64');
+  const signal = AbortSignal.timeout(TUNNEL_MS_MAX);
+  const request = moduleOf('http:').request(url, {
+    ...dialOptions(),
+    agent: false,
+    method: 'CONNECT',
+    path: target,
+    headers: {
+      host: target,
+      connection: 'keep-alive',
+      'user-agent': USER_AGENT,
+      ...(basic !== undefined && { 'proxy-authorization': `Basic ${basic}` }),
+    },
+  });
+  request.on('error', () => undefined).end();
+  const answer = await once(request, 'connect', { signal }).catch(
+    (cause: NodeJS.ErrnoException) => {
+      request.destroy();
+      const why = signal.aborted ? `no answer within ${TUNNEL_MS_MAX} ms` : cause.code;
+      throw new ProxyError(`the proxy ${url} opens no tunnel to ${target} (${why})`, { cause });
+    },
+  );
+  const [{ statusCode = 0 }, socket] = answer as [IncomingMessage, Socket];
+  socket.on('error', () => undefined);
+  if (statusCode >= 200 && statusCode < 300) return socket;
+  socket.destroy();
+  const remedy =
+    statusCode === 407 || statusCode === 401
+      ? 'check outbound_proxy_user and outbound_proxy_password'
+      : 'let the proxy reach that port, or name the host in outbound_no_proxy';
+  throw new ProxyError(`the proxy ${url} answers CONNECT ${target} with ${statusCode}: ${remedy}`);
+}
