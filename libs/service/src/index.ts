@@ -84,7 +84,7 @@ export {
 export { observeClient } from './monitoring/client-metrics.ts';
 export { openRequestMonitor } from './monitoring/open-monitor.ts';
 export { ADMINISTRATIVE, WAIT } from './monitoring/operation-kinds.ts';
-export { clientAddressOf, RequestLog } from './monitoring/request-log.ts';
+export { clientAddressOf, RequestLog, type SpanAttributes } from './monitoring/request-log.ts';
 export {
   type OperationMonitor,
   RequestMonitor,

@@ -15,12 +15,18 @@ import {
 } from '@kvstore/features/etcd/api';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import { type AnswerMemory, type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import {
+  type AnswerMemory,
+  type Credentials,
+  type SpanAttributes,
+  TRACE_RESPONSE,
+} from '@kvstore/service';
 import { readMessage, timeoutOf } from '../grpc/grpc-call.ts';
 import { holdUntilSent } from '../grpc/hold-until-sent.ts';
 import { originOfCall } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import type { EtcdRoutes } from './routes.ts';
+import { rpcAttributes } from '../span-attributes.ts';
 
 const NO_MESSAGE = Buffer.alloc(0);
 
@@ -52,6 +58,7 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
   protected readonly call: Call;
   readonly #message: Buffer;
   #requestId: string | undefined;
+  #statusCode = 0;
 
   constructor(message: Buffer, call: Call) {
     this.#message = message;
@@ -75,6 +82,10 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
     return this.call.metadata.get(name);
   }
 
+  spanAttributes(): SpanAttributes {
+    return rpcAttributes(this.field(':path'), this.#statusCode);
+  }
+
   request(layout: Layout): Message {
     return decode(layout, this.#message);
   }
@@ -82,7 +93,9 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
   /** etcd's words replace ours, which are kept in a trailer. */
   protected statusOf(why: Failure): Status {
     const metadata = { [REQUEST_ID_HEADER]: this.requestId, 'kv-detail': why.detail };
-    return { ...etcdStatusOf(why), metadata };
+    const status = etcdStatusOf(why);
+    this.#statusCode = status.code;
+    return { ...status, metadata };
   }
 }
 

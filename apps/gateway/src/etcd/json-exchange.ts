@@ -16,10 +16,16 @@ import {
   partsOf,
 } from '@kvstore/features/etcd/api';
 import { onClosed, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import { type AnswerMemory, type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import {
+  type AnswerMemory,
+  type Credentials,
+  type SpanAttributes,
+  TRACE_RESPONSE,
+} from '@kvstore/service';
 import { isBackedUp, writeParts } from '../http/node-response.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
+import { httpAttributes } from '../span-attributes.ts';
 
 /** By gRPC status (google/rpc/code.proto). */
 const HTTP_STATUSES = [
@@ -83,6 +89,14 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     if (!memory.isCounted || !response.writableEnded) return memory.close();
     memory.cover(response.writableLength);
     onClosed(response.setTimeout(STALLED_MS_MAX), () => memory.close());
+  }
+
+  spanAttributes(): SpanAttributes {
+    return httpAttributes(
+      { method: 'POST', socket: this.socket },
+      this.target?.split('?')[0],
+      this.#response.statusCode,
+    );
   }
 
   setTraceResponse(value: string): void {

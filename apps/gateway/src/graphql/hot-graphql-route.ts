@@ -47,7 +47,7 @@ export function withGraphqlRoute(
     servesBody: (target, head, body) =>
       !(isGraphql(target) && acceptsEvents(head.field('accept')) && maySubscribe(target, body)),
     handler: (request) => {
-      if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request));
+      if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request, '/graphql'));
       else others.handler(request);
     },
   };

@@ -8,6 +8,7 @@ import {
   type AnswerMemory,
   type Credentials,
   type OutgoingValue,
+  type SpanAttributes,
   TRACE_RESPONSE,
   type TraceableCall,
 } from '@kvstore/service';
@@ -15,6 +16,7 @@ import { DecodeError } from '@kvstore/std';
 import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 import { holdUntilSent } from './hold-until-sent.ts';
+import { rpcAttributes } from '../span-attributes.ts';
 
 /** The part of a caller's deadline that is reserved for sending the answer. */
 const ANSWER_MS_MAX = 50;
@@ -28,6 +30,7 @@ export class GrpcCall implements TraceableCall {
   readonly #message: Buffer;
   readonly #call: UnaryCall;
   #requestId: string | undefined;
+  #statusCode = 0;
   /** Set when an answer in parts has begun. */
   #stream: StreamCall | undefined;
 
@@ -67,6 +70,10 @@ export class GrpcCall implements TraceableCall {
     holdUntilSent(this.#call, memory);
   }
 
+  spanAttributes(): SpanAttributes {
+    return rpcAttributes(this.field(':path'), this.#statusCode);
+  }
+
   setTraceResponse(value: string): void {
     this.#call.trailing = { [TRACE_RESPONSE]: value };
   }
@@ -92,6 +99,7 @@ export class GrpcCall implements TraceableCall {
   /** A caller does not use a part of a message whose status is an error. */
   fail(why: Failure): void {
     const status = grpcFailure(why, this.requestId);
+    this.#statusCode = status.code;
     if (this.#stream === undefined) this.#call.fail(status);
     else this.#stream.end(status);
   }

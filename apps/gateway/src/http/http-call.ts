@@ -3,9 +3,15 @@ import type { Socket } from 'node:net';
 import type { ValueForm } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
-import { type Credentials, TRACE_RESPONSE, type TraceableCall } from '@kvstore/service';
+import {
+  type Credentials,
+  type SpanAttributes,
+  TRACE_RESPONSE,
+  type TraceableCall,
+} from '@kvstore/service';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import { isBackedUp } from './node-response.ts';
+import { httpAttributes } from '../span-attributes.ts';
 
 export class HttpCall implements TraceableCall {
   readonly request: HttpRequest;
@@ -52,6 +58,10 @@ export class HttpCall implements TraceableCall {
 
   setHeader(name: string, value: number): void {
     this.reply.raw.setHeader(name, value);
+  }
+
+  spanAttributes(): SpanAttributes {
+    return httpAttributes(this, this.request.routeOptions.url, this.reply.raw.statusCode);
   }
 
   setTraceResponse(value: string): void {

@@ -61,6 +61,12 @@ test.each([
     const headers = { traceparent, 'content-type': 'application/json', origin: 'http://page.test' };
     const answer = await gateway.request(path, { method, headers, ...(body && { body }) }, edge);
     expect(spans).toMatchObject([{ name, traceId: TRACE }]);
+    expect(spans[0]?.attributes).toMatchObject({
+      'http.request.method': method,
+      'http.route': path.replace(/keys\/.*/, 'keys/*'),
+      'http.response.status_code': answer.status,
+      'url.scheme': 'http',
+    });
     expect(answer.headers).toMatchObject({
       traceresponse: responseOf(spans),
       'access-control-allow-origin': 'http://page.test',
@@ -84,6 +90,12 @@ test('gRPC has the trace in its trailers, whether a call fails or not', async ()
     .call<ServiceError>('List', { limit: 5_000 }, { metadata })
     .catch((it: ServiceError) => it);
   expect(error.metadata.get('traceresponse')).toEqual([responseOf(spans)]);
+  expect(spans[0]?.attributes).toMatchObject({
+    'rpc.system': 'grpc',
+    'rpc.service': expect.stringMatching(/^kvstore\.v1\.\w+$/),
+    'rpc.method': 'List',
+    'rpc.grpc.status_code': error.code,
+  });
   expect(lines).toMatchObject([
     { msg: 'request', protocol: 'grpc', operation: 'put', code: 'OK' },
     {

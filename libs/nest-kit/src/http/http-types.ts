@@ -5,6 +5,8 @@ export interface HttpRequest {
   /** The request id. */
   readonly id: string;
   readonly raw: IncomingMessage;
+  /** `url` is the pattern of the route's path. */
+  readonly routeOptions: { readonly url?: string | undefined };
 }
 
 export interface HttpReply {

@@ -19,7 +19,11 @@ export interface RequestFacts {
   readonly forwardedFor?: string | undefined;
   /** Path and query. */
   readonly target?: string | undefined;
+  /** What the protocol adds to the span of a traced request, once that is answered. */
+  spanAttributes?(): SpanAttributes;
 }
+
+export type SpanAttributes = Readonly<Record<string, string | number | undefined>>;
 
 export function clientAddressOf({ forwardedFor, socket }: RequestFacts): string | undefined {
   return forwardedFor ?? (socket as Socket | undefined)?.remoteAddress;

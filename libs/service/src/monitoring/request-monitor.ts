@@ -101,9 +101,13 @@ export function endTrace(
   name: string,
   code: RequestCode,
   startMs: number,
-  { requestId }: RequestFacts,
+  facts: RequestFacts,
 ): void {
-  const attributes = { 'kvstore.code': code, 'kvstore.request_id': requestId };
+  const attributes = {
+    ...facts.spanAttributes?.(),
+    'kvstore.code': code,
+    'kvstore.request_id': facts.requestId,
+  };
   const error = isServerError(code) ? code : undefined;
   trace.end({ name, startMs, endMs: performance.now(), attributes, error });
 }

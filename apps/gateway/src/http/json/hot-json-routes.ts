@@ -14,6 +14,7 @@ import { replySender } from './send-reply.ts';
 
 const OPERATIONS = ['Transaction', 'BatchPut', 'BatchGet', 'BatchDelete'] as const;
 const LIST = operationOf('List').routes[0] as Route;
+const INDEX_ROUTE = '/api/v1/indexes/:name';
 /** A name that needs decoding is left to the router. */
 const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
 
@@ -42,9 +43,10 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
     handler: (request) => {
       const { method, target } = request;
       const post = method === 'POST' ? posted.get(pathOf(target)) : undefined;
-      if (post !== undefined) calls.serve(post, new HotExchange(request));
+      if (post !== undefined) calls.serve(post, new HotExchange(request, pathOf(target)));
       else if (target.startsWith(others.prefix)) others.handler(request);
-      else calls.serve(INDEX_TARGET.test(target) ? index : list, new HotExchange(request));
+      else if (INDEX_TARGET.test(target)) calls.serve(index, new HotExchange(request, INDEX_ROUTE));
+      else calls.serve(list, new HotExchange(request, LIST.path));
     },
   };
 }

@@ -20,7 +20,7 @@ export function hotKeyRoutes(routes: KeyRoutes, calls: Calls): HotRoutes {
     fields: KEY_FIELDS,
     serves: isRoutable,
     handler: (request) => {
-      const exchange = new HotExchange(request);
+      const exchange = new HotExchange(request, '/api/v1/keys/*');
       if (request.method === 'PUT') calls.serve(routes.put, exchange);
       else if (request.method === 'DELETE') calls.serve(routes.delete, exchange);
       else calls.serve(get, exchange);

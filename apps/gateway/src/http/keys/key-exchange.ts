@@ -11,6 +11,7 @@ import { requestIdOf, type HttpReply, type HttpRequest } from '@kvstore/nest-kit
 import {
   type Credentials,
   type OutgoingValue,
+  type SpanAttributes,
   TRACE_RESPONSE,
   type TraceableCall,
 } from '@kvstore/service';
@@ -25,6 +26,7 @@ import { readValue, type ReadValue } from '../body.ts';
 import { DIGEST_FIELDS } from '../digests.ts';
 import { HttpCall } from '../http-call.ts';
 import { writeParts } from '../node-response.ts';
+import { httpAttributes } from '../../span-attributes.ts';
 
 /** The header fields that handlers use. A name that is missing here does not compile there. */
 export const KEY_FIELDS = [
@@ -125,8 +127,12 @@ export class HotExchange implements KeyExchange {
   hasBegun = false;
   readonly #request: Http1Request;
   readonly #forwarded: Forwarded | undefined;
+  readonly #route: string | undefined;
+  #status: number | undefined;
 
-  constructor(request: Http1Request) {
+  /** `route` is the pattern of the path, as the router writes it. */
+  constructor(request: Http1Request, route?: string) {
+    this.#route = route;
     this.#request = request;
     this.#forwarded = proxyOn(request.socket)?.read(
       request.field(FORWARDED_FOR),
@@ -180,6 +186,10 @@ export class HotExchange implements KeyExchange {
     this.#request.moreFields += `${name}: ${value}\r\n`;
   }
 
+  spanAttributes(): SpanAttributes {
+    return httpAttributes(this, this.#route, this.#status);
+  }
+
   setTraceResponse(value: string): void {
     this.#request.moreFields += `${TRACE_RESPONSE}: ${value}\r\n`;
   }
@@ -189,11 +199,13 @@ export class HotExchange implements KeyExchange {
   }
 
   respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
+    this.#status = status;
     this.#request.respond(status, fields, body);
   }
 
   respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
     this.hasBegun = true;
+    this.#status = status;
     return this.#request.respondParts(status, fields, bytes, parts);
   }
 }
