@@ -41,6 +41,8 @@ const OTHER_INPUTS = [
   'scripts/bundle-options.mjs',
   'scripts/page-files.mjs',
 ];
+/** The texts for packages that name their licence, but have no file of it. */
+const STANDARD_LICENCES = { MIT: 'scripts/licences/MIT.txt', 'Apache-2.0': 'LICENSE' };
 /** The folder of the package that a module belongs to. */
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
 
@@ -140,13 +142,24 @@ function licences(root, metafiles, prebuilt) {
     ...prebuilt,
   ]);
   const sections = [...folders].sort().map((folder) => {
-    const { name, version, license } = JSON.parse(read(`${folder}/package.json`));
+    const manifest = JSON.parse(read(`${folder}/package.json`));
+    const { name, version, license } = manifest;
     const text = readdirSync(join(root, folder))
       .filter((file) => /^(licen[sc]e|notice)/i.test(file))
       .flatMap((file) => filesAt(root, `${folder}/${file}`))
       .map((file) => read(file).trim())
       .join('\n\n');
-    return `${name} ${version} (${license})\n\n${text}`;
+    return `${name} ${version} (${license})\n\n${text || standardLicence(manifest, read)}`;
   });
   return sections.join(`\n\n${'-'.repeat(80)}\n\n`);
+}
+
+function standardLicence({ name, license, author }, read) {
+  const file = STANDARD_LICENCES[license];
+  if (file === undefined) {
+    throw new Error(`${name} has no licence file: add the text of ${license} to STANDARD_LICENCES`);
+  }
+  const [terms] = read(file).split('APPENDIX:');
+  const authors = author?.name ?? author ?? `the authors of ${name}`;
+  return `By ${authors}. The package has no licence file, so this is the standard text.\n\n${terms.trim()}`;
 }
