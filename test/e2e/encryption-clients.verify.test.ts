@@ -18,6 +18,7 @@ import { freePort } from '../support/free-port.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { hasVault, Vault } from '../support/vault.ts';
+import { codeOf } from '../support/quick-start.ts';
 
 const TEST_MS = 120_000;
 const directory = temporaryDirectory();
@@ -107,7 +108,10 @@ async function start(env: Readonly<Record<string, string>>) {
   test.each(['expired', 'destroyed'])(
     'seven nodes that may look their secret id up never send it once it is %s',
     async (mount) => {
-      const policy = `path "auth/${mount}/role/kvstore/secret-id/lookup" { capabilities = ["update"] }`;
+      const policy = codeOf('docs/operate/encryption.md', 'An expired secret id', 'hcl').replace(
+        'approle',
+        mount,
+      );
       await vault.post(`sys/policies/acl/${mount}`, { policy });
       const policies = { token_policies: ['kvstore', mount] };
       // A token is renewed after a third of its TTL, and the secret id is then looked up again.

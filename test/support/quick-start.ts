@@ -40,3 +40,11 @@ export function blocksOf(markdown: string): readonly Block[] {
   }
   return blocks;
 }
+
+/** All blocks of `language` in a page, also those within a list, without their indentation. */
+export function everyCodeOf(page: string, language: string): readonly string[] {
+  const block = new RegExp(`^( *)\`{3}${language}\n([^]*?)^\\1\`{3}$`, 'gm');
+  return [...readFileSync(join(root, page), 'utf8').matchAll(block)].map(([, indent, code = '']) =>
+    code.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+  );
+}

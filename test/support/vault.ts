@@ -5,13 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { freePort } from './free-port.ts';
+import { codeOf } from './quick-start.ts';
 
 export const hasVault = spawnSync('which', ['vault']).status === 0;
 
-/** The policy of docs/operate/encryption.md. */
-const POLICY = ['encrypt', 'decrypt']
-  .map((verb) => `path "transit/${verb}/kvstore" { capabilities = ["update"] }`)
-  .join('\n');
+const POLICY = codeOf('docs/operate/encryption.md', 'Vault or OpenBao', 'hcl');
 
 interface Answer {
   readonly keys: readonly string[];

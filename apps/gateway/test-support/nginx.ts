@@ -1,0 +1,44 @@
+/** A real nginx on loopback with both blocks of docs/operate/proxy.md. `PATH` names the program. */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { freePort } from '../../../test/support/free-port.ts';
+import { everyCodeOf } from '../../../test/support/quick-start.ts';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+
+export const hasNginx = spawnSync('which', ['nginx']).status === 0;
+
+const TEMPORARY = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
+
+export class Nginx {
+  readonly #folder = temporaryDirectory();
+  #child: ChildProcess | undefined;
+
+  /** Afterwards the HTTP port of `gateway` is that of nginx. */
+  async start(gateway: { httpPort: number }): Promise<void> {
+    const port = await freePort();
+    const [server = '', belowPath] = everyCodeOf('docs/operate/proxy.md', 'nginx');
+    const local = server
+      .replace(':8080', `:${gateway.httpPort}`)
+      .replace('listen 8000;', () => `listen 127.0.0.1:${port};\n${belowPath}`);
+    const paths = TEMPORARY.map((name) => `${name}_temp_path ${name};`).join(' ');
+    writeFileSync(
+      join(this.#folder.path, 'nginx.conf'),
+      `daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; ${paths}\n${local}}`,
+    );
+    let output = '';
+    this.#child = spawn('nginx', ['-p', this.#folder.path, '-c', 'nginx.conf', '-e', 'stderr']);
+    this.#child.stderr?.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    const isReady = async (): Promise<boolean> =>
+      (await fetch(`http://127.0.0.1:${port}/readyz`).catch(() => undefined))?.ok === true;
+    await eventually(() => `nginx serves\n${output}`, isReady);
+    gateway.httpPort = port;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#child?.kill('SIGKILL') === true) await once(this.#child, 'exit');
+    this.#folder.remove();
+  }
+}
