@@ -19,7 +19,9 @@ const out = isClientAlone ? join(client, 'dist/commonjs') : join(root, 'dist/lib
 
 rmSync(out, { recursive: true, force: true });
 const project = ['--project', join(client, 'tsconfig.library.json'), '--outDir', out];
-execFileSync(join(root, 'node_modules/.bin/tsc'), project, { stdio: ['ignore', 2, 2] });
+// Why not `.bin/tsc`: Windows cannot execute it.
+const tsc = join(root, 'node_modules/@typescript/native/bin/tsc');
+execFileSync(process.execPath, [tsc, ...project], { stdio: ['ignore', 2, 2] });
 writeFileSync(join(out, 'package.json'), '{ "type": "commonjs", "sideEffects": false }\n');
 await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {
   format: 'cjs',

@@ -83,6 +83,12 @@ test('when it cannot be fetched, the last line says what to do', () => {
   expect(readdirSync(join(directory, 'package/dist/package'))).toEqual(['dist']);
 });
 
+test('in a shell of Windows, it names WSL 2', () => {
+  script('bin/uname', 'echo MINGW64_NT-10.0');
+  const { status, stderr } = spawnSync('kvstore', { env: { ...env(), OS: 'Windows_NT' } });
+  expect([status, String(stderr)]).toEqual([1, expect.stringContaining('WSL 2')]);
+});
+
 test('a package that was not built says so', () => {
   rmSync(join(directory, 'package/dist'), { recursive: true });
   expect(kvstore('start')).toMatchObject({
@@ -116,10 +122,9 @@ test('it changes no inherited variable', () => {
 });
 
 test('it wants the Node.js that the entry guard wants, and fetches the pinned one', () => {
-  const { devDependencies } = JSON.parse(read('package.json')) as {
-    readonly devDependencies: { readonly node: string };
-  };
-  expect(tested).toBe(devDependencies.node);
   const [, major, minor] = /need = \[(\d+), (\d+)\]/.exec(read('scripts/guard.cjs')) ?? [];
   expect(source).toContain(`kv_needed_major=${major} kv_needed_minor=${minor}\n`);
+  expect(read('scripts/prepare.mjs')).toContain(
+    `PINNED = '${tested}';\nconst OLDEST = '${major}.${minor}';`,
+  );
 });

@@ -85,3 +85,11 @@ longTest()('a dataDir that is a file is refused with a remedy', async () => {
 test('a misspelled option is refused', async () => {
   await expect(startStore({ datadir: 'data' } as object)).rejects.toThrow('no member datadir');
 });
+
+test('on Windows, the error names WSL 2', async () => {
+  const { platform } = process;
+  Object.defineProperty(process, 'platform', { value: 'win32' });
+  const starting = startStore();
+  Object.defineProperty(process, 'platform', { value: platform });
+  await expect(starting).rejects.toThrow('WSL 2');
+});

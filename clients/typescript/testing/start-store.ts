@@ -63,6 +63,8 @@ const FLAGS = [
   '--metrics-port',
   '0',
 ];
+const NOT_ON_WINDOWS =
+  'the store does not run on Windows: run this program in WSL 2, or connect a KvClient to a store of Docker Compose';
 const NOT_INHERITED = /^(KVSTORE_|KV_|OTEL_|npm_lifecycle_|NODE_OPTIONS$)/;
 /** The end of the node's output is kept for error messages. */
 const OUTPUT_CHARS_MAX = 8_192;
@@ -70,6 +72,7 @@ const OUTPUT_CHARS_MAX = 8_192;
 /** Starts a node on free ports of 127.0.0.1. Resolves when it accepts writes, and rejects with its output if it cannot start. */
 export async function startStore(options: StoreOptions = {}): Promise<Store> {
   checkMembers(options, 'options', { dataDir: checkName });
+  if (process.platform === 'win32') throw new KvError('UNAVAILABLE', NOT_ON_WINDOWS);
   const { dataDir } = options;
   const temporary = dataDir === undefined ? mkdtempSync(join(tmpdir(), 'kvstore-')) : '';
   const command = ['/bin/sh', LAUNCHER, 'start', '--data-dir', resolve(dataDir ?? temporary)];
