@@ -117,7 +117,7 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
     return { authenticator };
   } catch (error) {
     return fields.refuse(
-      `credentials_file ${path} is no .creds file of NATS (${errorCode(error)})`,
+      `credentials_file ${path} is no .creds file of NATS (${errorCode(error) ?? 'it has no JWT and seed'})`,
     );
   }
 }
