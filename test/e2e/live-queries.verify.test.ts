@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
-import { LiveQueryModel } from '../../apps/gateway/test/watch/live-query-model.ts';
+import { LiveQueryModel } from '../../apps/gateway/test/watch/live-query-model.test-support.ts';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
 import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';

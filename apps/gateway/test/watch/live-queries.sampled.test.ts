@@ -8,7 +8,7 @@ import { Detour } from '../../test-support/detour.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 import { openWatches } from '../../test-support/watch-client.ts';
-import { LiveQueryModel } from './live-query-model.ts';
+import { LiveQueryModel } from './live-query-model.test-support.ts';
 import { type Message, type Protocol, type Request, WATCHERS } from './watchers.ts';
 
 const PROTOCOLS = Object.keys(WATCHERS) as readonly Protocol[];

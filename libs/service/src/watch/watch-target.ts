@@ -19,7 +19,7 @@ export type WatchCall = StreamRequestOf<'Watch'> & {
   readonly hasEmptyKey?: boolean;
 };
 
-export interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> {
+interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> {
   readonly index: string;
   readonly prefix: Uint8Array;
 }
