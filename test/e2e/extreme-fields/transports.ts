@@ -60,6 +60,7 @@ export function sendGrpc(
     };
     stream.on('response', onHeaders).on('trailers', onHeaders);
     stream.on('error', onEnd).on('close', onEnd);
-    stream.resume().end(Buffer.concat([prefix, message]));
+    // A large answer takes as long as the machine needs.
+    stream.on('data', () => timer.refresh()).end(Buffer.concat([prefix, message]));
   });
 }
