@@ -34,7 +34,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'libs/{grpc,nest-kit}/**',
       'apps/gateway/src/**',
       'test/e2e/{client-*,client-model/*,command-*,generic-clients,interfaces-*}',
-      'test/e2e/{connections,console,key-browser}',
+      'test/e2e/{board,connections,console,key-browser}',
     ],
     data: [
       'libs/features/src/sinks/worker/**',

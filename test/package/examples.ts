@@ -166,6 +166,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
         'client',
         'client/graphql',
         'client/keyv',
+        'client/react',
         'client/sessions',
         'client/unstorage',
         'testing',

@@ -1,0 +1,99 @@
+/** Three live columns. A write changes no state of the page: it shows when the views deliver it. */
+import type { Entry, View } from 'kvstore/client';
+import { useView } from 'kvstore/client/react';
+import type { ReactNode } from 'react';
+import { Form, useAction } from './action.tsx';
+import type { Card } from './card.ts';
+import { nameOf, type Session } from './session.ts';
+
+type Action = (card: Entry<Card>) => Promise<unknown>;
+
+export function Board({ kv, sub }: Session) {
+  const own = `users/${sub}/`;
+  // Each write names the revision that the person saw, so of two people who take a card, one is told.
+  const take: Action = (card) =>
+    kv.patch(card.key, { assignee: sub }, { ifRevision: card.revision });
+  const drop: Action = (card) =>
+    kv.patch(card.key, { assignee: null }, { ifRevision: card.revision });
+  const remove: Action = (card) => kv.delete(card.key, { ifRevision: card.revision });
+  const share: Action = async (card) => {
+    const move = kv.atomic().check(card).delete(card.key).set(`cards/${newId()}`, card.value);
+    if (!(await move.commit()).ok) throw new Error('The card has changed. Try again.');
+  };
+  return (
+    <main>
+      <Column title="Private" view={kv.view<Card>(own)} actions={{ Share: share, Delete: remove }}>
+        <Form onSubmit={({ title }) => kv.put(own + newId(), { title })}>
+          <label>
+            New card
+            <input name="title" required />
+          </label>
+          <button>Add</button>
+        </Form>
+      </Column>
+      <Column
+        title="Shared"
+        view={kv.view<Card>('cards/')}
+        actions={{ Take: take, Delete: remove }}
+      />
+      <Column
+        title="My cards"
+        view={kv.view<Card>('cards/', { index: 'assignee', eq: sub })}
+        actions={{ Drop: drop }}
+      />
+    </main>
+  );
+}
+
+interface ColumnProps {
+  readonly title: string;
+  readonly view: View<Entry<Card>>;
+  readonly actions: Readonly<Record<string, Action>>;
+  readonly children?: ReactNode;
+}
+
+function Column({ title, view, actions, children }: ColumnProps) {
+  const { status, entries, error } = useView(view);
+  const [follow, problem] = useAction();
+  return (
+    <section>
+      <h2>
+        {title} ({status === 'loading' ? '…' : entries.length})
+      </h2>
+      {error && (
+        <p role="alert">
+          {error.message} <button onClick={view.retry}>Retry</button>
+        </p>
+      )}
+      <ul>
+        {entries.map((card) => {
+          const { title: name, assignee } = card.value;
+          return (
+            <li key={card.key}>
+              <span>
+                {name}
+                {assignee && <small>{nameOf(assignee)}</small>}
+              </span>
+              {Object.entries(actions).map(([label, run]) => (
+                <button
+                  key={label}
+                  aria-label={`${label} ${name}`}
+                  onClick={() => follow(run(card))}
+                >
+                  {label}
+                </button>
+              ))}
+            </li>
+          );
+        })}
+      </ul>
+      {problem}
+      {children}
+    </section>
+  );
+}
+
+/** Ids begin with the time, so key order shows the oldest card first. */
+function newId(): string {
+  return `${Date.now()}-${crypto.randomUUID()}`;
+}

@@ -1,0 +1,5 @@
+/** The type that json-schema-to-typescript makes of `card.schema.json`. */
+export interface Card {
+  title: string;
+  assignee?: string;
+}

@@ -1,0 +1,191 @@
+/** `examples/board` as its README sets it up, and the hooks of `docs/build/pages.md`, in a browser and against a real node. */
+import { execFile } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { KvClient } from '@kvstore/client';
+import { eventually, longTest } from '@kvstore/testing';
+import { build } from 'esbuild';
+import { SignJWT } from 'jose';
+import { parse, stringify } from 'yaml';
+import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
+import { Detour } from '../../apps/gateway/test-support/detour.ts';
+import { ConsolePage } from '../support/console-page.ts';
+import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { codeOf } from '../support/quick-start.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const MANUAL = 'docs/build/pages.md';
+const EXAMPLE = join(root, 'examples/board');
+const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+
+function tokenOf(sub: string): Promise<string> {
+  const token = new SignJWT({ sub, iss: 'issuer', aud: 'kvstore' }).setExpirationTime('1h');
+  return token.setProtectedHeader({ alg: 'EdDSA' }).sign(privateKey);
+}
+
+const describeInBrowser = browserPath === undefined ? describe.skip : describe;
+
+describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
+  const directory = temporaryDirectory();
+  const file = (name: string): string => join(directory.path, name);
+  const files = new Map([['/', readFileSync(join(EXAMPLE, 'public/index.html'), 'utf8')]]);
+  const server = createServer(({ url = '' }, response) => {
+    response.setHeader('content-type', url === '/' ? 'text/html' : 'text/javascript');
+    response.end(files.get(url)?.replaceAll('127.0.0.1:8080', `127.0.0.1:${detour.port}`));
+  });
+  let origin: string;
+  let browser: Browser;
+  let page: ConsolePage;
+  let detour: Detour;
+  /** A second person, whom the store knows only by a token. */
+  let cleo: KvClient;
+
+  /** The example's settings, and the manual's mapping of tokens with a local key. */
+  function writeSettings(): void {
+    const example = parse(readFileSync(join(EXAMPLE, 'kvstore.yaml'), 'utf8')) as object;
+    const { jwt, roles } = parse(codeOf(MANUAL, 'Login and rights', 'yaml')) as Record<
+      string,
+      object
+    >;
+    expect(example).toMatchObject({ roles });
+    writeFileSync(file('admin.token'), 'the-token-0123456789', { mode: 0o600 });
+    writeFileSync(
+      file('keys.json'),
+      JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }),
+    );
+    const local = {
+      cors_origins: origin,
+      jwt: { ...jwt, issuer: 'issuer', keys: file('keys.json') },
+    };
+    writeFileSync(file('kvstore.yaml'), stringify({ ...example, ...local }));
+    copyFileSync(join(EXAMPLE, 'card.schema.json'), file('card.schema.json'));
+  }
+
+  beforeAll(async () => {
+    browser = await Browser.start();
+    page = new ConsolePage(browser);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    writeSettings();
+    const node = await NodeProcess.start({ dataDir: directory.path });
+    detour = await Detour.start(Number(new URL(node.rest).port));
+    const commands = codeOf('examples/board/README.md', 'Set it up', 'sh').replaceAll(
+      'npx --no-install kvstore',
+      `"${join(root, 'scripts/kvstore.sh')}"`,
+    );
+    const env = { ...process.env, KVSTORE_ENDPOINTS: node.rest };
+    await promisify(execFile)('sh', ['-ec', commands], { cwd: directory.path, env });
+    cleo = new KvClient(node.rest, {
+      namespace: 'board',
+      token: await tokenOf('cleo'),
+      timeout: '60s',
+    });
+  });
+  afterEach(async () => {
+    expect(browser.faults.filter((fault) => fault.includes('exceptionDetails'))).toEqual([]);
+    await cleo.deleteRange('cards/');
+  });
+  afterAll(async () => {
+    await browser.close();
+    server.close();
+    killLeftovers();
+    detour.end();
+    directory.remove();
+  });
+
+  async function open(program: string): Promise<void> {
+    const { outputFiles } = await build({
+      stdin: { contents: program, loader: 'tsx', resolveDir: root },
+      tsconfig: join(root, 'examples/tsconfig.json'),
+      jsx: 'automatic',
+      bundle: true,
+      write: false,
+      format: 'esm',
+    });
+    files.set('/main.js', outputFiles[0]!.text);
+    await page.open(origin);
+  }
+
+  async function logIn(user: string, secret: string): Promise<void> {
+    await page.fill('User, unless you have a token', user);
+    await page.fill('Password or token', secret);
+    await page.click('Log in');
+  }
+
+  const isOffline = (sub: string) =>
+    eventually(`${sub} is offline`, async () => (await cleo.count(`presence/${sub}/`)) === 0);
+
+  test('people keep private cards, share and take cards, and see who is online', async () => {
+    await open(`import './examples/board/src/main.tsx'`);
+    await logIn('ann', readFileSync(file('ann.password'), 'utf8').trim());
+    await cleo.put('presence/cleo/1', '');
+    await page.shows('Online: cleo, ann');
+    for (const title of ['<b>Secret</b>', 'Plan']) {
+      await page.fill('New card', title);
+      await page.click('Add');
+      await eventually('the card is stored', async () => (await page.valueOf('New card')) === '');
+    }
+    await page.click('Share Plan');
+    await page.click('Take Plan');
+    await page.shows(
+      /Private \(1\) <b>Secret<\/b> .* Shared \(1\) Plan ann .* My cards \(1\) Plan/,
+    );
+    await page.look('board');
+    const denied = { code: 'PERMISSION_DENIED' };
+    await expect(cleo.count('users/password~ann/')).rejects.toMatchObject(denied);
+    await expect(cleo.put('presence/password~bob/1', '')).rejects.toMatchObject(denied);
+    await expect(cleo.put('cards/1', { title: 1 })).rejects.toThrow('title');
+
+    detour.close();
+    for await (const key of cleo.keys('cards/')) await cleo.patch(key, { assignee: 'cleo' });
+    detour.isOpen = true;
+    await page.shows(/Shared \(1\) Plan cleo .* My cards \(0\)/);
+
+    await page.click('Log out ann');
+    await isOffline('password~ann');
+    await logIn('', await tokenOf('cleo'));
+    await page.shows(/Private \(0\) .* My cards \(1\) Plan/);
+    await page.click('Drop Plan');
+    await page.shows('My cards (0)');
+  });
+
+  longTest()('presence ends with the connection, and returns after a long outage', async () => {
+    await open(`import './examples/board/src/main.tsx'`);
+    await logIn('', await tokenOf('dora'));
+    await page.shows(/Online: .*dora Log out/);
+    detour.close();
+    await isOffline('dora');
+    detour.isOpen = true;
+    await eventually('dora is back', async () => (await cleo.count('presence/dora/')) === 1);
+    await browser.open('about:blank');
+    await isOffline('dora');
+  });
+
+  test.each([
+    ['Live views in React', '(await logIn(token)).kv', 'value'],
+    ['With GraphQL', 'connect(token)', 'json'],
+  ])(
+    '%s: a component that mounts later shows the same cards, in order',
+    async (heading, client, member) => {
+      await cleo.put('cards/b', { title: 'B', assignee: 'cleo' });
+      await open(`${codeOf(MANUAL, 'Login and rights', 'ts')}
+      ${codeOf(MANUAL, heading, 'ts')}
+      import { createRoot } from 'react-dom/client';
+      const token = async () => '${await tokenOf('cleo')}';
+      const client = ${client};
+      function Cards({ children }) {
+        const { status, entries } = useMyCards(client, 'cleo');
+        return <>[{entries.map((card) => card.${member}.title)}]{status === 'ready' && children}</>;
+      }
+      createRoot(document.getElementById('root')).render(<Cards><Cards /></Cards>);`);
+      await page.shows('[B][B]');
+      await cleo.put('cards/a', { title: 'A', assignee: 'cleo' });
+      await page.shows('[AB][AB]');
+    },
+  );
+});
