@@ -17,6 +17,12 @@ const CREATE = { create_request: { ...etcdRange(PREFIX), prev_kv: true } };
 const OPENERS = {
   REST: ({ addresses }) =>
     openHttp(addresses.rest, { method: 'GET', target: `/api/v1/watch/${PREFIX}?previous=true` }),
+  // Refused in scenes without indexes.
+  'live query': ({ addresses }) =>
+    openHttp(addresses.rest, {
+      method: 'GET',
+      target: `/api/v1/watch/${PREFIX}?previous=true&index=tags-0`,
+    }),
   GraphQL: ({ addresses }) =>
     openHttp(
       addresses.rest,
@@ -57,7 +63,7 @@ export async function whileWatching(
   try {
     for (const kind of kinds) watchers.push(new Watcher(await OPENERS[kind](clients)));
     await work();
-    await clients.require('Put', { key: LAST_KEY, value: '{}' });
+    await clients.require('Put', { key: LAST_KEY, value: '{"tags":["last"]}' });
     await eventually(
       () => states().join('\n'),
       () => watchers.every(({ end }) => end !== undefined),
