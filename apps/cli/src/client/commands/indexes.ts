@@ -86,7 +86,7 @@ function matchOf(given: Arguments) {
 const watch: ClientCommand = {
   name: 'index watch',
   usage: 'NAME [-- COMMAND]',
-  operations: ['Watch'],
+  operations: [],
   summary: 'Prints each change of the result of an index query, or starts a program for it',
   details:
     'A key that enters the result or changes in it is a put, and one that leaves it is a delete. The program gets the same input and variables as with `kvstore watch`, and KVSTORE_LEFT=true if the key still exists but no longer matches.',
