@@ -68,6 +68,11 @@ export function App() {
           </a>
         </nav>
         {known?.credentials && <LogOut session={known} onLogOut={() => setSession('locked')} />}
+        {known?.standing.guest && (
+          <div class="user">
+            <button onClick={() => setSession('locked')}>Log in</button>
+          </div>
+        )}
       </header>
       <main>
         {section && (

@@ -8,6 +8,10 @@ import type { Session } from './session.ts';
 
 const wordsOf = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
 
+function warningsIn(reply: unknown): readonly string[] {
+  return (reply as { readonly warnings?: readonly string[] } | undefined)?.warnings ?? [];
+}
+
 export function RolesView({ session: { kv } }: { session: Session }) {
   const lists = useLoaded(
     () => Promise.all([kv.call('RoleList', {}), kv.call('UserList', {})]),
@@ -16,7 +20,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
   const action = useAction(lists.again);
   const [{ roles } = {}, { users } = {}] = lists.value ?? [];
   const change = (call: () => Promise<unknown>, notice: string): void =>
-    action.run(() => call().then(() => notice));
+    action.run(() => call().then((reply) => [notice, ...warningsIn(reply)].join(' ')));
   /** The store replaces a whole user, so what the form does not have is sent again. */
   const setUser = async ({ username = '', roles, password }: Readonly<Record<string, string>>) => {
     const before = (await kv.call('UserList', {})).users?.find(

@@ -56,6 +56,8 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
   function noticed(result) {
     const problems = result?.errors?.map((it) => it.extensions) ?? [result];
     if (problems.some((it) => it?.code === 'UNAUTHENTICATED')) askForLogin(true);
+    // A guest gets 403 in place of 401.
+    if (account.hidden && problems.some((it) => it?.code === 'PERMISSION_DENIED')) askForLogin(true);
     return result;
   }
 
