@@ -11,6 +11,8 @@ export interface Content {
   readonly keys: number;
   /** Limits the items of a batch where a full one takes minutes. */
   readonly batchItems?: number;
+  /** Only the first keys get the lease, where all would exceed the work limit. */
+  readonly leasedKeys?: number;
   readonly isJson: boolean;
   key(n: number): string;
   /** Values of different `version` share no index row. */
@@ -31,6 +33,7 @@ export const CONTENTS = {
   'long keys with 256 array elements': {
     keys: amount(3, 64, 3),
     batchItems: amount(8, 200, 8),
+    leasedKeys: 12,
     isJson: true,
     key: (n) => numbered(n).padEnd(Limits.keyBytesMax, 'k'),
     value: taggedValue,

@@ -39,7 +39,7 @@ export function entryOf({ content, lease, version }: Material, n: number): Field
   return {
     key: content.key(n),
     value: content.value(version),
-    lease,
+    ...(n < (content.leasedKeys ?? Infinity) && { lease }),
     ...(content.isJson && { content_type: 'application/json' }),
     ...(content.tags && { tags: content.tags }),
   };
