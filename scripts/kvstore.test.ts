@@ -85,7 +85,8 @@ test('when it cannot be fetched, the last line says what to do', () => {
 
 test('in a shell of Windows, it names WSL 2', () => {
   script('bin/uname', 'echo MINGW64_NT-10.0');
-  const { status, stderr } = spawnSync('kvstore', { env: { ...env(), OS: 'Windows_NT' } });
+  const program = join(directory, 'links/kvstore');
+  const { status, stderr } = spawnSync(program, { env: { ...env(), OS: 'Windows_NT' } });
   expect([status, String(stderr)]).toEqual([1, expect.stringContaining('WSL 2')]);
 });
 
