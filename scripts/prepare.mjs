@@ -1,6 +1,6 @@
 /**
  * npm runs this after `npm ci` and before it packs, on any system and on Node.js 18 or later.
- * It links the pinned Node.js as `node_modules/.bin/node`, and builds the package if that is being packed.
+ * The script links the pinned Node.js as `node_modules/.bin/node`, and builds the package if that is being packed.
  *
  * Why not the package `node`: it fails the whole installation where its version has no binary (ADR 7).
  */

@@ -2,7 +2,7 @@
  * Stored JSON as a part of an answer: the member `json`, in place of `value` and `encoding`.
  *
  * Invariant: only a value that is one valid JSON text is inlined, so no value can change the document around it.
- * It is copied and not parsed, so numbers keep their digits, and it is never longer than the escaped string.
+ * The value is copied and not parsed, so numbers keep their digits, and it is never longer than the escaped string.
  */
 import { isUtf8 } from 'node:buffer';
 import { textOfBytes } from './encoding.ts';

@@ -19,7 +19,7 @@ export interface RequestFacts {
   readonly forwardedFor?: string | undefined;
   /** Path and query. */
   readonly target?: string | undefined;
-  /** What the protocol adds to the span of a traced request, once that is answered. */
+  /** The attributes that the protocol adds to the span of a traced request, once that is answered. */
   spanAttributes?(): SpanAttributes;
 }
 
