@@ -112,7 +112,7 @@ class Replicas implements ChangeSource {
     // As a request to a storage, which takes no number above 2^53-1.
     encodeQuery(query);
     const { bytesMax } = this;
-    const result = machine.query({ ...query, bytesMax } as Asked, () => false);
+    const result = machine.query({ ...query, bytesMax }, () => false);
     return decodeResult<Asked>(query.kind, result);
   }
 }
