@@ -48,7 +48,17 @@ export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
 
 /** Dots lead into nested objects. A claim with the whole name comes first: many are URLs, which have dots. */
 function claimIn(payload: JWTPayload, name: string): unknown {
-  return memberOf(payload, name) ?? name.split('.').reduce(memberOf, payload);
+  return memberOf(payload, name) ?? nestedIn(payload, name.split('.'));
+}
+
+/** A name at any depth may have dots. Shorter names are tried first, and no member is visited twice. */
+function nestedIn(value: unknown, parts: readonly string[]): unknown {
+  if (value === undefined || parts.length === 0) return value;
+  for (let count = 1; count <= parts.length; count++) {
+    const found = nestedIn(memberOf(value, parts.slice(0, count).join('.')), parts.slice(count));
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 function memberOf(value: unknown, name: string): unknown {
