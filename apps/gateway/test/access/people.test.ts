@@ -208,3 +208,12 @@ test('a full quota does not tell how much others have stored', async () => {
     'Nothing was changed: the write would exceed the quota of the namespace.',
   );
 });
+
+test('whoami and a refusal say that a claim is stored as literal text', async () => {
+  await start();
+  await store.setRole('member', 'kvstore:*:users/$${sub}/*', 'kvstore:*:orgs/${org}/*');
+  const ann = await person('ann');
+  const warning = 'In the role member, "kvstore:*:users/${sub}/*" is literal text.';
+  expect((await ann.call('WhoAmI', {})).warnings).toContainEqual(expect.stringContaining(warning));
+  await expect(ann.get('users/ann/a')).rejects.toThrow(warning);
+});

@@ -43,6 +43,8 @@ export interface KnownUser extends UserLimits {
 interface ParsedRole {
   readonly literal: readonly LiteralPermission[];
   readonly withClaims: readonly ClaimPermission[];
+  /** Set if a literal permission looks as if it named a claim, as one that 0.3.0 has stored may. */
+  readonly warning: string | undefined;
 }
 
 /** The roles of a valid document, parsed once for all callers. */
@@ -92,6 +94,7 @@ export class RoleTable {
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
         ...missing.map((role) => `The role ${role} does not exist.`),
         ...expansion.warnings,
+        ...rolesOf(bindings).flatMap((role) => this.#roles.get(role)?.warning ?? []),
       ],
     };
   }
@@ -130,13 +133,17 @@ class Expansion {
   }
 }
 
-function parseRole({ permissions, claim_permissions: withClaims = [] }: Role): ParsedRole {
+function parseRole({ name, permissions, claim_permissions: withClaims = [] }: Role): ParsedRole {
+  const lookalike = permissions.find((text) => text.includes('${'));
   return {
     literal: permissions.flatMap((text) => {
       const permission = parsePermission(text);
       return typeof permission === 'string' ? [] : { ...permission, text };
     }),
     withClaims: withClaims.map(parseClaimPermission).filter((each) => typeof each !== 'string'),
+    warning:
+      lookalike &&
+      `In the role ${name}, "${lookalike}" is literal text. If a claim is meant, set the role again with \`kvstore role set\`.`,
   };
 }
 

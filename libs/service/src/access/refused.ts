@@ -8,6 +8,7 @@ import type { KeyNeed, Need } from './need.ts';
 import { isForeignIndex, rangesOf } from './rules.ts';
 
 const SHOWN_RANGES_MAX = 5;
+const SHOWN_WARNINGS_MAX = 3;
 
 export function permissionDenied(user: KnownUser, need: Need): Failure {
   const { username, roles } = user;
@@ -34,9 +35,10 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   );
 }
 
-function hintFor({ isGuest, warnings: [warning] }: KnownUser): string {
-  if (isGuest) return ' The request has no credentials.';
-  return warning === undefined ? '' : ` ${warning}`;
+function hintFor({ isGuest, warnings }: KnownUser): string {
+  const hints = warnings.slice(0, SHOWN_WARNINGS_MAX);
+  if (isGuest) hints.unshift('The request has no credentials.');
+  return hints.map((hint) => ` ${hint}`).join('');
 }
 
 function keysText(keys: KeyRange | 'some', index: string | undefined): string {
