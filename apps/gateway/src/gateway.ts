@@ -7,7 +7,7 @@ import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
-import { crashIfInvariant } from '@kvstore/std';
+import { crash, crashIfInvariant } from '@kvstore/std';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import type { GatewayOptions } from './gateway-options.ts';
 import { GatewayModule } from './gateway.module.ts';
@@ -113,6 +113,7 @@ export class Gateway {
       this.#options;
     const { isIsolated = false } = this.#options;
     access.readBy(client);
+    access.warnOfUnusedSettings(authenticator.logins).catch(crash);
     if (tls?.requiresClientCertificate !== true)
       noticeIfOpen({ authenticator, host, isIsolated, log, health, known: access.known() });
     health.addNote('upgrade', () => {

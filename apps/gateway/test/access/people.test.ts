@@ -2,6 +2,7 @@
 import 'reflect-metadata';
 import { randomUUID } from 'node:crypto';
 import { KvClient } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
 import { ask } from '../../test-support/graphql-client.ts';
 import { loginOf, PeopleHarness, type PeopleSettings } from '../../test-support/people-harness.ts';
 
@@ -83,7 +84,7 @@ test('each mapping gives its roles in its own namespaces, and one without any ge
   await expect(ann.namespace('shop').get('users/ann/1')).rejects.toMatchObject(DENIED);
   await expect(ann.namespace('new').put('cards/1', 'v')).rejects.toMatchObject(DENIED);
   await (await person('bob', { groups: ['all'] })).namespace('new').put('cards/1', 'v');
-  expect(store.gateway.logged).toEqual([
+  expect(store.gateway.logged.filter((line) => !line.includes('do not exist'))).toEqual([
     expect.stringMatching(/roles of \W+vague\W+ in every namespace/),
   ]);
 });
@@ -216,4 +217,14 @@ test('whoami and a refusal say that a claim is stored as literal text', async ()
   const warning = 'In the role member, "kvstore:*:users/${sub}/*" is literal text.';
   expect((await ann.call('WhoAmI', {})).warnings).toContainEqual(expect.stringContaining(warning));
   await expect(ann.get('users/ann/a')).rejects.toThrow(warning);
+});
+
+test('the start warns of roles for guests and groups that do not exist', async () => {
+  await start({ guestRoles: ['typo'], jwtGroupRoles: [{ ...EVERYBODY, roles: ['typo'] }] });
+  await eventually('there is a warning', () => store.gateway.logged.length > 0);
+  expect(store.gateway.logged).toEqual([
+    expect.stringMatching(/typo\W+ of guest.roles do not exist/),
+    expect.stringMatching(/typo\W+ of jwt.group_roles do not exist/),
+  ]);
+  await expect(store.as({}).get('a')).rejects.toThrow('The role typo does not exist.');
 });

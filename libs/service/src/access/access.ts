@@ -13,8 +13,10 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crash } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
-import { type AccessDocument, encodeDocument } from './access-document.ts';
+import { type AccessDocument, encodeDocument, NO_DOCUMENT } from './access-document.ts';
+import { ALL_LOGINS, assignsRoles } from './logins.ts';
 import { NO_RULES, Rules } from './rules.ts';
+import { unusedSettings } from './unused-settings.ts';
 import { warningsOfRole, writtenRole } from './written-role.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
@@ -97,6 +99,17 @@ export class Access implements AccessView {
   /** Resolves once it is known whether the store has rules, which may take until it is ready. */
   async known(): Promise<void> {
     while (!this.#stopped && (await this.confirm(READ_MS)) !== undefined) await pause();
+  }
+
+  /** Compares the configuration with the rules of the store, once these are known. */
+  async warnOfUnusedSettings(logins = ALL_LOGINS): Promise<void> {
+    if (this.#initial === undefined && !assignsRoles(logins)) return;
+    await this.known();
+    const { document, isUnreadable } = this.#rules;
+    if (this.#stopped || isUnreadable) return;
+    for (const warning of unusedSettings(document, this.#initial ?? NO_DOCUMENT, logins)) {
+      this.#log.event('warn', warning, {});
+    }
   }
 
   /** Gives the store its first rules. If it has some, the configuration is not used any more. */

@@ -1,0 +1,19 @@
+import { ALL_LOGINS } from './logins.ts';
+import { unusedSettings } from './unused-settings.ts';
+import { storedRole } from './written-role.ts';
+
+test('configured roles and users are named if the store lacks them or has them otherwise', () => {
+  const member = { name: 'member', permissions: ['kvstore:*:u/${sub}/*'] };
+  const same = { name: 'same', permissions: ['kvstore:*', 'cluster:*'] };
+  const reordered = { ...same, permissions: same.permissions.toReversed() };
+  const ann = { username: 'ann', roles: ['same'], auth_method: 'jwt' } as const;
+  const stored = { roles: [member, reordered, { ...same, name: 'later' }], users: [ann] };
+  const configured = {
+    roles: [member, same].map(storedRole),
+    users: [ann, { ...ann, username: 'bob' }],
+  };
+  expect(unusedSettings(stored, configured, ALL_LOGINS)).toEqual([
+    expect.stringContaining('the roles ["member"] of the configuration'),
+    expect.stringContaining('the users ["bob"] of the configuration'),
+  ]);
+});

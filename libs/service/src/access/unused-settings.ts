@@ -1,0 +1,56 @@
+/** Finds the settings of a gateway that have no effect with the rules that the store has. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AccessDocument, Role, User } from './access-document.ts';
+import { rolesOf } from './group-roles.ts';
+import type { Logins } from './logins.ts';
+
+/** Returns a warning for each option. Roles and users that only the store has are no difference. */
+export function unusedSettings(
+  stored: AccessDocument,
+  configured: AccessDocument,
+  { guest, groupRoles }: Logins,
+): string[] {
+  const roles = new Map(stored.roles.map((role) => [role.name, role]));
+  const users = new Map(stored.users.map((user) => [user.username, user]));
+  const ignored = {
+    role: configured.roles
+      .filter((role) => differs(role, roles.get(role.name)))
+      .map(({ name }) => name),
+    user: configured.users
+      .filter((user) => differs(user, users.get(user.username)))
+      .map(({ username }) => username),
+  };
+  const bindings = {
+    'guest.roles': guest?.bindings ?? [],
+    'jwt.group_roles': [...groupRoles.jwt.values()],
+    'ldap.group_roles': [...groupRoles.ldap.values()],
+  };
+  const warnings: string[] = [];
+  for (const [kind, names] of Object.entries(ignored)) {
+    if (names.length === 0) continue;
+    warnings.push(
+      `the ${kind}s ${JSON.stringify(names)} of the configuration differ from the store and are ignored, because only a new store reads them: use \`kvstore ${kind} set\`, or update the configuration`,
+    );
+  }
+  for (const [option, given] of Object.entries(bindings)) {
+    const missing = rolesOf(given).filter((role) => !roles.has(role));
+    if (missing.length === 0) continue;
+    warnings.push(
+      `the roles ${JSON.stringify(missing)} of ${option} do not exist, and grant nothing: create them with \`kvstore role set\``,
+    );
+  }
+  return warnings;
+}
+
+function differs(configured: Role | User, stored: Role | User | undefined): boolean {
+  return stored === undefined || !isDeepStrictEqual(unordered(configured), unordered(stored));
+}
+
+function unordered(item: Role | User): ReadonlyMap<string, unknown> {
+  return new Map(
+    Object.entries(item).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? new Set(value) : value,
+    ]),
+  );
+}
