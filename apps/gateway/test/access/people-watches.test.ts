@@ -136,3 +136,28 @@ describe.each<[string, Selector]>([
     await eventually('the watches are closed', () => openWatches(store.gateway, protocol) === 0);
   });
 });
+
+test('credentials in connectionParams are used or refused, and make no guest', async () => {
+  const { authorization } = await loginOf('ann');
+  const url = `ws://${store.address}/graphql`;
+  for (const [connectionParams, expected] of [
+    [{ headers: { Authorization: authorization } }, 'jwt:ann lacks'],
+    [{ AUTHORIZATION: authorization }, 'jwt:ann lacks'],
+    [{ headers: { authorization: 'Bearer wrong' } }, 'the credentials were refused'],
+    [{ authToken: authorization }, 'as payload of connection_init'],
+    [{ authorization: [authorization] }, 'as payload of connection_init'],
+    [{ authorization: null, headers: { language: 'en' } }, '(guest) lacks'],
+  ] as const) {
+    const client = createClient({
+      url,
+      connectionParams,
+      webSocketImpl: WebSocket,
+      retryAttempts: 0,
+    });
+    const refusal = await client
+      .iterate(subscriptionOf({ prefix: '' }))
+      .next()
+      .catch((error: { reason?: string }) => error.reason ?? error);
+    expect(JSON.stringify(refusal)).toContain(expected);
+  }
+});

@@ -5,7 +5,7 @@
  * The library `graphql-ws` checks the messages. Its server is not used, because it encodes each
  * result for each subscriber.
  */
-import { type Failure, refuse } from '@kvstore/contract';
+import { type Failure, failure, refuse } from '@kvstore/contract';
 import { isOutage, type Sender } from '@kvstore/service';
 import { crashIfInvariant } from '@kvstore/std';
 import { OperationTypeNode } from 'graphql';
@@ -22,10 +22,10 @@ import {
   TRY_AGAIN_LATER,
 } from '../../http/websocket/open-socket.ts';
 import { GRAPHQL_PROTOCOL } from '../../http/websocket/web-sockets.ts';
-import { credentialsFrom } from '../../tls/client-certificate.ts';
 import { refusalErrors } from '../errors.ts';
 import type { DocumentCache } from '../execution/document-cache.ts';
 import type { Prepared } from '../execution/execute.ts';
+import { seemsToLogIn, withCredentials } from './connection-params.ts';
 import { Outbox } from './outbox.ts';
 import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
 
@@ -36,6 +36,7 @@ const MESSAGE_END = Buffer.from('}');
 /** A client shows the reason of a close, which may have 123 bytes. */
 const SEND_CREDENTIALS = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
 const CHECK_CREDENTIALS = 'the credentials were refused; check the token, or the user and password';
+const UNREAD_CREDENTIALS = failure('UNAUTHENTICATED', 'The credentials have an unknown form.');
 
 export class GraphqlSocket implements SocketHandler {
   /** graphql-ws does not reconnect after 1008, which a laptop would get when it wakes up. */
@@ -115,7 +116,9 @@ export class GraphqlSocket implements SocketHandler {
     this.#initTimer = undefined;
     const { calls, audit } = this.#parts.service;
     const sender = withCredentials(this.#socket.sender, parameters);
-    const caller = await calls.authenticateWatcher(sender.credentials);
+    const admitted = await calls.authenticateWatcher(sender.credentials);
+    const isGuest = admitted.kind === 'caller' && admitted.mapped?.auth_method === 'none';
+    const caller = isGuest && seemsToLogIn(parameters) ? UNREAD_CREDENTIALS : admitted;
     if (caller.kind === 'caller') {
       this.#sender = sender;
       return this.#send({ type: MessageType.ConnectionAck });
@@ -202,11 +205,4 @@ export class GraphqlSocket implements SocketHandler {
   #send(message: Message): void {
     this.#socket.send(JSON.stringify(message));
   }
-}
-
-/** A browser can send credentials only as a parameter of `connection_init`. */
-function withCredentials(sender: Sender, parameters: Readonly<Record<string, unknown>>): Sender {
-  const { authorization, Authorization = authorization } = parameters;
-  if (typeof Authorization !== 'string') return sender;
-  return { ...sender, credentials: credentialsFrom(sender, Authorization) };
 }

@@ -1,0 +1,32 @@
+/** The payload of `connection_init`, in which a browser sends its credentials. The protocol gives it no form. */
+import type { Sender } from '@kvstore/service';
+import { credentialsFrom } from '../../tls/client-certificate.ts';
+
+type ConnectionParams = Readonly<Record<string, unknown>>;
+
+const CREDENTIAL_NAME =
+  /^(?:x-)?(?:auth(?:orization|entication)?|(?:auth|access|id|bearer)?[_-]?token|bearer|jwt|password|api[_-]?key)$/i;
+
+/** Only `authorization` and `Authorization` at the top replace the credentials of the handshake. */
+export function withCredentials(sender: Sender, parameters: ConnectionParams): Sender {
+  const given = sender.credentials === undefined ? valuesNamed(/^authorization$/i, parameters) : [];
+  const authorization = [parameters['Authorization'], parameters['authorization'], ...given].find(
+    (value) => typeof value === 'string',
+  );
+  if (authorization === undefined) return sender;
+  return { ...sender, credentials: credentialsFrom(sender, authorization) };
+}
+
+/** Whether a parameter looks like credentials, so that its sender does not mean to be a guest. */
+export function seemsToLogIn(parameters: ConnectionParams): boolean {
+  return valuesNamed(CREDENTIAL_NAME, parameters).some(Boolean);
+}
+
+function valuesNamed(pattern: RegExp, parameters: ConnectionParams): unknown[] {
+  const { headers } = parameters;
+  const hasHeaders = typeof headers === 'object' && headers !== null && !Array.isArray(headers);
+  return [parameters, hasHeaders ? headers : {}]
+    .flatMap((fields) => Object.entries<unknown>({ ...fields }))
+    .filter(([name]) => pattern.test(name))
+    .map(([, value]) => value);
+}
