@@ -161,3 +161,18 @@ test('credentials in connectionParams are used or refused, and make no guest', a
     expect(JSON.stringify(refusal)).toContain(expected);
   }
 });
+
+test('a watch that a change of its user ends names that change', async () => {
+  const headers = await loginOf('bob');
+  for (const [login, cause] of [
+    [{ auth_method: 'jwt' }, 'has created a user with this name'],
+    [
+      { password: 'correct horse battery', auth_method: 'password' },
+      'auth_method of the user has changed',
+    ],
+  ] as const) {
+    const watch = await fetch(`http://${store.address}/api/v1/watch/users/bob/`, { headers });
+    await store.admin.call('UserSet', { username: 'bob', roles: ['member'], ...login });
+    expect(await watch.text()).toContain(cause);
+  }
+});

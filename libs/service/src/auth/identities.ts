@@ -54,6 +54,19 @@ const NAMELESS = failure(
 );
 const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
+const OVERRIDDEN = failure(
+  'UNAUTHENTICATED',
+  'An administrator has created a user with this name, whose roles replace those of its groups. Log in again.',
+);
+const LOGIN_CHANGED = failure(
+  'UNAUTHENTICATED',
+  'The password or the auth_method of the user has changed. Log in again.',
+);
+const GROUPS_CHANGED = failure(
+  'UNAUTHENTICATED',
+  'The groups of the user have changed. Log in again.',
+);
+const REMOVED = failure('UNAUTHENTICATED', 'The user has been removed.');
 const EVICTED = failure(
   'UNAVAILABLE',
   'The gateway has dropped this login to make room for newer ones. Retry the request.',
@@ -216,7 +229,7 @@ export class Identities {
     // An unchanged user keeps its object, because open watches learn of a revocation through it.
     const isSame = before?.answer.fingerprint === fresh.fingerprint;
     const answer = isSame ? before.answer : fresh;
-    if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, EXPIRED);
+    if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, GROUPS_CHANGED);
     clearTimeout(before?.expiryTimer);
     this.#refusals.delete(credentials);
     const dependsOnRulesOnly =
@@ -285,8 +298,9 @@ export class Identities {
     this.#refusals.clear();
     for (const [credentials, { answer }] of this.#entries) {
       if (this.#isStillValid(answer)) continue;
-      const isGone = answer.mapped === undefined && rules.userOf(answer.principal) === undefined;
-      this.#revoke(credentials, isGone ? removedUser() : EXPIRED);
+      const why =
+        answer.mapped === undefined ? whyOutdated(rules.userOf(answer.principal)) : OVERRIDDEN;
+      this.#revoke(credentials, why);
     }
     this.#onRevoked();
   }
@@ -303,7 +317,9 @@ export class Identities {
     }
     if (parsed.kind === 'login') {
       const user = this.#access.rules.userOf(parsed.username);
-      return user !== undefined && passwordIdOf(user) === parsed.passwordId ? { user } : EXPIRED;
+      return user !== undefined && passwordIdOf(user) === parsed.passwordId
+        ? { user }
+        : whyOutdated(user);
     }
     return this.#checkPassword(parsed.username, parsed.password, wasRight);
   }
@@ -344,7 +360,7 @@ export class Identities {
     if (isConfirmed !== true) return isConfirmed;
     if (groups !== undefined) return this.#mapGroups('ldap', username, groups);
     const user = this.#access.rules.userOf(username);
-    return user?.auth_method === 'ldap' ? { user } : EXPIRED;
+    return user?.auth_method === 'ldap' ? { user } : whyOutdated(user);
   }
 
   async #checkToken(token: string): Promise<Authenticated | Failure> {
@@ -418,8 +434,9 @@ function passwordIdOf(user: StoredUser | MappedUser): string | undefined {
     : undefined;
 }
 
-function removedUser(): Failure {
-  return failure('UNAUTHENTICATED', 'The user has been removed.');
+/** Why an earlier login no longer matches the stored user. */
+function whyOutdated(user: StoredUser | undefined): Failure {
+  return user === undefined ? REMOVED : LOGIN_CHANGED;
 }
 
 function unknownName(username: string, method: AuthMethod): Failure {
