@@ -1,6 +1,8 @@
 /** Rights by claims, mappings with namespaces and limits, and guests. `people-matrix.sampled.test.ts` covers each operation. */
 import 'reflect-metadata';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ask } from '../../test-support/graphql-client.ts';
@@ -227,4 +229,19 @@ test('the start warns of roles for guests and groups that do not exist', async (
     expect.stringMatching(/typo\W+ of jwt.group_roles do not exist/),
   ]);
   await expect(store.as({}).get('a')).rejects.toThrow('The role typo does not exist.');
+});
+
+test('the permissions in the manual let a person list each of its folders', async () => {
+  await start();
+  const page = readFileSync(
+    join(import.meta.dirname, '../../../../docs/operate/people.md'),
+    'utf8',
+  );
+  await store.setRole('member', ...new Set(page.match(/(?<=')kvstore:[^']+/g)));
+  const headers = await loginOf('ann', { org_id: 1 });
+  for (const prefix of ['users/ann/', 'orgs/1/', 'public/']) {
+    expect((await store.gateway.request(`/api/v1/keys?prefix=${prefix}`, { headers })).status).toBe(
+      200,
+    );
+  }
 });
