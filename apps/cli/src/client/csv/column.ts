@@ -4,6 +4,7 @@ import { quoted } from '../json-scanner.ts';
 import { referenceTo, type Row } from './csv-file.ts';
 import {
   DecimalSurvey,
+  isMarkedNumber,
   isNumber,
   NO_VALUE,
   numberForm,
@@ -155,7 +156,7 @@ export class Column {
   /** `"name":value`. Undefined for an empty cell. Throws `Unreadable`. */
   member(row: Row): string | undefined {
     const cell = this.#cellOf(row);
-    if (cell === '') return undefined;
+    if (cell === '' || this.#isMissingNumber(cell)) return undefined;
     if (this.name !== '') return `${JSON.stringify(this.name)}:${this.#json(cell, row.line)}`;
     throw new Unreadable(
       `line ${row.line}`,
@@ -166,6 +167,14 @@ export class Column {
   #cellOf({ cells }: Row): string {
     const cell = cells[this.index] ?? '';
     return this.#options.missing?.includes(cell) === true ? '' : cell;
+  }
+
+  #isMissingNumber(cell: string): boolean {
+    const { missing } = this.#options;
+    return (
+      this.#type === 'number' &&
+      isMarkedNumber(withoutUnit(cell, this.#unit), this.decimals.result(), missing)
+    );
   }
 
   #needsNoQuotes(cell: string): boolean {

@@ -30,6 +30,18 @@ export function isNumber(cell: string): boolean {
 /** The usual spellings of a missing number. */
 export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 
+/** Whether the cell is the number of one of the markers, as `-999.0` is that of `-999`. */
+export function isMarkedNumber(
+  cell: string,
+  decimal: Decimal,
+  markers: readonly string[] = [],
+): boolean {
+  return markers.some((marker) => {
+    const marked = numberText(marker, decimal) ?? numberText(marker, 'point');
+    return marked !== undefined && Number(marked) === Number(numberText(cell, decimal));
+  });
+}
+
 const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})$/u;
 
 /** Returns the unit of a cell such as `21.5 °C` or `$5`. */

@@ -7,7 +7,14 @@ import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { remedyForText } from '../csv/column.ts';
 import { type Row, widthOf } from '../csv/csv-file.ts';
-import { DecimalSurvey, NO_VALUE, numberForm, numberText, withoutUnit } from '../csv/numbers.ts';
+import {
+  DecimalSurvey,
+  isMarkedNumber,
+  NO_VALUE,
+  numberForm,
+  numberText,
+  withoutUnit,
+} from '../csv/numbers.ts';
 import type { Decimal } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { Unreadable } from '../import/imported.ts';
@@ -87,11 +94,12 @@ class SampleFile {
 
   /** Returns whether there was one. */
   async *appends(): AsyncGenerator<Append, boolean> {
-    const decimal = await this.#survey();
-    await this.#check(decimal);
+    const { decimal, rowCount } = await this.#survey();
+    const skipped = rowCount - (await this.#check(decimal));
+    if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
     const samples: SeriesSample[] = [];
-    for await (const rows of this.#rows()) {
+    for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
         if (samples.length === SORTED_MAX) yield* appendsOf(samples.splice(0));
         samples.push({ series: row.series, time: row.time, value: this.#numberOf(row, decimal) });
@@ -101,13 +109,12 @@ class SampleFile {
     return samples.length > 0;
   }
 
-  async #survey(): Promise<Decimal> {
+  async #survey(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
     const { decimal, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
     const decimals = new DecimalSurvey(layout.separator, decimal);
     const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
     let position = 0;
-    let skipped = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
         swallowed.note(row);
@@ -116,10 +123,7 @@ class SampleFile {
         const series = this.#labels.seriesOf(row);
         this.#hours.note(series, instants, position);
         const value = this.#valueOf(row);
-        if (value === undefined) {
-          skipped += 1;
-          continue;
-        }
+        if (value === undefined) continue;
         decimals.note(value, row.line);
         this.#labels.note(series, row);
         // The instant is not decided yet. Noting both only adds a suspect.
@@ -133,16 +137,18 @@ class SampleFile {
     for (const doubt of [...doubts, this.#labels.warning, this.#times.doubt])
       if (doubt !== undefined) warn(doubt);
     if (this.#times.hasTruncated) warn('times are cut to whole milliseconds');
-    if (skipped > 0) warn(`left out ${skipped} rows without a value`);
-    return decimals.result();
+    return { decimal: decimals.result(), rowCount: position };
   }
 
-  async #check(decimal: Decimal): Promise<void> {
+  /** Returns the number of samples. */
+  async #check(decimal: Decimal): Promise<number> {
+    let count = 0;
     let isRepeatKnown = this.#options.keepsLast === true;
-    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#identities());
-    for await (const rows of this.#rows()) {
+    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#identities(decimal));
+    for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
         this.#numberOf(row, decimal);
+        count += 1;
         const earlier = isRepeatKnown
           ? undefined
           : this.#repeats.earlier(identityOf(row), row.line);
@@ -151,6 +157,7 @@ class SampleFile {
         isRepeatKnown = true;
       }
     }
+    return count;
   }
 
   #warnOfTimes(): void {
@@ -177,18 +184,18 @@ class SampleFile {
     );
   }
 
-  async *#identities(): AsyncGenerator<string, void> {
-    for await (const rows of this.#rows()) yield* rows.map(identityOf);
+  async *#identities(decimal: Decimal): AsyncGenerator<string, void> {
+    for await (const rows of this.#rows(decimal)) yield* rows.map(identityOf);
   }
 
   /** For the passes after the first one. */
-  async *#rows(): AsyncGenerator<readonly SampleRow[], void> {
+  async *#rows(decimal: Decimal): AsyncGenerator<readonly SampleRow[], void> {
     let position = 0;
     for await (const rows of this.#table.read()) {
       yield [...rows].filter(this.#table.layout.isChosen).flatMap((row) => {
         position += 1;
         const value = this.#valueOf(row);
-        if (value === undefined) return [];
+        if (value === undefined || isMarkedNumber(value, decimal, this.#options.missing)) return [];
         const series = this.#labels.seriesOf(row);
         return { line: row.line, series, time: this.#timeOf(row, series, position), value };
       });
