@@ -32,7 +32,8 @@ export class Labels {
   readonly #layout: Layout;
   readonly #name: string;
   readonly #unused: readonly number[];
-  readonly #names = new Set<string>();
+  /** By series, the lengths of its labels, which tell `a/b,c` from `a,b/c`. */
+  readonly #names = new Map<string, string>();
   /** By series, the checksum of the first label in each unused column. */
   readonly #firstLabels = new Map<string, number[]>();
   /** By column, the first label that differs from an earlier one of its series. */
@@ -58,14 +59,21 @@ export class Labels {
         'the cell of --series-column is empty: complete the row, or choose others with --where',
       );
     const name = [this.#name.replace(/\/$/, ''), ...labels].join('/');
-    if (this.#names.has(name)) return name;
+    const lengths = labels.map(({ length }) => length).join();
+    if (this.#names.get(name) === lengths) return name;
+    if (this.#names.has(name)) {
+      throw new Unreadable(
+        `line ${line}`,
+        `other labels in an earlier row also give the series ${quoted(name)}: replace the "/" in these labels, or change the order in --series-column`,
+      );
+    }
     if (Buffer.byteLength(name) > NAME_BYTES_MAX || `${name}/`.includes('/@samples/')) {
       throw new Unreadable(
         `line ${line}`,
         `${quoted(name)} cannot name a series: use at most ${NAME_BYTES_MAX} bytes, and no /@samples`,
       );
     }
-    if (this.#names.add(name).size <= SERIES_MAX) return name;
+    if (this.#names.set(name, lengths).size <= SERIES_MAX) return name;
     throw new UsageError(
       `--series-column gives more than ${SERIES_MAX} series: choose another column, or split the file`,
     );
