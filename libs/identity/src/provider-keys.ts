@@ -6,6 +6,7 @@
  */
 import type { Shutdown } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
+import { ProxyError } from '@kvstore/outbound';
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import { isSameKeySet, type KeySet } from './key-set.ts';
 
@@ -28,7 +29,7 @@ export class ProviderKeys {
   readonly #warn: () => void;
   #keys: KeySet | undefined;
   /** Of the last request. */
-  #fault = '';
+  #fault: unknown;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -39,9 +40,12 @@ export class ProviderKeys {
     const { log, shutdown } = options;
     this.#warn = rarely(() =>
       log.event('warn', 'the keys of the identity provider cannot be fetched', {
-        cause: this.#fault,
+        cause: this.#fault instanceof Error ? this.#fault.message : String(this.#fault),
         consequence: this.#keys ? 'the known ones stay valid' : 'every token is refused',
-        remedy: 'See whether the address is right, and the provider can be reached from here.',
+        remedy:
+          this.#fault instanceof ProxyError
+            ? 'Check outbound_proxy, and whether that proxy works and can reach the provider.'
+            : 'See whether the address is right, and the provider can be reached from here.',
       }),
     );
     shutdown.add('keys of the identity provider', async () => {
@@ -79,7 +83,7 @@ export class ProviderKeys {
       }
       return true;
     } catch (error) {
-      this.#fault = error instanceof Error ? error.message : String(error);
+      this.#fault = error;
       this.#warn();
       return false;
     }

@@ -11,7 +11,7 @@ import { urlToHttpOptions } from 'node:url';
 import { exchange, type HttpRequest, moduleOf, type Reader } from './exchange.ts';
 import { AddressRefused, judgedDialOptions } from './judged-lookup.ts';
 import { currentProxy } from './proxy/proxy-settings.ts';
-import { routeThrough } from './proxy/tunnel.ts';
+import { ProxyError, routeThrough, type TunnelProgress } from './proxy/tunnel.ts';
 import { refusedAddress } from './refused-address.ts';
 import { dialOptions } from './resolve-name.ts';
 import { type ReadTls, tlsOptions } from './tls-files.ts';
@@ -38,7 +38,7 @@ export class HttpClient {
     this.#options = options;
   }
 
-  /** Rejects with `AddressRefused`, or as `exchange` does. */
+  /** Rejects with `AddressRefused` or `ProxyError`, or as `exchange` does. */
   async send<Answer>(url: URL, request: HttpRequest, read: Reader<Answer>): Promise<Answer> {
     const { allow } = this.#options;
     if (allow !== 'any') {
@@ -46,7 +46,13 @@ export class HttpClient {
       if (refusal !== undefined)
         throw new AddressRefused(`${url.protocol}//${url.host} ${refusal}`);
     }
-    return exchange({ ...urlToHttpOptions(url), agent: this.agentOf(url.protocol) }, request, read);
+    const tunnel: TunnelProgress = {};
+    const target = { ...urlToHttpOptions(url), agent: this.agentOf(url.protocol), tunnel };
+    try {
+      return await exchange(target, request, read);
+    } catch (cause) {
+      throw tunnel.unanswered === undefined ? cause : new ProxyError(tunnel.unanswered, { cause });
+    }
   }
 
   /** For a library that makes its own requests. The caller checks the URL: the agent sees only names that it resolves. */

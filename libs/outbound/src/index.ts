@@ -8,6 +8,7 @@ export { AddressRefused, judgeHost, judgedAddresses, judgedDialOptions } from '.
 export { parseNoProxy } from './proxy/no-proxy.ts';
 export { currentProxy, setProxy } from './proxy/proxy-settings.ts';
 export { passesProxy } from './proxy/route.ts';
+export { ProxyError } from './proxy/tunnel.ts';
 export { refusedAddress, refusedHost, refusedResolved, targetOf } from './refused-address.ts';
 export { allowDistantServers, type DialOptions, dialOptions } from './resolve-name.ts';
 export { connectTls, reloading, tlsOptions } from './tls-files.ts';

@@ -3,7 +3,7 @@
  * three attempts if the failure may pass. Every request to a key service is safe to repeat.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HttpClient, LimitError, type ReadTls, textAnswer } from '@kvstore/outbound';
+import { HttpClient, LimitError, ProxyError, type ReadTls, textAnswer } from '@kvstore/outbound';
 import { backoffMs } from '@kvstore/std';
 
 export interface KeyService {
@@ -54,6 +54,7 @@ export async function requestJson(service: KeyService, request: JsonRequest): Pr
     }
     return await attempt(service, request, signal);
   } catch (error) {
+    if (error instanceof ProxyError) throw error;
     if (signal.aborted) throw new Error(`no answer within ${timeoutMs} ms`, { cause: error });
     if (error instanceof LimitError) throw new Error('its answer is too long', { cause: error });
     const code = fieldOf(error, 'code');

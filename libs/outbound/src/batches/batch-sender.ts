@@ -8,6 +8,7 @@
  *      that takes each item alone gets all of them.
  */
 import { Backoff, type Timers } from '@kvstore/std';
+import { ProxyError } from '../proxy/tunnel.ts';
 import { BusyError, RefusedError } from './acknowledgement.ts';
 
 export interface Batch {
@@ -70,7 +71,8 @@ export class BatchSender {
       this.#backoff.reset();
       return { kind: 'acknowledged', count: batch.count };
     } catch (error) {
-      return this.#onFailure(error, batch?.count ?? 0, attempt.signal.aborted);
+      const isLate = attempt.signal.aborted && !(error instanceof ProxyError);
+      return this.#onFailure(error, batch?.count ?? 0, isLate);
     } finally {
       late.cancel();
       stopped?.removeEventListener('abort', abort);

@@ -66,10 +66,11 @@ test('a refusal and an outage name the proxy', async () => {
   await expect(get('https://far.test')).rejects.toThrow(/the proxy .* \(ECONNREFUSED\)/);
 });
 
-test("the caller's limits hold while the proxy is silent", async () => {
+test("the caller's limits hold while the proxy is silent, and the error names it", async () => {
+  const message = `the proxy ${proxy.url} has not answered CONNECT far.test:1 in time`;
   for (const limit of [{ timeoutMs: 20 }, { silenceMs: 20 }]) {
-    await expect(get('https://far.test:1', limit)).rejects.toThrow('no answer within 20 ms');
+    await expect(get('https://far.test:1', limit)).rejects.toThrow(message);
   }
   const signal = AbortSignal.timeout(20);
-  await expect(get('https://far.test:1', { signal })).rejects.toThrow('aborted');
+  await expect(get('https://far.test:1', { signal })).rejects.toThrow(message);
 });

@@ -14,17 +14,27 @@ import { passesProxy } from './route.ts';
 const TUNNEL_MS_MAX = 10_000;
 
 /** The message is for operators. The error has no `code`, which callers would report as the server's. */
-class ProxyError extends Error {
+export class ProxyError extends Error {
   override readonly name = 'ProxyError';
+}
+
+/** The agent notes here what a request waits for, because the caller's time limit may end before the tunnel's. */
+export interface TunnelProgress {
+  /** Set while the proxy has not answered: the message for a timeout. */
+  unanswered?: string | undefined;
 }
 
 /** Makes `agent` choose, for each new connection, between a tunnel and its own way. */
 export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: string): void {
   const connect = agent.createConnection.bind(agent) as (to: object) => Duplex;
-  const route = async (to: ClientRequestArgs): Promise<Duplex> => {
+  const route = async ({
+    tunnel = {},
+    ...to
+  }: ClientRequestArgs & { tunnel?: TunnelProgress }): Promise<Duplex> => {
     const server = { host: String(to.host), port: Number(to.port) };
     if (!(await passesProxy(proxy, server))) return connect(to);
-    const socket = await openTunnel(proxy, server);
+    tunnel.unanswered = `the proxy ${proxy.url} has not answered CONNECT ${authorityOf(server)} in time`;
+    const socket = await openTunnel(proxy, server).finally(() => (tunnel.unanswered = undefined));
     return protocol === 'https:' ? connect({ ...to, socket }) : socket;
   };
   agent.createConnection = (to, done) => {
@@ -33,8 +43,8 @@ export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: strin
   };
 }
 
-async function openTunnel({ url, login }: ProxySettings, { host, port }: Server): Promise<Socket> {
-  const target = `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+async function openTunnel({ url, login }: ProxySettings, server: Server): Promise<Socket> {
+  const target = authorityOf(server);
   const basic = login && Buffer.from(`${login.user}:${login.password}`).toString('base64');
   const signal = AbortSignal.timeout(TUNNEL_MS_MAX);
   const request = moduleOf('http:').request(url, {
@@ -66,4 +76,8 @@ async function openTunnel({ url, login }: ProxySettings, { host, port }: Server)
       ? 'check outbound_proxy_user and outbound_proxy_password'
       : 'let the proxy reach that port, or name the host in outbound_no_proxy';
   throw new ProxyError(`the proxy ${url} answers CONNECT ${target} with ${statusCode}: ${remedy}`);
+}
+
+function authorityOf({ host, port }: Server): string {
+  return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
