@@ -356,3 +356,9 @@ test('a sink reads a range that its owner has by a claim', async () => {
     [...received.values()].some(({ data }) => data.key === `${prefix}a`),
   );
 });
+
+test('adding a sink does not warn that no gateway has claimed it', async () => {
+  const { sink } = await admin.call('SinkAdd', { name: 'fresh', destination: 'hook' });
+  await admin.call('SinkRemove', { name: 'fresh' });
+  expect(sink?.detail).toBeFalsy();
+});

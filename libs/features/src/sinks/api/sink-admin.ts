@@ -52,7 +52,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     const detail = `There is a sink ${id.name} with other settings. Remove it first, or choose another name.`;
     throw new FailureException(failure('CONDITION_FAILED', detail));
   }
-  return answer(found, steps, context);
+  return answerToStart(found, steps, context);
 };
 
 export const get: Handler<'SinkGet'> = async ({ name }, context) => {
@@ -97,7 +97,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
     if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());
     return compacted(gapText(name, sink, oldest), oldest);
   });
-  return answer(found, steps, context);
+  return answerToStart(found, steps, context);
 };
 
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
@@ -139,4 +139,16 @@ async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor
 
 async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: OperationContext) {
   return { sink: await sinkDocument(found, await steps.history(), gateway.stores) };
+}
+
+/** A sink has no claim at the moment it starts. That needs no advice if this gateway has its destination. */
+async function answerToStart(
+  found: FoundDefinition,
+  steps: SinkRequest,
+  context: OperationContext,
+) {
+  const { sink } = await answer(found, steps, context);
+  const isStarting =
+    sink.state === 'waiting' && destinationsOf(context).includes(sink.destination ?? '');
+  return { sink: isStarting ? { ...sink, detail: undefined } : sink };
 }
