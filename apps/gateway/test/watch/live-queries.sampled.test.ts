@@ -1,6 +1,8 @@
 /** Live queries and connection leases at a gateway, in every protocol. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
+import type { Watch } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
 import { encodeDocument, type User } from '@kvstore/service';
 import { amount, eventually, forSeeds, longTest } from '@kvstore/testing';
 import { z } from 'zod';
@@ -181,6 +183,24 @@ test('the gateway renews a lease while a watch is open, and ends the watch with 
   for (const { end } of watches) expect(await end).toMatch(/NOT_FOUND/);
   await eventually('the client knows', () => lease.signal.aborted);
   await eventually('no watch is left', () => openWatches(gateway, 'websocket') === 0);
+});
+
+test('a watch with lease_only outlasts gaps in history', async () => {
+  const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 1 });
+  const { mock } = jest.spyOn(gateway.client, 'watch');
+  const watches = await Promise.all(
+    PROTOCOLS.map((each) => watch(each, { lease, lease_only: true })),
+  );
+  for (const code of ['REVISION_COMPACTED', 'INVALID_ARGUMENT'] as const) {
+    const watchers = mock.results
+      .splice(0)
+      .map(({ value }) => value as Watch & { end(why: Failure): void });
+    expect(watchers).toHaveLength(PROTOCOLS.length);
+    await eventually('all are open', () => watchers.every((each) => each.delivered !== undefined));
+    for (const watcher of watchers) watcher.end(failure(code, 'The position is gone.'));
+  }
+  await kv.call('LeaseRevoke', { lease });
+  for (const { end } of watches) expect(await end).toMatch(/NOT_FOUND/);
 });
 
 longTest()(

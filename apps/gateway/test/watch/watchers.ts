@@ -14,6 +14,7 @@ export interface Request {
   readonly from?: number;
   readonly authorization?: string;
   readonly lease?: number;
+  readonly lease_only?: boolean;
   readonly live?: {
     readonly index?: string;
     readonly eq?: readonly string[];
@@ -105,9 +106,9 @@ const websocket: Connect = ({ gateway }, { from, authorization, live, ...rest },
 };
 
 const QUERY = `subscription ($prefix: String, $key: String, $current: Boolean, $previous: Boolean, $after: BigInt,
-  $lease: BigInt, $index: String, $eq: [String!], $from: String, $to: String) {
+  $lease: BigInt, $lease_only: Boolean, $index: String, $eq: [String!], $from: String, $to: String) {
   watch(prefix: $prefix, key: $key, current: $current, previous: $previous, fromRevision: $after,
-    lease: $lease, index: $index, eq: $eq, from: $from, to: $to) {
+    lease: $lease, leaseOnly: $lease_only, index: $index, eq: $eq, from: $from, to: $to) {
     revision snapshot { first last } events { type key version order left }
   }
 }`;

@@ -24,6 +24,7 @@ import {
 } from '@kvstore/cluster-client';
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { Revision, Semaphore } from '@kvstore/std';
+import { isPositionLost } from './outage.ts';
 import { readSnapshotPage } from './snapshot-page.ts';
 
 const INCOMPLETE = 0 as Revision;
@@ -175,10 +176,8 @@ export class CurrentWatch implements Watch {
   }
 
   #failed(why: Failure, delivered = this.delivered): void {
-    // The range has been validated, so the invalid argument is a revision of another history.
-    const isPositionLost = why.code === 'REVISION_COMPACTED' || why.code === 'INVALID_ARGUMENT';
     const hadPosition = this.#isFollowing || this.#watch?.delivered !== undefined;
-    if (isPositionLost && hadPosition) this.#beginSnapshot();
+    if (isPositionLost(why) && hadPosition) this.#beginSnapshot();
     else this.#end(why, delivered);
   }
 

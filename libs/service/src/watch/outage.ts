@@ -10,6 +10,11 @@ const OUTAGES: ReadonlySet<ErrorCode> = new Set([
   'OVERLOADED',
 ]);
 
+/** For a watch whose range was accepted, so that an invalid argument is a revision of another history. */
+export function isPositionLost({ code }: Failure): boolean {
+  return code === 'REVISION_COMPACTED' || code === 'INVALID_ARGUMENT';
+}
+
 export function isOutage({ code }: Failure): boolean {
   return OUTAGES.has(code);
 }

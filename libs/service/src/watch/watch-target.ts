@@ -37,6 +37,8 @@ export interface WatchTarget {
   readonly liveQuery?: LiveQuery | undefined;
   /** The lease that the watch keeps alive. */
   readonly lease?: number | undefined;
+  /** The watch has no keys, so a gap in history does not end it. */
+  readonly leaseOnly?: boolean;
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
@@ -65,6 +67,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
     range,
     liveQuery: liveQueryOf(request, range),
     lease: lease === undefined ? undefined : leaseIdOf({ lease }),
+    leaseOnly: request.lease_only,
     // Without keys there is nothing to miss, however long the client was away.
     after: request.lease_only ? undefined : (after as Revision | undefined),
     afterStore: request.from_store,

@@ -21,7 +21,7 @@ import { ChangeQueue } from './change-queue.ts';
 import { CurrentWatch } from './current-watch.ts';
 import type { LeaseRenewal } from './lease-renewal.ts';
 import type { WatchMemory } from './memory/watch-memory.ts';
-import { isOutage } from './outage.ts';
+import { isOutage, isPositionLost } from './outage.ts';
 import { RegionWatch, type WatchExpiryLimit } from './region-watch.ts';
 import type { LiveQueryResolver, WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
@@ -158,6 +158,7 @@ export class Watching implements WatchSink {
     const { current = false } = this.#target;
     const waitsForStore = this.#target.waitsForStore === true || this.#ticker !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
+    if (this.#target.leaseOnly === true) return client.watch(request, this.#sinkWithoutKeys());
     const snapshots = {
       client,
       reads: memory.snapshotReads,
@@ -166,6 +167,20 @@ export class Watching implements WatchSink {
     const open = (sink: WatchSink): Watch =>
       current ? new CurrentWatch(snapshots, request, sink) : client.watch(request, sink);
     return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
+  }
+
+  /** A watch without keys misses nothing in a gap of history, and continues at the present revision. */
+  #sinkWithoutKeys(): WatchSink {
+    return {
+      open: (revision) => this.open(revision),
+      deliver: () => true,
+      end: (why, delivered) => {
+        if (delivered === undefined || !isPositionLost(why))
+          return this.end(why, delivered ?? this.#queue.lastSent);
+        this.#watch.close();
+        this.#watch = this.#watchAfter(undefined);
+      },
+    };
   }
 
   /** Runs code of the output. An exception ends this watch. */
