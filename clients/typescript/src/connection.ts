@@ -13,6 +13,7 @@ import {
 import { checkTimeout, type Duration, millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
 import type { Fetch } from './http/fetch.ts';
+import { type LoginReader, loginReader } from './http/login.ts';
 import { checkedToken, type Token, type User, userToken } from './http/token.ts';
 import { Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
@@ -77,6 +78,7 @@ export class Connection {
   readonly unordered = new PendingCalls();
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
+  readonly readLogin: LoginReader | undefined;
   readonly #writes: Batches<WriteItem>;
   readonly #leases = new Set<Lease>();
   readonly #closing = new AbortController();
@@ -97,6 +99,7 @@ export class Connection {
       token,
       fetch: options.fetch ?? fetch.bind(globalThis),
     });
+    this.readLogin = loginReader(this.transport, token);
     this.order = new CallOrder(this.transport);
     this.#webSocket = options.WebSocket;
     // Large values wait for each other here, and not in the store, which has only so much room for them.

@@ -399,7 +399,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   get #viewScope(): ViewScope {
-    return { connection: this.#connection, namespace: this.#namespace };
+    const connection = this.#connection;
+    return { connection, namespace: this.#namespace, readLogin: connection.readLogin };
   }
 
   /** Several changes, all or none of them. */

@@ -1,18 +1,28 @@
 /** Live data for React 18 and later. No other module of the client imports React. */
-import { useSyncExternalStore } from 'react';
+import { useMemo, useSyncExternalStore } from 'react';
 import { LOADING, type View, type ViewSnapshot } from '../view/view.ts';
 
 const loading = (): ViewSnapshot<never> => LOADING;
-const subscribeToNothing = () => () => undefined;
+const NO_VIEW = { subscribe: () => () => undefined, getSnapshot: loading };
 
 /**
  * Returns the snapshot of a view, and renders again when it changes: `useView(kv.view('cards/'))`.
  * The status is `loading` while the view is undefined, and in server rendering, which opens no watch.
  */
 export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> {
-  return useSyncExternalStore(
-    view?.subscribe ?? subscribeToNothing,
-    view?.getSnapshot ?? loading,
-    loading,
-  );
+  const store = useMemo(() => (view?.checksLogin ? checked(view) : (view ?? NO_VIEW)), [view]);
+  return useSyncExternalStore(store.subscribe, store.getSnapshot, loading);
+}
+
+/** React reads a snapshot before it subscribes, and that one may be of a former login. */
+function checked<Item>(view: View<Item>): Pick<View<Item>, 'subscribe' | 'getSnapshot'> {
+  let received: ViewSnapshot<Item> = LOADING;
+  return {
+    getSnapshot: () => received,
+    subscribe: (listener) =>
+      view.subscribe((snapshot) => {
+        received = snapshot;
+        listener(snapshot);
+      }),
+  };
 }

@@ -1,10 +1,11 @@
 /**
  * Finds the one view of a query, so that a component can ask for it in every render.
  *
- * Views belong to a connection, so different users never share one. They are held weakly, because a render
+ * Views belong to a connection, so different clients never share one. They are held weakly, because a render
  * may ask for a view and never subscribe.
  */
 import { typeOf } from '../checks.ts';
+import type { LoginReader } from '../http/login.ts';
 import { View, type ViewSource } from './view.ts';
 
 const caches = new WeakMap<object, Map<string, WeakRef<View<unknown>>>>();
@@ -16,13 +17,14 @@ export function cachedView<Item>(
   connection: object,
   query: unknown,
   source: ViewSource<Item>,
+  readLogin?: LoginReader,
 ): View<Item> {
   const views = caches.get(connection) ?? new Map<string, WeakRef<View<unknown>>>();
   const key = JSON.stringify(query, canonical);
   const known = views.get(key)?.deref();
   if (known !== undefined) return known as View<Item>;
   for (const [other, reference] of views) if (reference.deref() === undefined) views.delete(other);
-  const view = new View(source);
+  const view = new View(source, readLogin);
   caches.set(connection, views.set(key, new WeakRef(view)));
   return view;
 }

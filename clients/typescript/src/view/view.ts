@@ -4,9 +4,12 @@
  * Invariants
  *   1. A snapshot never changes, and its entries are those of one revision of the store.
  *   2. A view has at most one watch, from its first subscriber until shortly after its last one.
+ *   3. A new subscriber gets no snapshot that was loaded with a former login.
  */
 import { checkFunction } from '../checks.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
+import { KvError } from '../errors.ts';
+import type { LoginReader } from '../http/login.ts';
 import { rethrow } from '../rethrow.ts';
 
 export interface ViewSnapshot<Item> {
@@ -34,14 +37,23 @@ export const LOADING: ViewSnapshot<never> = Object.freeze({
 });
 
 export class View<Item> {
+  /** True if the client's login can change. A new subscriber then gets `loading` until the login has been checked. */
+  readonly checksLogin: boolean;
   readonly #source: ViewSource<Item>;
+  readonly #readLogin: LoginReader | undefined;
   readonly #listeners = new Set<() => void>();
   #snapshot: ViewSnapshot<Item> = LOADING;
   #running: AbortController | undefined;
+  /** The login that the watch has started with. Undefined after a failure. */
+  #login: Promise<string | undefined> | undefined;
+  /** The snapshot is that of an earlier watch. */
+  #isStale = false;
   #stopTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(source: ViewSource<Item>) {
+  constructor(source: ViewSource<Item>, readLogin?: LoginReader) {
+    this.checksLogin = readLogin !== undefined;
     this.#source = source;
+    this.#readLogin = readLogin;
   }
 
   /** Returns the same object until the view changes. */
@@ -51,9 +63,13 @@ export class View<Item> {
   readonly subscribe = (listener: (snapshot: ViewSnapshot<Item>) => void): (() => void) => {
     checkFunction(listener, 'the listener');
     let seen: ViewSnapshot<Item> | undefined;
+    let isChecking = this.checksLogin && this.#running !== undefined;
+    let isAdmitted = false;
     const notify = (): void => {
-      if (seen === this.#snapshot) return;
-      seen = this.#snapshot;
+      isAdmitted ||= !isChecking && !this.#isStale;
+      const snapshot = isAdmitted ? this.#snapshot : LOADING;
+      if (seen === snapshot) return;
+      seen = snapshot;
       try {
         listener(seen);
       } catch (error) {
@@ -64,6 +80,12 @@ export class View<Item> {
     clearTimeout(this.#stopTimer);
     this.#listeners.add(notify);
     if (this.#running === undefined) this.#start();
+    if (isChecking) {
+      this.#checkLogin().then(() => {
+        isChecking = false;
+        if (this.#listeners.has(notify)) notify();
+      }, rethrow);
+    }
     notify();
     return () => {
       if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
@@ -75,12 +97,29 @@ export class View<Item> {
   /** Loads a failed view again. */
   readonly retry = (): void => {
     if (this.#snapshot.status !== 'failed') return;
-    this.#running?.abort();
-    this.#show(LOADING);
     this.#start();
+    this.#show(LOADING);
   };
 
+  /**
+   * Watches again if the login has changed. Earlier subscribers keep their snapshot meanwhile: `loading` could unmount
+   * the new subscriber, whose next mount would begin the same again.
+   */
+  async #checkLogin(): Promise<void> {
+    const running = this.#running;
+    const [before, now] = await Promise.all([this.#login, this.#presentLogin()]);
+    if (running === this.#running && (now === undefined || now !== before)) this.#start();
+  }
+
+  /** An error of the token function is reported by the watch, which calls the function too. */
+  #presentLogin(): Promise<string | undefined> | undefined {
+    return this.#readLogin?.().catch(() => undefined);
+  }
+
   #start(): void {
+    this.#running?.abort();
+    this.#login = this.#presentLogin();
+    this.#isStale = true;
     this.#running = new AbortController();
     const { signal } = this.#running;
     const publish = (entries: readonly Item[], revision: number): void => {
@@ -93,7 +132,12 @@ export class View<Item> {
         });
     };
     this.#source(publish, signal).catch((error: Error) => {
-      if (!signal.aborted) this.#show({ ...this.#snapshot, status: 'failed', error });
+      if (signal.aborted) return;
+      const isRefused =
+        KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
+      const kept = isRefused || this.#isStale ? LOADING : this.#snapshot;
+      this.#login = undefined;
+      this.#show({ ...kept, status: 'failed', error });
     });
   }
 
@@ -104,6 +148,7 @@ export class View<Item> {
   }
 
   #show(snapshot: ViewSnapshot<Item>): void {
+    this.#isStale = false;
     this.#snapshot = Object.freeze(snapshot);
     for (const notify of this.#listeners) notify();
   }

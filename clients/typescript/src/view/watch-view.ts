@@ -3,12 +3,13 @@ import { checkBoolean, checkMembers, type Rules } from '../checks.ts';
 import type { Entry } from '../entry.ts';
 import { KvError } from '../errors.ts';
 import { textsOf } from '../find.ts';
+import type { LoginReader } from '../http/login.ts';
 import type { PutEvent } from '../watch/events.ts';
 import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts';
 import type { Watch, WatchOptions } from '../watch/watch.ts';
 import { sortEntries } from './entry-order.ts';
 import { cachedView } from './view-cache.ts';
-import type { View } from './view.ts';
+import type { View, ViewSource } from './view.ts';
 
 export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
 
@@ -16,13 +17,14 @@ export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
 export interface ViewScope {
   readonly connection: object;
   readonly namespace?: string;
+  readonly readLogin?: LoginReader | undefined;
 }
 
 const RULES: Rules = { ...LIVE_QUERY_RULES, omitLarge: checkBoolean };
 
 /** `keys` is plain data that identifies what `open` watches. */
 export function watchView<Value>(
-  { connection, namespace }: ViewScope,
+  { connection, namespace, readLogin }: ViewScope,
   keys: unknown,
   options: ViewOptions,
   open: (options: WatchOptions) => Watch<Value>,
@@ -30,7 +32,7 @@ export function watchView<Value>(
   checkMembers(options, 'options', RULES);
   // Why by its presence: `{ eq: user.id }` must not show everyone's entries if that is undefined.
   const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
-  return cachedView(connection, [namespace, keys, query], async (publish, signal) => {
+  const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();
     let sorted: readonly PutEvent<Value>[] = [];
     for await (const { revision, events } of open({ ...query, current: true, signal }).batches()) {
@@ -45,5 +47,6 @@ export function watchView<Value>(
       );
     }
     throw new KvError('UNAVAILABLE', 'the client was closed');
-  });
+  };
+  return cachedView(connection, [namespace, keys, query], source, readLogin);
 }

@@ -2,11 +2,14 @@
  * The WebSocket that all watches of a client share. It is opened with the first one, opened again when it breaks, and closed
  * when the last one has ended. A watch resumes after the last revision that it received: nothing is lost or comes twice.
  * Watches fail only if no socket has ever opened, for a cause that does not pass by itself.
+ *
+ * Invariant: a new watch is sent only on a socket whose login the token function has returned since the watch was added.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from '../http/endpoints.ts';
+import { loginOf, type LoginReader, loginReader } from '../http/login.ts';
 import { unref } from '../http/timer.ts';
 import { currentToken, protocolOf, type Token } from '../http/token.ts';
 import type { Transport } from '../http/transport.ts';
@@ -71,6 +74,9 @@ export class WatchSocket {
   readonly #WebSocket: typeof WebSocket;
   readonly #token: Token | undefined;
   readonly #subscriptions = new Map<number, Subscription>();
+  readonly #readLogin: LoginReader | undefined;
+  /** The subscriptions that wait for a check of the socket's login. */
+  readonly #unchecked = new Set<number>();
   #socket: WebSocket | undefined;
   #endpoint: Endpoint | undefined;
   /** The token that the socket was opened with. */
@@ -86,6 +92,7 @@ export class WatchSocket {
     this.#transport = transport;
     this.#endpoints = transport.endpoints;
     this.#token = token;
+    this.#readLogin = loginReader(transport, token);
     this.#WebSocket = webSocket;
   }
 
@@ -93,6 +100,7 @@ export class WatchSocket {
   add(subscription: Subscription, replaced?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
+    if (this.#readLogin && !subscription.hasBegun) this.#unchecked.add(id);
     if (replaced !== undefined) this.remove(replaced);
     if (this.#socket === undefined && this.#timer === undefined) this.#open();
     else if (this.#isOpen()) this.#subscribe(id, subscription);
@@ -101,8 +109,9 @@ export class WatchSocket {
 
   remove(id: number): void {
     if (!this.#subscriptions.delete(id)) return;
+    const wasSent = !this.#unchecked.delete(id);
     if (this.#subscriptions.size === 0) this.#close();
-    else if (this.#isOpen()) this.#send({ op: 'unsubscribe', id });
+    else if (wasSent && this.#isOpen()) this.#send({ op: 'unsubscribe', id });
   }
 
   #open(): void {
@@ -111,6 +120,7 @@ export class WatchSocket {
     if (this.#token === undefined && !needsSurvey) return this.#connect();
     if (this.#isOpening) return;
     this.#isOpening = true;
+    this.#unchecked.clear();
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
         this.#isOpening = false;
@@ -154,7 +164,8 @@ export class WatchSocket {
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reopen();
       }
-      this.#backoff.reset();
+      // A function may return one refused token after another.
+      if (message.code !== 'UNAUTHENTICATED') this.#backoff.reset();
       this.#expect(socket);
       this.#take(message);
     });
@@ -223,7 +234,21 @@ export class WatchSocket {
     return this.#socket?.readyState === this.#WebSocket.OPEN;
   }
 
-  #subscribe(id: number, { selector, namespace, previous, from }: Subscription): void {
+  /** Another login moves all watches to a new socket, where the store checks their permissions again. */
+  async #checkLogin(id: number, subscription: Subscription): Promise<void> {
+    const socket = this.#socket;
+    const login = await this.#readLogin?.();
+    if (socket !== this.#socket || !this.#unchecked.delete(id)) return;
+    if (login === loginOf(this.#sent)) this.#subscribe(id, subscription);
+    else this.#reopen();
+  }
+
+  #subscribe(id: number, subscription: Subscription): void {
+    if (this.#unchecked.has(id)) {
+      this.#checkLogin(id, subscription).catch((error: unknown) => this.#end(id, error));
+      return;
+    }
+    const { selector, namespace, previous, from } = subscription;
     this.#send({
       op: 'subscribe',
       id,

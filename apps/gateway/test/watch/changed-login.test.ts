@@ -1,0 +1,107 @@
+/** Watches and views of a client whose `token` function returns other credentials than before. */
+import 'reflect-metadata';
+import { KvClient, type View, type ViewSnapshot } from '@kvstore/client';
+import { encodeDocument, type User } from '@kvstore/service';
+import { eventually } from '@kvstore/testing';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+
+const DENIED = { code: 'PERMISSION_DENIED' };
+const gateway = new GatewayHarness();
+let kv: KvClient;
+let person: string;
+let sockets: number;
+
+class CountedSocket extends WebSocket {
+  readonly number = ++sockets;
+}
+
+function connect(token: () => string | Promise<string>): void {
+  const options = { token, timeout: '60s', WebSocket: CountedSocket } as const;
+  sockets = 0;
+  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, options);
+}
+
+/** Subscribes, and resolves with the first snapshot that has loaded. */
+function loaded(view: View<unknown>): Promise<ViewSnapshot<unknown>> {
+  return new Promise((resolve) => {
+    view.subscribe((snapshot) => snapshot.status !== 'loading' && resolve(snapshot));
+  });
+}
+
+beforeAll(() => gateway.start({}, [], userAuthenticator(gateway)));
+afterEach(() => kv.close());
+afterAll(() => gateway.close());
+
+test.each([
+  ['jti', 1],
+  ['unknown', 3],
+])(
+  'with a new claim %s in each token, three rounds of views open %i sockets',
+  async (claim, count) => {
+    let minted = 0;
+    connect(() => `e30.${btoa(JSON.stringify({ sub: 'ann', [claim]: ++minted }))}.x`);
+    await loaded(kv.view('first/'));
+    for (const round of ['a', 'b'])
+      await Promise.all([1, 2, 3].map((n) => loaded(kv.view(`${round}/${n}/`))));
+    expect(sockets).toBe(count);
+  },
+);
+
+describe('after another person has logged in', () => {
+  beforeAll(async () => {
+    const names = ['ann', 'bob'];
+    const roles = names.map((name) => ({
+      name,
+      permissions: [`kvstore:*:${name}/*`, 'kvstore:*:all/*'],
+    }));
+    const users = names.map((username): User => ({
+      username,
+      roles: [username],
+      auth_method: 'password',
+      password_hash: 'secret',
+    }));
+    const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+    const document = encodeDocument({ roles, users });
+    await gateway.client.write(
+      { kind: 'set-access', ...write, replaces: gateway.access.revision, document },
+      1_000,
+    );
+  });
+  beforeEach(() => {
+    person = 'ann';
+    connect(async () => `Basic ${btoa(`${person}:secret`)}`);
+  });
+
+  test.each(['open', 'opening'])('new watches on an %s socket have their rights', async (state) => {
+    const shared = kv.watch('all/');
+    if (state === 'open') await shared.ready;
+    person = 'bob';
+    await expect(kv.watch('ann/').ready).rejects.toMatchObject(DENIED);
+    await Promise.all([kv.watch('bob/').ready, shared.ready]);
+    await kv.put('all/1', 1);
+    expect((await shared.next()).value?.key).toBe('all/1');
+    expect(sockets).toBe(2);
+  });
+
+  test('a new subscriber of a running view gets no entry of the former person', async () => {
+    await kv.put('ann/1', 1);
+    const [view, other] = [kv.view('ann/'), kv.view('ann/1')];
+    const [first] = await Promise.all([loaded(view), loaded(other)]);
+    expect(await loaded(view)).toBe(first);
+    person = 'bob';
+    expect(await loaded(view)).toMatchObject({ error: DENIED, entries: [] });
+    await eventually('the other view is empty', () => other.getSnapshot().entries.length === 0);
+    person = 'ann';
+    expect((await loaded(view)).entries).toHaveLength(1);
+  });
+
+  test('a refused view loads on retry', async () => {
+    await kv.watch('all/').ready;
+    const view = kv.view('bob/');
+    expect((await loaded(view)).error).toMatchObject(DENIED);
+    person = 'bob';
+    view.retry();
+    await eventually('the view has loaded', () => view.getSnapshot().status === 'ready');
+  });
+});

@@ -1,0 +1,27 @@
+/** Tells a renewed token from other credentials. Nothing is verified here: the result only decides when to reconnect. */
+import { currentToken, type Token } from './token.ts';
+import type { Transport } from './transport.ts';
+
+/** Returns the `loginOf` the present token. */
+export type LoginReader = () => Promise<string>;
+
+const RENEWED_CLAIMS = new Set(['exp', 'iat', 'nbf', 'jti']);
+
+/** Equal for two JWTs that differ only in their times and ids. Any other claim may change permissions. */
+export function loginOf(token = ''): string {
+  const [, payload = ''] = token.split('.');
+  try {
+    const claims = JSON.parse(atob(payload.replaceAll('-', '+').replaceAll('_', '/'))) as object;
+    const kept = Object.entries(claims).filter(([name]) => !RENEWED_CLAIMS.has(name));
+    return kept.length === 0 ? token : JSON.stringify(kept);
+  } catch {
+    // The token is not a JWT.
+    return token;
+  }
+}
+
+/** Undefined if the credentials cannot change. */
+export function loginReader(transport: Transport, token?: Token): LoginReader | undefined {
+  if (typeof token !== 'function') return undefined;
+  return async () => loginOf(await transport.within(Promise.resolve(currentToken(token)), {}));
+}
