@@ -123,7 +123,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   test('people keep private cards, share and take cards, and see who is online', async () => {
     await open(`import './examples/board/src/main.tsx'`);
     await logIn('ann', readFileSync(file('ann.password'), 'utf8').trim());
-    await cleo.put('presence/cleo/1', '');
+    await cleo.put('presence/cleo/1', true);
     await page.shows('Online: cleo, ann');
     for (const title of ['<b>Secret</b>', 'Plan']) {
       await page.fill('New card', title);
@@ -138,7 +138,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('board');
     const denied = { code: 'PERMISSION_DENIED' };
     await expect(cleo.count('users/password~ann/')).rejects.toMatchObject(denied);
-    await expect(cleo.put('presence/password~bob/1', '')).rejects.toMatchObject(denied);
+    await expect(cleo.put('presence/password~bob/1', true)).rejects.toMatchObject(denied);
     await expect(cleo.put('cards/1', { title: 1 })).rejects.toThrow('title');
 
     detour.close();
@@ -152,6 +152,12 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows(/Private \(0\) .* My cards \(1\) Plan/);
     await page.click('Drop Plan');
     await page.shows('My cards (0)');
+  });
+
+  test.each(['cards/', 'users/', 'presence/'])('%s refuses malformed JSON', async (prefix) => {
+    const put = cleo.put(`${prefix}cleo/x`, Buffer.from('{x'), { contentType: 'application/json' });
+    await expect(put).rejects.toMatchObject({ code: 'SCHEMA_VIOLATION' });
+    expect(codeOf(MANUAL, 'Valid values and their types', 'sh')).toContain(`schema set ${prefix} `);
   });
 
   longTest()('presence ends with the connection, and returns after a long outage', async () => {

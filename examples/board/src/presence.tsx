@@ -26,7 +26,7 @@ export function Presence({ kv, sub }: Session) {
     };
   }, [kv, sub]);
   // The name comes from the key, which only its owner can write.
-  const { entries } = useView(kv.view('presence/', { omitLarge: true }));
+  const { entries } = useView(kv.view('presence/'));
   const names = new Set(entries.map(({ key }) => nameOf(key.split('/')[1] ?? '')));
   return <p role="status">Online: {[...names].join(', ')}</p>;
 }
@@ -46,7 +46,7 @@ async function stayPresent(session: Session, leaving: AbortSignal): Promise<void
 async function announce({ kv, sub }: Session, leaving: AbortSignal): Promise<void> {
   const lease = await kv.lease('5s', { keepAlive: 'connection' });
   try {
-    await kv.put(`presence/${sub}/${lease.id}`, '', { lease });
+    await kv.put(`presence/${sub}/${lease.id}`, true, { lease });
     const ended = AbortSignal.any([lease.signal, leaving]);
     if (!ended.aborted) await new Promise((resolve) => ended.addEventListener('abort', resolve));
   } finally {
