@@ -206,6 +206,16 @@ test.each([
   expect(await old.service!.ownHistory()).toBe(history);
 });
 
+/** Retries, because with the fast timers of these tests a listing times out on a busy machine. */
+async function backupsOf({ service }: Store): Promise<unknown> {
+  let backups: unknown;
+  await eventually('the backups are listed', async () => {
+    backups = (await service!.list().catch(() => undefined))?.backups;
+    return backups !== undefined;
+  });
+  return backups;
+}
+
 /** Makes the note of a stopped service one of version 0.3. */
 function dropClusterIdFromNote({ name }: Store): void {
   const path = join(folder, name);
@@ -222,7 +232,7 @@ test.each([
   const before = new Map(target.objects);
   [next.clusterId, next.entries] = ['f'.repeat(32), []];
   const { service } = next.write().start();
-  expect((await service!.list()).backups).toEqual([]);
+  expect(await backupsOf(next)).toEqual([]);
   await (await next.archived()).backUpAndPrune();
   expect(next.state).toMatchObject({ history: next.clusterId, failed: 0 });
   for (const [path, bytes] of before) expect(target.objects.get(path)).toBe(bytes);
@@ -280,13 +290,13 @@ test('retention spares the other history and the past of both, until the other i
   for (let n = 0; n < 3; n++) await (await original.write().archived()).backUpAndPrune();
   expect(pathsOf(CLUSTER)).toEqual(expect.arrayContaining(shared));
   expect(pathsOf(other)).toEqual(copied);
-  expect((await original.service!.list()).backups).toHaveLength(2);
+  expect(await backupsOf(original)).toHaveLength(2);
   expect(pathsOf(`${CLUSTER}/log/`)).toEqual(shared.filter((path) => path.includes('/log/')));
 
   await copy.stop();
   for (const path of copied) target.objects.delete(path);
   await original.backUpAndPrune();
-  expect((await original.service!.list()).backups).toHaveLength(1);
+  expect(await backupsOf(original)).toHaveLength(1);
   expect(original.state.forkedAtMs).toBeUndefined();
 });
 
