@@ -86,6 +86,7 @@ const MAY_BE_EMPTY = [
   'lock --value',
   'lock acquire --value',
   'index query --eq',
+  'index watch --eq',
   'traverse --eq',
 ];
 const REPEATABLE = [
@@ -97,6 +98,7 @@ const REPEATABLE = [
   'import --unit',
   'index add --field',
   'index query --eq',
+  'index watch --eq',
   'put --tag',
   'series import --missing',
   'series import --where',
@@ -127,7 +129,7 @@ test.each(commands)('%s refuses what is empty, repeated or unknown', async (name
 
 /** Their effect comes after the first request, or on standard error. The end-to-end tests have them. */
 const LATER =
-  /^(watch|lock|import) --|--(progress|no-wait)$|^del --strict$|^mirror \w+ --(wait|from)$/;
+  /^(watch|lock|import) --|--(progress|no-wait)$|^del --strict$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count)$/;
 /** What the second one asks for is part of the first. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 

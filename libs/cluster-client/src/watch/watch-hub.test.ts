@@ -111,8 +111,8 @@ class Replicas implements ChangeSource {
   #read<Asked extends Query>(machine: StateMachine, query: Asked) {
     // As a request to a storage, which takes no number above 2^53-1.
     encodeQuery(query);
-    const { bytesMax } = this;
-    const result = machine.query({ ...query, bytesMax }, () => false);
+    const limited: Asked = { ...query, bytesMax: this.bytesMax };
+    const result = machine.query(limited, () => false);
     return decodeResult<Asked>(query.kind, result);
   }
 }
