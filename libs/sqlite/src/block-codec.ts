@@ -112,6 +112,8 @@ const ZSTD_WINDOW_LOG_MAX = 20;
 const decompressOptions = (rawLength: number) => ({
   ...chunk(rawLength),
   maxOutputLength: Math.max(1, rawLength),
+  // By default, Node.js 24.23 ignores bytes after the frame.
+  rejectGarbageAfterEnd: true,
   params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX },
 });
 

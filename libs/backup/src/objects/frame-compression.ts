@@ -38,6 +38,7 @@ export function decompressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return decompressed(bytes, {
     chunkSize: pieceBytes(4 * bytes.length),
     maxOutputLength: FRAME_BYTES,
+    rejectGarbageAfterEnd: true,
     params: { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG },
   });
 }
