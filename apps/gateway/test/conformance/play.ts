@@ -48,7 +48,10 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
   }
   if ('schema' in step) {
     const body = JSON.stringify({ prefix: step.prefix, schema: JSON.stringify(step.schema) });
-    return expect((await gateway.put('/api/v1/admin/schema?timeout=60s', body)).status).toBe(200);
+    expect((await gateway.put('/api/v1/admin/schema?timeout=60s', body)).status).toBe(200);
+    // Starts the validation thread, which can take longer than the default timeout on a busy machine.
+    const refused = await gateway.put(`/api/v1/keys/${step.prefix}x?timeout=60s`, 'no JSON');
+    return expect(refused.text).toContain('SCHEMA_VIOLATION');
   }
   if ('index' in step) {
     const { index, ...settings } = step;
