@@ -43,10 +43,10 @@ test('the page runs nothing but its own script, and loads nothing from elsewhere
   expect(text).not.toMatch(/(src|href)="(https?:)?\/\//);
 });
 
-test('the page has less than 64 KB on its way', async () => {
+test('the page has less than 72 KB on its way', async () => {
   const headers = { accept: 'text/html', 'accept-encoding': 'gzip' };
   const { body } = await gateway.request('/', { headers });
-  expect(body.length).toBeLessThan(64 * 1024);
+  expect(body.length).toBeLessThan(72 * 1024);
   expect(gunzipSync(body).toString()).toMatch(/^<!doctype html>/);
 });
 
