@@ -38,8 +38,19 @@ export function isMarkedNumber(
 ): boolean {
   return markers.some((marker) => {
     const marked = numberText(marker, decimal) ?? numberText(marker, 'point');
-    return marked !== undefined && Number(marked) === Number(numberText(cell, decimal));
+    return marked !== undefined && isSameNumber(marked, numberText(cell, decimal));
   });
+}
+
+/** Compares the digits too, because neighbouring 64-bit integers are the same double. */
+function isSameNumber(a: string, b: string | undefined): boolean {
+  return (
+    b !== undefined && Number(a) === Number(b) && significantDigits(a) === significantDigits(b)
+  );
+}
+
+function significantDigits(text: string): string {
+  return /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/e.*|\D/gi, ''))?.[0] ?? '';
 }
 
 const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})$/u;
