@@ -10,7 +10,7 @@ type Action = (card: Entry<Card>) => Promise<unknown>;
 
 export function Board({ kv, sub }: Session) {
   const own = `users/${sub}/`;
-  // Each write names the revision that the person saw, so of two people who take a card, one is told.
+  // Each write names the revision that the person saw, so if two people take a card, the second write fails.
   const take: Action = (card) =>
     kv.patch(card.key, { assignee: sub }, { ifRevision: card.revision });
   const drop: Action = (card) =>

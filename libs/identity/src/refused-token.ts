@@ -1,4 +1,4 @@
-/** What a client is told about its token. No text repeats a part of it, except the audience of a token with a valid signature. */
+/** The error messages for a refused token. They quote no part of the token, except its audience if the signature is valid. */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
 
