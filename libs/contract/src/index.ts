@@ -170,6 +170,7 @@ export {
   encodeQueryRequest,
 } from './query.ts';
 export type { QueryReply, QueryRequest } from './query.ts';
+export { type BarrierRequest, READ_BARRIER_MS, ReadBarrier } from './read-barrier.ts';
 export {
   decodeReadIndexReply,
   decodeReadIndexRequest,

@@ -11,12 +11,14 @@
  *   2. An error of the log or the hard state that is not transient stops the process.
  */
 import {
+  type BarrierRequest,
   type ConsensusStatus,
   type FrameCodec,
   type MemberQuestion,
   type MemberReply,
   type Pull,
   type PullReply,
+  ReadBarrier,
   SenderRole,
 } from '@kvstore/contract';
 import { crash, DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
@@ -54,7 +56,6 @@ import { MemberRequests } from './members/member-requests.ts';
 import { Members } from './members/members.ts';
 import { type PartPosition, ProgressMonitor } from './monitors/progress-monitor.ts';
 import { Proposer } from './proposals/proposer.ts';
-import { ReadBarrier } from './reads/read-barrier.ts';
 import { type ReadAnswer, ReadRequests } from './reads/read-requests.ts';
 import {
   defaultSequencerConfig,
@@ -124,7 +125,7 @@ export class Sequencer {
   #clusterId: string | undefined;
   readonly #foreign = new Set<string>();
   readonly #reads: ReadRequests;
-  readonly #readBarrier: ReadBarrier;
+  readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
   #ticks = 0;
   #soft: SoftState;

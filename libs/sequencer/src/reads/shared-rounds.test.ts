@@ -5,11 +5,11 @@ import {
   FrameCodec,
   FrameKind,
   SenderRole,
+  READ_BARRIER_MS,
 } from '@kvstore/contract';
 import { nodeId, term } from '@kvstore/std';
 import { Group } from '../sequencer-group.test-support.ts';
 import { identity, steadyTime, subjects } from '../sequencer.test-support.ts';
-import { PERIOD_MS } from './read-barrier.ts';
 
 test.each([true, false])(
   'a leader holds the third gateway only if all are busy: %s',
@@ -32,7 +32,7 @@ test.each([true, false])(
         const answer = await group.bus.request(subject, request, 60_000);
         const reply = frames.receive(answer, FrameKind.readIndexReply, decodeReadIndexReply);
         expect(reply?.body).toEqual({ kind: 'granted', index: commitIndex });
-        return steadyTime.monotonicMs() - startMs >= PERIOD_MS;
+        return steadyTime.monotonicMs() - startMs >= READ_BARRIER_MS;
       };
       expect(await Promise.all(['a', 'b', 'c'].map(isHeld))).toEqual([false, false, isBusy]);
     } finally {

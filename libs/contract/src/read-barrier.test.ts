@@ -1,5 +1,5 @@
 import { VirtualTime } from '@kvstore/testing';
-import { BUSY_MS, HELD_MAX, PERIOD_MS, ReadBarrier } from './read-barrier.ts';
+import { BUSY_MS, HELD_MAX, READ_BARRIER_MS, ReadBarrier } from './read-barrier.ts';
 
 /** Each letter is a gateway, and a capital one is busy. Those of `known` have just had a round. */
 function barrierAfter(known: string) {
@@ -12,7 +12,7 @@ function barrierAfter(known: string) {
   const ask = (gateways: string): void => {
     for (const name of gateways) {
       const gateway = name.toLowerCase();
-      barrier.add({ gateway, isBusy: name !== gateway, answer: () => undefined });
+      barrier.add({ gateway, isBusy: name !== gateway });
     }
   };
   ask(known);
@@ -42,7 +42,7 @@ test.each([3, 5, 7, 26])(
     const gateways = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'.slice(0, count);
     const { time, groups, ask } = barrierAfter(gateways);
     ask(gateways.repeat(100));
-    time.goTo(PERIOD_MS);
+    time.goTo(READ_BARRIER_MS);
     expect(groups.length).toBeLessThanOrEqual(170);
     expect(groups.join('')).toBe(gateways.repeat(100));
   },
@@ -51,16 +51,16 @@ test.each([3, 5, 7, 26])(
 test('requests wait for absent gateways until a period after the previous group', () => {
   const { time, groups, ask } = barrierAfter('ABCDE');
   ask('A');
-  time.goTo(PERIOD_MS - 1);
+  time.goTo(READ_BARRIER_MS - 1);
   ask('B');
   expect(groups).toEqual([]);
-  time.goTo(PERIOD_MS);
+  time.goTo(READ_BARRIER_MS);
   expect(groups).toEqual(['AB']);
 });
 
 test('a request that follows a pause does not wait', () => {
   const { time, groups, ask } = barrierAfter('ABC');
-  time.goTo(PERIOD_MS);
+  time.goTo(READ_BARRIER_MS);
   ask('A');
   expect(groups).toEqual(['A']);
 });

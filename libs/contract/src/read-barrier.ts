@@ -3,55 +3,49 @@
  *
  * A gateway has one request for an index in flight, and a busy one sends the next as soon as it has the answer. If each
  * started a round, the leader would send as many heartbeats as its thread can, each for a few reads. So requests wait here
- * until most of the busy gateways have asked.
+ * until most of the busy gateways have asked. A node uses a barrier of its own for its gateway threads.
  *
  * For Raft this is a network that delays requests, so safety depends neither on it nor on its clock.
  *
  * Invariants
  *   1. While fewer than `BUSY_GATEWAYS_MIN` gateways are busy, no request waits.
- *   2. Otherwise a group leaves when `AWAITED_SHARE` of them have asked, `PERIOD_MS` after the previous group, or when it is full.
+ *   2. Otherwise a group leaves when `AWAITED_SHARE` of them have asked, `READ_BARRIER_MS` after the previous group, or when it is full.
  *   3. Every request is released once, and in order.
  */
-import type { ReadIndexRequest } from '@kvstore/contract';
 import { Alarm, type Clock, type Timers } from '@kvstore/std';
-import type { ReadAnswer } from './read-requests.ts';
+import type { ReadIndexRequest } from './read-index.ts';
 
 /** Why not all: a slow or distant gateway would set the pace of the others. */
 const AWAITED_SHARE = 0.75;
 /** Of two gateways, one could only wait for the slower one. */
 const BUSY_GATEWAYS_MIN = 3;
-export const PERIOD_MS = 8;
+export const READ_BARRIER_MS = 8;
 /** A gateway counts as busy for this long after it has last said so. */
 export const BUSY_MS = 50;
 export const HELD_MAX = 1024;
 
-interface GatewayRequest extends ReadIndexRequest {
+export interface BarrierRequest extends ReadIndexRequest {
   readonly gateway: string;
-  readonly answer: ReadAnswer;
 }
 
-export class ReadBarrier {
+export class ReadBarrier<Request extends BarrierRequest> {
   readonly #clock: Clock;
-  readonly #release: (requests: readonly GatewayRequest[]) => void;
+  readonly #release: (requests: readonly Request[]) => void;
   readonly #due: Alarm;
   readonly #busyUntilMs = new Map<string, number>();
   /** The busy gateways that have a request in `#held`. */
   readonly #arrived = new Set<string>();
-  #held: GatewayRequest[] = [];
+  #held: Request[] = [];
   #releasedAtMs = Number.NEGATIVE_INFINITY;
 
   /** `release` takes the requests that share a round. */
-  constructor(
-    clock: Clock,
-    timers: Timers,
-    release: (requests: readonly GatewayRequest[]) => void,
-  ) {
+  constructor(clock: Clock, timers: Timers, release: (requests: readonly Request[]) => void) {
     this.#clock = clock;
     this.#release = release;
     this.#due = new Alarm(clock, timers, () => this.flush());
   }
 
-  add(request: GatewayRequest): void {
+  add(request: Request): void {
     const { gateway, isBusy } = request;
     const busy = this.#busyUntilMs;
     if (!isBusy && busy.size === 0) {
@@ -63,7 +57,7 @@ export class ReadBarrier {
     if (isBusy) busy.set(gateway, nowMs + BUSY_MS);
     if (busy.has(gateway)) this.#arrived.add(gateway);
     this.#held.push(request);
-    const dueMs = this.#releasedAtMs + PERIOD_MS;
+    const dueMs = this.#releasedAtMs + READ_BARRIER_MS;
     if (this.#isComplete || dueMs <= nowMs) this.flush();
     else this.#due.set(dueMs);
   }
