@@ -98,7 +98,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
    * instead of asking the leader. Undefined, or the result is: they are linearizable ones.
    */
   readonly lease?: () => LogIndex | undefined;
-  /** With this many reads in two consecutive rounds, it tells the leader that it is busy (ADR 33). The simulator lowers it. */
+  /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy (ADR 33). Default: `BUSY_READS_MIN`. */
   readonly busyReadsMin?: number | undefined;
   readonly lanes: Lanes;
   readonly clock: Clock;

@@ -72,7 +72,7 @@ const ROUND_OVERDUE_MS = 100;
 /** An overdue answer is still used within this time. */
 const ROUND_TIMEOUT_MS = 5_000;
 const NO_INDEX = logIndex(0);
-const BUSY_READS_MIN = 32;
+export const BUSY_READS_MIN = 32;
 /** Why several: if other reads follow in the same turn after all, they have to wait for a second round. */
 const LONE_READS_MIN = 8;
 

@@ -2,7 +2,7 @@
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import { PortBus } from '@kvstore/bus';
-import type { ClusterClientOptions } from '@kvstore/cluster-client';
+import { BUSY_READS_MIN, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { LeaseBoard, type NatsAnswer } from '@kvstore/contract';
 import {
   type GatewayThread,
@@ -31,6 +31,8 @@ import { type GatewayThreadData, linkClient, type ToGatewayThread, Topic } from 
 import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN = 0;
+/** However many threads share the reads of a node, a single client must not make one of them busy. */
+const THREAD_BUSY_READS_MIN = 4;
 
 await runMain(async () => {
   assert(parentPort !== null, 'this module runs in a thread of its own');
@@ -74,7 +76,7 @@ await runMain(async () => {
 });
 
 function clusterOptions(
-  { cluster, ports, leases }: GatewayThreadData,
+  { cluster, ports, leases, memory }: GatewayThreadData,
   board: ClusterBoard,
   log: EventLog,
 ): ClusterClientOptions {
@@ -82,6 +84,7 @@ function clusterOptions(
   return {
     ...cluster,
     lanes: { data: new PortBus(ports.data), control: new PortBus(ports.control) },
+    busyReadsMin: Math.max(THREAD_BUSY_READS_MIN, BUSY_READS_MIN / memory.gatewayThreads),
     diskTag: () => board.diskTag,
     ...(leaseBoard && { lease: () => leaseBoard.read() }),
     clock: systemClock,

@@ -23,15 +23,15 @@ export class ThreadLane {
     this.#recipients = recipients;
   }
 
-  /** The bus that is served to one thread. */
-  busOf(index: number): Bus {
+  /** The bus that is served to one thread. `request` replaces that of the lane. */
+  busOf(index: number, request?: Bus['request']): Bus {
     const bus = this.#bus;
     return {
       get status() {
         return bus.status;
       },
       publish: (subject, payload) => bus.publish(subject, payload),
-      request: (subject, payload, timeoutMs) => bus.request(subject, payload, timeoutMs),
+      request: request ?? bus.request.bind(bus),
       subscribe: (subject, handler) => this.#subscribe(subject, { index, handler }),
       reconnect: () => bus.reconnect(),
       probe: () => bus.probe(),

@@ -1,0 +1,71 @@
+import {
+  encodeReadIndexRequest,
+  FrameCodec,
+  FrameKind,
+  type Payload,
+  READ_BARRIER_MS,
+  SenderRole,
+} from '@kvstore/contract';
+import { term } from '@kvstore/std';
+import { VirtualTime } from '@kvstore/testing';
+import fc from 'fast-check';
+import { SharedRounds } from './shared-rounds.ts';
+
+const frames = new FrameCodec({
+  cluster: 'test',
+  group: 'g0',
+  secret: new Uint8Array(32),
+  sender: { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 },
+});
+
+/** Each reply is the position of its request in `sent`. */
+function recordingRounds() {
+  const time = new VirtualTime();
+  const sent: string[] = [];
+  const request = async (subject: string): Promise<Payload> =>
+    Uint8Array.of(sent.push(subject) - 1);
+  const rounds = new SharedRounds({ request }, frames, { clock: time, timers: time });
+  const ask = async (thread: number, leader = 'a', isBusy = true): Promise<number> => {
+    const frame = frames.seal(FrameKind.readIndex, term(1), encodeReadIndexRequest({ isBusy }));
+    const reply = await rounds.requestOf(thread)(leader, frame, 1_000);
+    return (reply as Uint8Array)[0] as number;
+  };
+  return { time, sent, rounds, ask };
+}
+
+test('a thread gets the reply to a later request to the leader that it asked', async () => {
+  const step = fc.record({
+    thread: fc.integer({ min: 1, max: 5 }),
+    leader: fc.constantFrom('a', 'b'),
+    isBusy: fc.boolean(),
+    pauseMs: fc.nat(3),
+  });
+  const property = fc.asyncProperty(fc.array(step, { minLength: 20 }), async (steps) => {
+    const { time, sent, ask } = recordingRounds();
+    const asked = [];
+    for (const { thread, leader, isBusy, pauseMs } of steps) {
+      asked.push({ leader, sentBefore: sent.length, reply: ask(thread, leader, isBusy) });
+      time.goTo(time.monotonicMs() + pauseMs);
+    }
+    time.goTo(time.monotonicMs() + READ_BARRIER_MS);
+    for (const { leader, sentBefore, reply } of asked) {
+      expect(await reply).toBeGreaterThanOrEqual(sentBefore);
+      expect(sent[await reply]).toBe(leader);
+    }
+  });
+  await fc.assert(property, { numRuns: 20 });
+});
+
+test('three of four busy threads share a request, and other requests do not wait', async () => {
+  const { time, sent, rounds, ask } = recordingRounds();
+  const first = [1, 2, 3, 4].map((thread) => ask(thread));
+  time.goTo(time.monotonicMs() + READ_BARRIER_MS);
+  await Promise.all(first);
+  sent.length = 0;
+
+  const held = [ask(1), ask(2)];
+  const query = frames.seal(FrameKind.query, term(1), Uint8Array.of(1));
+  await rounds.requestOf(1)('storage', query, 1_000);
+  expect(await Promise.all([...held, ask(3)])).toEqual([1, 1, 1]);
+  expect(sent).toEqual(['storage', 'a']);
+});
