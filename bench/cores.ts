@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { prefill } from './load/prefill.ts';
 import { requireTools } from './load/tool.ts';
-import { type Work, workLoad, works } from './load/works.ts';
+import { REST_CONNECTIONS, type Work, workLoad, works } from './load/works.ts';
 import { untilRest } from './measure/measurement.ts';
 import { proportionalMemory } from './measure/process-usage.ts';
 import { median } from './measure/statistics.ts';
@@ -49,6 +49,12 @@ interface Run extends Plan {
 interface Result {
   readonly table: string;
   readonly figures: unknown;
+}
+
+interface Case {
+  readonly work: Work;
+  /** The multiple of the usual connections that each node of both sides gets. */
+  readonly clientsFactor: number;
 }
 
 interface Side {
@@ -111,7 +117,10 @@ async function oneNode(run: Run): Promise<Result> {
   return compareCapacity(
     'one node',
     sides,
-    worksNamed('rest-get', 'graphql-range', 'rest-put'),
+    worksNamed('rest-get', 'graphql-range', 'rest-put').map((work) => ({
+      work,
+      clientsFactor: run.clientsFactor,
+    })),
     run,
   );
 }
@@ -124,25 +133,33 @@ async function threeNodes(run: Run): Promise<Result> {
     return { system, threads, gateways: system.gateways() };
   };
   const sides = [await start(run.threads, THIS_CHECKOUT), await start(1, base)] as const;
-  return compareCapacity('three nodes', sides, worksNamed('rest-get', 'rest-put'), run);
+  // Consensus works per batch, so its capacity depends on the number of clients.
+  const factors = [run.threads * run.clientsFactor, run.clientsFactor];
+  const cases = worksNamed('rest-get', 'rest-put').flatMap((work) =>
+    factors.map((clientsFactor) => ({ work, clientsFactor })),
+  );
+  return compareCapacity('three nodes', sides, cases, run);
 }
 
 async function compareCapacity(
   title: string,
   [several, single]: readonly [Side, Side],
-  chosen: readonly Work[],
+  cases: readonly Case[],
   run: Run,
 ): Promise<Result> {
-  const operations = chosen.map(({ operation }) => operation);
+  const operations = cases.map(({ work }) => work.operation);
   await Promise.all([several, single].map(({ system }) => prefill(system, operations)));
   const pairs: CapacityPair[] = [];
-  for (const work of chosen) {
+  for (const [place, each] of cases.entries()) {
+    const { work, clientsFactor } = each;
     progress(`${title}, ${work.name}: warming up`);
+    const isWarm = cases[place - 1]?.work === work;
     const measure = {
-      several: await warmUp(several, work, run),
-      single: await warmUp(single, work, run),
+      several: await warmUp(several, each, isWarm, run),
+      single: await warmUp(single, each, isWarm, run),
     };
-    const pair: CapacityPair = { work: work.name, several: [], single: [] };
+    const connections = clientsFactor * REST_CONNECTIONS;
+    const pair: CapacityPair = { work: work.name, connections, several: [], single: [] };
     const order: (keyof typeof measure)[] = ['several', 'single'];
     for (let round = 1; round <= run.rounds; round++) {
       progress(`round ${round} of ${run.rounds}`);
@@ -160,14 +177,19 @@ async function compareCapacity(
 }
 
 /** Returns the function that measures a round. */
-async function warmUp(side: Side, work: Work, run: Run): Promise<() => Promise<Capacity>> {
+async function warmUp(
+  side: Side,
+  { work, clientsFactor }: Case,
+  isWarm: boolean,
+  run: Run,
+): Promise<() => Promise<Capacity>> {
   const { system, gateways } = side;
   const loads = gateways.map((gateway) => {
     const target = { ...system, endpoints: async () => gateway };
-    return workLoad(work, run.clientsFactor, target, run.newDirectory(), run.teardown).load;
+    return workLoad(work, clientsFactor, target, run.newDirectory(), run.teardown).load;
   });
   const loadAll = (seconds: number) => Promise.all(loads.map((load) => load(seconds)));
-  await loadAll(run.warmUpSeconds * side.threads * gateways.length);
+  await loadAll(run.warmUpSeconds * (isWarm ? 1 : side.threads * gateways.length));
   await untilRest(system, 0);
   return async () => {
     const before = threadsOf(system);

@@ -37,6 +37,11 @@ test('the table has medians, ratios to the first cluster, and the errors of all 
 
 test('the ratio of several threads to one is taken round by round', () => {
   const rounds = (...counts: number[]) => counts.map((requests) => measured([requests], [1000]));
-  const pair = { work: 'get', several: rounds(30, 40, 160), single: rounds(10, 20, 40) };
+  const pair = {
+    work: 'get',
+    connections: 64,
+    several: rounds(30, 40, 160),
+    single: rounds(10, 20, 40),
+  };
   expect(pairTable('node', [pair])).toMatch(/40,000 \/ 20,000 .*\n.* 3.00 \(2.00–4.00\)/);
 });

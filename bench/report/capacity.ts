@@ -78,6 +78,8 @@ export function capacityTable(clusters: readonly Capacity[]): string {
 /** The rounds of one work, with several gateway threads and with a single one. */
 export interface CapacityPair {
   readonly work: string;
+  /** The connections to each node. */
+  readonly connections: number;
   readonly several: Capacity[];
   readonly single: Capacity[];
 }
@@ -97,6 +99,7 @@ export function pairTable(title: string, pairs: readonly CapacityPair[]): string
   return markdownTable(
     [title, ...pairs.map(({ work }) => `\`${work}\``)],
     [
+      ['connections to each node', ...pairs.map(({ connections }) => cell(connections))],
       row('capacity, requests a second', ({ capacity }) => rate(capacity)),
       ['ratio (min–max)', ...ratios.map(ratioCell)],
       row('CPU µs: busiest main thread', ({ mainMicros }) => cell(mainMicros, 1)),

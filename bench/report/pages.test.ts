@@ -82,14 +82,6 @@ test('a run replaces the figures of the last one, and nothing around them', () =
   for (const name of PAGES) expect(squeezed(name)).not.toMatch(/3,000 . 4,000|2\.00 . 0\.75/);
 });
 
-test('the projection is replaced by a run that has one, and by no other', () => {
-  writePages({ ...run, projection: 'THE TABLE' }, origin, root);
-  writePages(run, { ...origin, commit: 'def5678' }, root);
-  expect(read('docs/internals/benchmarks.md')).toMatch(
-    /<!-- projection -->\s+THE TABLE\s+.*`abc1234`/,
-  );
-});
-
 test('the read capacity has a block of its own, which names its command', () => {
   writeReadCapacity('THE TABLE', run.machine, origin, root);
   writePages(run, origin, root);

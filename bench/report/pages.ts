@@ -21,8 +21,6 @@ export interface Run {
     readonly memoryMB: number;
   }[];
   readonly warnings: readonly string[];
-  /** As a table, if the run has the workloads for it. */
-  readonly projection?: string | undefined;
 }
 
 export interface Origin {
@@ -39,7 +37,6 @@ export function originOf(args: readonly string[]): Origin {
 export function writePages(run: Run, origin: Origin, root = ROOT): void {
   writeBlocks(root, [
     ['docs/internals/benchmarks.md', 'figures', fullTable(run, origin)],
-    ['docs/internals/benchmarks.md', 'projection', projection(run, origin)],
     ['README.md', 'figures', headline(run)],
   ]);
 }
@@ -54,13 +51,11 @@ export function writeReadCapacity(
   writeBlocks(root, [['docs/internals/benchmarks.md', 'read-capacity', text]]);
 }
 
-/** A block without text stays as it is. */
-type Block = readonly [page: string, marker: string, text: string | undefined];
+type Block = readonly [page: string, marker: string, text: string];
 
 function writeBlocks(root: string, blocks: readonly Block[]): void {
   const changed = new Map<string, string>();
   for (const [name, marker, text] of blocks) {
-    if (text === undefined) continue;
     const path = join(root, name);
     const page = changed.get(path) ?? readFileSync(path, 'utf8');
     const block = new RegExp(`(?<=<!-- ${marker} -->\\n)[^]*?(?=<!-- /${marker} -->)`);
@@ -72,12 +67,6 @@ function writeBlocks(root: string, blocks: readonly Block[]): void {
     );
   }
   for (const [path, page] of changed) writeFileSync(path, page);
-}
-
-/** A run without a projection leaves the last one, which therefore names its own origin. */
-function projection({ projection: table, systems, machine }: Run, { commit }: Origin) {
-  const from = `${systems[0]?.title}, at \`${commit}\`, on ${machine.model ?? 'an unknown CPU'}`;
-  return table && `${table}\n\nProjected from: ${from}.`;
 }
 
 function fullTable({ rows, machine, systems, warnings }: Run, origin: Origin): string {

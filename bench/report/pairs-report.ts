@@ -11,7 +11,6 @@ import { KEYS, VALUE_BYTES } from '../systems/dialect.ts';
 import { type Machine, machine } from './machine.ts';
 import { type Origin, writePages } from './pages.ts';
 import { type Row, type Side, summarize } from './pair-summary.ts';
-import { projectionTable } from './projection.ts';
 import { cell, printTable, ratioCell, warn } from './table.ts';
 import { printThreads } from './thread-table.ts';
 
@@ -46,18 +45,13 @@ export function pairsReport({
   for (const row of rows) printThreads(row);
   printWorks(rows, names);
   printMemory(runs);
-  const projection = options.atFollower ? undefined : projectionTable(rows);
-  if (projection !== undefined) {
-    process.stderr.write(`A projection for nodes of eight cores:\n\n${projection}\n\n`);
-  }
   const warnings = [...skipped, ...machineWarnings(on), ...rows.flatMap(rowWarnings)];
   if (options.counts && rows[0]?.sides.get(names[0] ?? '')?.byThread.systemCalls === undefined) {
     warn('system calls SKIPPED: they need perf, and the permission to read tracepoints');
   }
   for (const warning of warnings) warn(warning);
   const systems = runs.map(describe);
-  if (origin !== undefined)
-    writePages({ rows, machine: on, systems, warnings, projection }, origin);
+  if (origin !== undefined) writePages({ rows, machine: on, systems, warnings }, origin);
   return {
     benchmark,
     machine: on,
