@@ -1,6 +1,7 @@
 /** A real node with four gateway threads: its ports, its start and its end. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -77,6 +78,21 @@ describe('a single node', () => {
     process.kill(node.pid, 'SIGCONT');
     await send(`${node.rest}/livez`);
     for (const port of ['http', 'grpc', 'etcd']) await untilOpen(port, 0);
+  });
+
+  test('reports that descriptors have run out, and leaks no connection', async () => {
+    const setLimit = (soft: number) => execFileSync('prlimit', [`-p${node.pid}`, `-n${soft}:`]);
+    setLimit(readdirSync(`/proc/${node.pid}/fd`).length + 16);
+    const sockets = await Array.fromAsync({ length: 64 }, async () =>
+      (await open(node.rest)).on('error', () => undefined),
+    );
+    const isReported = () =>
+      node.output.includes('file descriptors are in use') &&
+      node.output.includes('could not be passed to a gateway thread');
+    await eventually('the shortage is logged', isReported, WAIT_MS);
+    setLimit(1_024);
+    for (const socket of sockets) socket.destroy();
+    await untilOpen('http', 0);
   });
 
   test('keeps a second node off its port', async () => {

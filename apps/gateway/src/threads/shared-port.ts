@@ -70,7 +70,10 @@ export class SharedPort {
   }
 
   async #bind(host: string, port: number): Promise<AddressInfo> {
-    const server = createServer({ pauseOnConnect: true }, (socket) => this.#pass(socket));
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      // `monitorOpenFiles` reads the socket's descriptor after this callback.
+      process.nextTick(() => this.#pass(socket));
+    });
     await once(server.listen(port, host), 'listening');
     this.#servers.push(server);
     return server.address() as AddressInfo;
@@ -83,11 +86,23 @@ export class SharedPort {
       return this.#logFull();
     }
     try {
-      this.#parts.transfer(index, socket);
+      transferOrClose(socket, () => this.#parts.transfer(index, socket));
     } catch (error) {
       this.#counts.release(index);
       socket.destroy();
       this.#logLost(error);
     }
   }
+}
+
+/**
+ * A transfer duplicates the descriptor. If none is free, Node.js drops the message without an error,
+ * and leaves the handle open and detached from its socket. This function then closes it, and throws.
+ */
+function transferOrClose(socket: Socket, transfer: () => void): void {
+  const { _handle: handle } = socket as Socket & { _handle: { fd: number; close(): void } };
+  transfer();
+  if (handle.fd < 0) return;
+  handle.close();
+  throw new Error('no file descriptor is free');
 }
