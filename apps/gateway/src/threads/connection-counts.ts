@@ -23,7 +23,7 @@ export class ConnectionCounts {
         'kvstore_gateway_thread_connections',
         'Open connections of each gateway thread of a node, by port. Only with gateway_threads above 1.',
         () => Atomics.load(this.#open, slot),
-        { thread: `gateway-${slot + 1}`, port: this.#port },
+        { thread: `gateway-thread-${slot + 1}`, port: this.#port },
       );
     }
   }

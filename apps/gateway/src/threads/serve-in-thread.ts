@@ -44,7 +44,7 @@ await runMain(async () => {
   limitGarbage(start.memory);
   const board = new ClusterBoard(thread);
   const metrics = new MetricRegistry();
-  observeThread(metrics, { thread: `gateway-${thread.index}` });
+  observeThread(metrics, { thread: `gateway-thread-${thread.index}` });
   let nats: NatsAnswer | null = null;
   const { gateway, client, health } = await openGateway(
     { ...start, thread },
