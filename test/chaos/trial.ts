@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
 import { checkLinearizability, describeCheck, eventually, type Operation } from '@kvstore/testing';
 import type { ClusterFile, ClusterProcess } from '../support/cluster-process.ts';
+import { withThreadStarts } from '../support/gateway-threads.ts';
 import { type Target, targetOf, withFault } from '../faults/fault.ts';
 import type { Site } from '../faults/site.ts';
 import type { Scenario } from './scenarios.ts';
@@ -53,7 +54,7 @@ export const ELECTION = 'there was an election';
 /** The moment of the fault varies against heartbeats and ticks. */
 const BEFORE_MS_MIN = 300;
 const BEFORE_MS_SPREAD = 300;
-const RECOVERY_MS_MAX = 30_000;
+const recoveryMsMax = (): number => withThreadStarts(30_000);
 /** How long a fault stays after every client was served in spite of it. */
 const SERVED_MS = 700;
 /** Load after the recovery: a member that is back may still disturb. */
@@ -82,10 +83,10 @@ export async function runTrial({
   let faultAt = recorder.now();
   let recoveredAt = faultAt;
   try {
-    await workload.untilServed(faultAt, RECOVERY_MS_MAX);
+    await workload.untilServed(faultAt, recoveryMsMax());
     await sleep(BEFORE_MS_MIN + new SeededRandom(seed).below(BEFORE_MS_SPREAD));
     faultAt = recorder.now();
-    const untilServed = () => workload.untilServed(recorder.now(), RECOVERY_MS_MAX);
+    const untilServed = () => workload.untilServed(recorder.now(), recoveryMsMax());
     const note: Target['note'] = (action, names) =>
       events.push({ at: recorder.now(), action, names });
     await withFault(fault.inject, { ...target, note }, async () => {
@@ -97,7 +98,7 @@ export async function runTrial({
     recoveredAt = recorder.now();
     await sleep(AFTER_MS);
     const hasEnough = (): boolean => recorder.history.length > OPERATIONS_MIN;
-    await eventually(`more than ${OPERATIONS_MIN} operations`, hasEnough, RECOVERY_MS_MAX);
+    await eventually(`more than ${OPERATIONS_MIN} operations`, hasEnough, recoveryMsMax());
   } catch (error) {
     violations.push(`not recovered: ${message(error)}`);
   }
@@ -136,7 +137,7 @@ async function termOf(cluster: ClusterProcess): Promise<number | null | undefine
 
 /** Every member takes part again. */
 async function untilWhole(cluster: ClusterProcess): Promise<void> {
-  await cluster.untilReady(RECOVERY_MS_MAX);
+  await cluster.untilReady(recoveryMsMax());
   await eventually(
     'every member takes part',
     async () => {
@@ -149,7 +150,7 @@ async function untilWhole(cluster: ClusterProcess): Promise<void> {
         )
       );
     },
-    RECOVERY_MS_MAX,
+    recoveryMsMax(),
   );
 }
 
@@ -162,7 +163,7 @@ async function stateViolations(cluster: ClusterProcess): Promise<readonly string
   const ended = cluster.file.processes.filter(({ state }) => state === 'exited');
   const violations = ended.map(({ name }) => `${name} has ended by itself`);
   try {
-    await cluster.untilEqual(RECOVERY_MS_MAX);
+    await cluster.untilEqual(recoveryMsMax());
   } catch (error) {
     const status = await cluster.status().catch(message);
     violations.push(`${message(error)}: ${JSON.stringify(status)}`);

@@ -9,7 +9,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, IS_CI, needsNatsServer } from '@kvstore/testing';
 import { root } from './node-process.ts';
-import { threadVariables } from './gateway-threads.ts';
+import { threadVariables, withThreadStarts } from './gateway-threads.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
 const MAIN = join(root, 'apps/supervisor/src/main.ts');
@@ -223,7 +223,7 @@ export class ClusterProcess {
     return others.map(({ http }) => http);
   }
 
-  async untilReady(timeoutMs = 60_000): Promise<void> {
+  async untilReady(timeoutMs = withThreadStarts(60_000)): Promise<void> {
     await eventually(
       `the cluster is ready:\n${this.output}`,
       async () => {

@@ -10,6 +10,11 @@ export function threadVariables(): Readonly<Record<string, string>> {
   return count === undefined ? {} : { KVSTORE_GATEWAY_THREADS: count };
 }
 
+/** Scales a time limit that includes the start of a node, in which each thread loads the gateway's code. */
+export function withThreadStarts(limitMs: number): number {
+  return limitMs * Number(process.env[VARIABLE] ?? 1);
+}
+
 /** Defines the tests of another file in this one, with four threads. `path` begins at the root of the repository. */
 export async function repeatWithThreads(path: string): Promise<void> {
   const before = process.env[VARIABLE];
