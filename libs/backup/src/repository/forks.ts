@@ -64,3 +64,9 @@ export class Forks {
     }
   }
 }
+
+/** Up to this entry a history is also the past of another one; -1 if of none. */
+export function sharedEnd(forks: readonly Fork[], history: string): number {
+  const children = forks.filter(({ parent }) => parent === history);
+  return Math.max(-1, ...children.map(({ parentEnd }) => parentEnd));
+}

@@ -1,0 +1,86 @@
+/** Tracks how far the log is archived, whether the archive fails, and when it works again. */
+import { type Clock, type LogIndex, logIndex } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { LogTailOptions } from '../capture/log-tail.ts';
+import type { BackupTarget } from '../target/backup-target.ts';
+import { ArchiveLag } from './archive-lag.ts';
+import type { BackupState } from './backup-state.ts';
+import type { JobRunner } from './job-runner.ts';
+
+interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
+  readonly target: BackupTarget;
+  readonly runner: JobRunner;
+  readonly clock: Clock;
+  /** Called when the archive works after it has failed or hung. */
+  readonly onResumed: () => void;
+}
+
+export class ArchiveProgress {
+  /** The last entry that is in the target. */
+  end: LogIndex | undefined;
+  /** The highest `end` so far, which does not fall when the archive resumes at a gap. */
+  endMax = 0;
+  readonly #options: ArchiveProgressOptions;
+  readonly #lag: ArchiveLag;
+  #wasInterrupted = false;
+
+  constructor(options: ArchiveProgressOptions) {
+    this.#options = options;
+    this.#lag = new ArchiveLag(options.clock.monotonicMs());
+  }
+
+  get error(): BackupError | undefined {
+    const { target, runner } = this.#options;
+    return target.stall ?? runner.errors.of('archive');
+  }
+
+  get lag(): BackupState['lag'] {
+    this.#hearMark();
+    return { entries: this.#lag.entries, ms: this.#lag.ms(this.#options.clock.monotonicMs()) };
+  }
+
+  /** Forgets the position, because another history has begun. */
+  reset(): void {
+    this.end = undefined;
+    this.#lag.archived(logIndex(0), this.#options.clock.monotonicMs());
+  }
+
+  /** Returns whether this proves that the target takes the log. One that can be read may still refuse writes. */
+  archived(last: LogIndex): boolean {
+    this.#lag.archived(last, this.#options.clock.monotonicMs());
+    const hasAdvanced = last > (this.end ?? last) || this.#lag.entries === 0;
+    this.end = last;
+    this.endMax = Math.max(this.endMax, last);
+    if (!hasAdvanced) return false;
+    this.#options.runner.errors.succeeded('archive');
+    if (this.error === undefined) this.#resume();
+    return true;
+  }
+
+  failed(error: Error): void {
+    const { runner } = this.#options;
+    this.#wasInterrupted = true;
+    const isOfTarget = error instanceof BackupError;
+    if (isOfTarget) runner.errors.failed('archive', error);
+    // Why not transient errors: nothing is lost yet, and the lag shows if they persist.
+    if (!isOfTarget || !error.retryable) runner.count(error);
+  }
+
+  tick(): void {
+    this.#hearMark();
+    if (this.error !== undefined) this.#wasInterrupted = true;
+    else if (this.#lag.entries === 0) this.#resume();
+  }
+
+  #hearMark(): void {
+    const { marked, clock } = this.#options;
+    const mark = marked();
+    if (mark !== undefined) this.#lag.hear(mark, clock.monotonicMs());
+  }
+
+  #resume(): void {
+    if (!this.#wasInterrupted) return;
+    this.#wasInterrupted = false;
+    this.#options.onResumed();
+  }
+}

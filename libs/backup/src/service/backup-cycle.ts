@@ -1,0 +1,161 @@
+/**
+ * Makes a backup when one is due or requested, has it verified, and then removes old ones.
+ *
+ * A backup that was due while the service did not run is made when it starts. Unless verification
+ * is off, old backups are removed only while the newest one is proven restorable.
+ */
+import { backoffMs, type Clock, crash } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { BackupMaker } from '../capture/backup-maker.ts';
+import type { DestinationHealth } from '../health/destination-health.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
+import { sharedEnd } from '../repository/forks.ts';
+import type { RetentionRule } from '../retention/kept-backups.ts';
+import { prune } from '../retention/prune.ts';
+import type { RetentionClock } from '../retention/retention-clock.ts';
+import type { Schedule } from '../schedule.ts';
+import type { BackupNotice } from './backup-notice.ts';
+import type { Histories } from './histories.ts';
+import type { JobRunner } from './job-runner.ts';
+import type { Jobs } from './jobs.ts';
+
+export interface CycleSettings {
+  readonly maker: Pick<BackupMaker, 'make'>;
+  /** Shared with restores from the same target. */
+  readonly jobs: Jobs;
+  /** Undefined: backups are made only when asked for, and the first one. */
+  readonly schedule: Schedule | undefined;
+  readonly retention: RetentionRule;
+  /** Default: `clock`, without jumps. */
+  readonly retentionClock?: RetentionClock | undefined;
+  readonly onNotice: (notice: BackupNotice) => void;
+}
+
+interface CycleOptions extends CycleSettings {
+  readonly clock: Clock;
+  readonly runner: JobRunner;
+  readonly histories: Histories;
+  /** Undefined if verification is off. */
+  readonly health: DestinationHealth | undefined;
+  /** Restores a backup as a trial. Throws `BackupError`. */
+  readonly tryRestore: (id: string) => Promise<unknown>;
+  /** Updates `health`. Throws `BackupError`. */
+  readonly check: () => Promise<void>;
+}
+
+/** The newest backup, if a target failure interrupted its verification. */
+interface Unverified {
+  readonly backup: BackupRecord;
+  readonly failures: number;
+  /** Monotonic clock: when it is verified again. */
+  readonly atMs: number;
+}
+
+const MISDATED_MS = 5 * 60_000;
+/** A backup that is due at once is scheduled this far in the past. */
+const OVERDUE_MS = 250;
+/** These pauses are longer than those of other jobs, because each attempt may read the whole backup. */
+const VERIFY_RETRY = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
+
+export class BackupCycle {
+  /** The last backup, whose time determines when the next is due. */
+  last: BackupRecord | undefined;
+  /** Verification and retention after the last backup. */
+  followUp: Promise<void> = Promise.resolve();
+  /** The target was unavailable and its state is unknown, so a backup is due once it works. */
+  wasAway = false;
+  made = 0;
+  sentBytes = 0;
+  readonly #options: CycleOptions;
+  /** A backup that has not begun. */
+  #waiting: Promise<BackupRecord> | undefined;
+  #unverified: Unverified | undefined;
+
+  constructor(options: CycleOptions) {
+    this.#options = options;
+  }
+
+  get awaitsVerification(): boolean {
+    return this.#unverified !== undefined;
+  }
+
+  get nextAtMs(): number | undefined {
+    const { schedule, clock, runner } = this.#options;
+    if (schedule === undefined) return undefined;
+    const lastMs = this.last === undefined ? clock.wallMs() : Date.parse(this.last.time);
+    // An earlier version may have dated the last backup by a clock that was ahead.
+    const isMisdated = lastMs > clock.wallMs() + MISDATED_MS;
+    const nextMs = isMisdated ? clock.wallMs() - OVERDUE_MS : schedule.nextAt(lastMs);
+    return nextMs && Math.max(nextMs, runner.retryAtMs);
+  }
+
+  make(): Promise<BackupRecord> {
+    // Why only until it begins: later calls may follow writes that it does not have.
+    this.#waiting ??= this.#options.runner.run('backup', () => {
+      this.#waiting = undefined;
+      return this.#make();
+    });
+    return this.#waiting;
+  }
+
+  /** Forgets the last backup, because another history has begun. */
+  reset(): void {
+    this.last = undefined;
+    this.#unverified = undefined;
+  }
+
+  tick(): void {
+    const { clock, jobs } = this.#options;
+    // Why: until the list was read, it is not known when the last one was made.
+    const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
+    // Why ignored: the job has reported it.
+    if (isDue && jobs.isIdle) this.make().catch(() => undefined);
+    const again = this.#unverified;
+    if (again !== undefined && clock.monotonicMs() >= again.atMs && jobs.isIdle) {
+      this.#unverified = undefined;
+      this.#afterwards(again.backup, again.failures).catch(crash);
+    }
+  }
+
+  async #make(): Promise<BackupRecord> {
+    const { maker, histories, health, clock, onNotice } = this.#options;
+    const beganMs = clock.monotonicMs();
+    const { repository } = await histories.checked();
+    await health?.load(repository);
+    const { record, sentBytes } = await maker.make(repository);
+    this.wasAway = false;
+    this.made += 1;
+    this.sentBytes += sentBytes;
+    this.last = record;
+    this.#unverified = undefined;
+    onNotice({ kind: 'made', backup: record, sentBytes, ms: clock.monotonicMs() - beganMs });
+    this.followUp = this.#afterwards(record);
+    return record;
+  }
+
+  /** Runs in the background; failures are already reported. */
+  async #afterwards(backup: BackupRecord, failures = 0): Promise<void> {
+    if (this.#options.health !== undefined) {
+      await this.#options.tryRestore(backup.id).catch((error: unknown) => {
+        const code = error instanceof BackupError ? error.code : undefined;
+        if (code !== 'TARGET_UNREACHABLE' || this.last !== backup) return;
+        const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_RETRY, failures);
+        this.#unverified = { backup, failures: failures + 1, atMs };
+      });
+    }
+    // Why: the target does not answer, and this is retried.
+    if (this.#unverified !== undefined) return;
+    await this.#options.runner.run('retention', () => this.#prune()).catch(() => undefined);
+  }
+
+  async #prune(): Promise<void> {
+    const { retention, retentionClock, histories, health, clock, onNotice } = this.#options;
+    await this.#options.check();
+    if (health?.state.isRestorable === false) return;
+    const { id, repository } = await histories.checked();
+    const sharedTo = sharedEnd(await histories.readForks(), id);
+    const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
+    const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, sharedTo);
+    onNotice({ kind: 'removed', pruned });
+  }
+}

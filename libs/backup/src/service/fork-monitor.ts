@@ -1,0 +1,40 @@
+/** Reports each history that a copy of the cluster has begun, once. */
+import { ifBackupError } from '../backup-error.ts';
+import type { BackupNotice } from './backup-notice.ts';
+import type { Histories } from './histories.ts';
+
+interface ForkMonitorOptions {
+  readonly histories: Histories;
+  /** The id of the history in use, once one is chosen. */
+  readonly ownId: () => string | undefined;
+  readonly onNotice: (notice: BackupNotice) => void;
+}
+
+export class ForkMonitor {
+  readonly #options: ForkMonitorOptions;
+  readonly #reported = new Set<string>();
+  #isScanning = false;
+
+  constructor(options: ForkMonitorOptions) {
+    this.#options = options;
+  }
+
+  get newestAtMs(): number | undefined {
+    const times = this.#options.histories.forks.map(({ sinceMs }) => sinceMs);
+    return times.length === 0 ? undefined : Math.max(...times);
+  }
+
+  async scan(): Promise<void> {
+    const { histories, ownId, onNotice } = this.#options;
+    if (ownId() === undefined || this.#isScanning) return;
+    this.#isScanning = true;
+    // Why ignored: the archive reports a target that fails.
+    const forks = await histories.readForks().catch(ifBackupError);
+    this.#isScanning = false;
+    for (const { id, parent } of forks ?? []) {
+      if (this.#reported.has(id) || parent !== ownId()) continue;
+      this.#reported.add(id);
+      onNotice({ kind: 'copy-found', history: id });
+    }
+  }
+}

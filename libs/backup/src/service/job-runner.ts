@@ -1,0 +1,69 @@
+/** Runs the jobs of the backup service, and counts and reports their failures. A backup that has failed is delayed. */
+import { backoffMs, type Clock } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { BackupNotice } from './backup-notice.ts';
+import { JobErrors } from './job-errors.ts';
+import { JOB_RETRY } from './job-retry.ts';
+import type { JobKind, Jobs } from './jobs.ts';
+
+interface JobRunnerOptions {
+  readonly jobs: Jobs;
+  readonly clock: Clock;
+  /** The log time at which a failed backup is tried again, given the earliest one. Undefined: never. */
+  readonly nextTryAtMs: (earliestMs: number) => number | undefined;
+  readonly onNotice: (notice: BackupNotice) => void;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export class JobRunner {
+  readonly errors = new JobErrors();
+  failed = 0;
+  /** No backup is scheduled before this log time. */
+  retryAtMs = 0;
+  readonly #options: JobRunnerOptions;
+  readonly #counted = new WeakSet<Error>();
+  #failuresInRow = 0;
+
+  constructor(options: JobRunnerOptions) {
+    this.#options = options;
+  }
+
+  /** Throws `BackupError`. */
+  async run<Result>(kind: JobKind, work: () => Promise<Result>): Promise<Result> {
+    const { jobs, onNotice, onFatal } = this.#options;
+    try {
+      const result = await jobs.run(kind, () => {
+        this.errors.begins(kind);
+        return work();
+      });
+      this.errors.succeeded(kind);
+      if (kind === 'backup') this.#failuresInRow = 0;
+      return result;
+    } catch (error) {
+      if (!(error instanceof BackupError)) {
+        onFatal(error);
+        throw error;
+      }
+      this.errors.failed(kind, error);
+      this.count(error);
+      const againInMs = kind === 'backup' ? this.#delayBackup() : undefined;
+      onNotice({ kind: 'failed', job: kind, error, againInMs });
+      throw error;
+    }
+  }
+
+  /** Counts an error once, though a job and the archive may both end with it. */
+  count(error: Error): void {
+    if (!this.#counted.has(error)) this.failed += 1;
+    this.#counted.add(error);
+  }
+
+  /** Returns the time until the next attempt. */
+  #delayBackup(): number | undefined {
+    const { clock, nextTryAtMs } = this.#options;
+    const nowMs = clock.wallMs();
+    this.retryAtMs = nowMs + backoffMs(JOB_RETRY, this.#failuresInRow++);
+    const atMs = nextTryAtMs(this.retryAtMs);
+    return atMs && atMs - nowMs;
+  }
+}
