@@ -1,5 +1,5 @@
 /** A wrong clock deletes no backup and no key, and hides no fault. With the installed package and libfaketime. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
@@ -9,6 +9,7 @@ import { DAY_MS, HOUR_MS } from '../faults/inject/clocks.ts';
 import { libfaketime, wrongClock } from '../faults/inject/faketime.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
+import { releasedNode } from '../releases/fixtures.ts';
 import { EACH_LAYOUT } from '../support/cluster-process.ts';
 import { fakeClock, setFakeClock } from '../support/faketime.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
@@ -130,8 +131,32 @@ test('an edge that has lost its source ages, although its clock is set back', as
   await eventually('its age grows', async () => (await ageMs()) > 4_000, WAIT_MS);
 });
 
-test('an export by a clock that is ahead warns', async () => {
-  const { rest } = await (await machine('store')).start();
+test.each([MONTH_MS, -MONTH_MS])(
+  'a client whose clock is off by %d ms exports and imports true times to live',
+  async (aheadMs) => {
+    const { rest } = await (await machine(`store${aheadMs}`)).start();
+    const kv = clientOf(rest);
+    await kv.put('session', 'live', { ttl: '1h' });
+    const { env, setClock } = await machine(`client${aheadMs}`);
+    await setClock(aheadMs);
+    const { output: exported } = await runInstalled(['export', '--endpoints', rest], env);
+    const line = (key: string, inMs: number): string =>
+      `${JSON.stringify({ key, value: 'a', expires_at: new Date(Date.now() + inMs) })}\n`;
+    const file = join(directory.path, 'keys.jsonl');
+    writeFileSync(file, exported + line('dated', HOUR_MS) + line('expired', -HOUR_MS));
+    await runInstalled(['import', file, '--prefix', 'new/', '--endpoints', rest], env);
+    for (const key of ['new/session', 'new/dated']) {
+      const leftMs = Number((await kv.get(key))?.expiresAt) - Date.now();
+      expect(leftMs / HOUR_MS).toBeCloseTo(1, 1);
+    }
+    expect(await kv.get('new/expired')).toBeUndefined();
+  },
+);
+
+test('an export from 0.3.0 by a clock that is ahead warns', async () => {
+  const dataDir = join(directory.path, 'released');
+  mkdirSync(dataDir);
+  const { rest } = await NodeProcess.start({ dataDir, program: releasedNode('f2b7a88e') });
   await clientOf(rest).put('session', 'live', { ttl: '1h' });
   const { env, setClock } = await machine('client');
   const exported = async () => (await runInstalled(['export', '--endpoints', rest], env)).output;

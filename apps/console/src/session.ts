@@ -1,5 +1,6 @@
 /** A user of the console: its client, and what its roles allow. Credentials stay in memory, and go with the page. */
 import { KvClient, type ReplyOf } from '@kvstore/client';
+import { setStoreTime } from './parts/store-time.ts';
 
 export interface Credentials {
   /** Empty: `secret` is a token. */
@@ -31,7 +32,9 @@ export async function openSession(credentials?: Credentials): Promise<Session> {
     ...(username === '' && secret !== '' && { token: secret.trim() }),
   });
   // Once: the store counts wrong passwords.
-  return { kv, credentials, standing: await kv.call('WhoAmI', {}, { retry: false }) };
+  const standing = await kv.call('WhoAmI', {}, { retry: false });
+  setStoreTime(standing.time);
+  return { kv, credentials, standing };
 }
 
 /** By this prefix, a gateway leaves the console's requests out of the figures that it shows the console. */

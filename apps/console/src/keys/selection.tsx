@@ -10,6 +10,7 @@ import { Confirm, Outcome } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
+import { secondsUntil, setStoreTime } from '../parts/store-time.ts';
 import { may } from '../permissions.ts';
 import type { Session } from '../session.ts';
 
@@ -96,6 +97,8 @@ export function SelectionActions({
 /** The file has the format of `kvstore export`, which leaves out keys with a lease. */
 async function exportKeys(kv: KvClient, keys: readonly string[]): Promise<string> {
   const entries = await kv.getMany(keys);
+  // The browser's clock may have been set since the login.
+  if (entries.some((entry) => entry?.expiresAt)) setStoreTime((await kv.call('WhoAmI', {})).time);
   const lines = entries.flatMap((entry) => (entry && !entry.lease ? lineOf(entry) : []));
   saveFile(`${kv.namespaceName}.jsonl`, new Blob(lines));
   const skipped = keys.length - lines.length;
@@ -113,7 +116,7 @@ function lineOf(entry: Entry): string {
     content_type,
     content_encoding: content_encoding || undefined,
     tags,
-    ttl_seconds: expiresAt && Math.max(Math.ceil((expiresAt.getTime() - Date.now()) / 1_000), 1),
+    ttl_seconds: expiresAt && Math.max(Math.ceil(secondsUntil(expiresAt)), 1),
   };
   return `${JSON.stringify(line)}\n`;
 }

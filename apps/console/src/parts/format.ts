@@ -1,4 +1,5 @@
 /** Numbers and times as people read them. What the store does not know is undefined here, and null in its answers. */
+import { secondsUntil } from './store-time.ts';
 
 type Amount = number | null | undefined;
 
@@ -32,10 +33,10 @@ export function time(at: Date | string | null | undefined): string | undefined {
   return at ? new Date(at).toLocaleString('sv') : undefined;
 }
 
-/** By the browser's clock, in the largest unit of which there are two. */
+/** The remaining time, in the largest unit of which there are two. */
 export function timeLeft(until: Date | string | undefined): string | undefined {
   if (until === undefined) return undefined;
-  const seconds = Math.max(0, (new Date(until).getTime() - Date.now()) / 1_000);
+  const seconds = Math.max(0, secondsUntil(until));
   const [unit, length] = PERIODS.find(([, each]) => seconds >= 2 * each) ?? ['s', 1];
   return `${count(Math.round(seconds / length))} ${unit}`;
 }

@@ -1741,7 +1741,7 @@ export interface StatusResponse {
   readonly plain_traffic?: readonly string[];
   /** The 20 quotas of which most is used, the fullest first. */
   readonly quotas?: readonly Quota[];
-  /** Warnings about wrong clocks, master keys, certificates, host names without an answer, and unfinished imports. */
+  /** Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
   readonly warnings?: readonly string[];
   /** Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror?: Mirror;
@@ -2300,6 +2300,8 @@ export interface WhoAmIResponse {
   readonly guest?: boolean;
   /** The reasons why a permission or a group mapping grants nothing to this caller. */
   readonly warnings?: readonly string[];
+  /** The store's current time, by which keys expire. Absent before 0.4.0. */
+  readonly time?: string;
 }
 
 export interface RoleListRequest {}

@@ -1452,6 +1452,7 @@ const WhoAmIResponse = message('WhoAmIResponse', [
   ['sub', 7, 'text', 'optional'],
   ['guest', 8, 'bool', 'one'],
   ['warnings', 9, 'text', 'list'],
+  ['time', 10, 'time', 'optional'],
 ]);
 const RoleListRequest = message('RoleListRequest', []);
 const RoleListResponse = message('RoleListResponse', [

@@ -16,6 +16,7 @@ import { bytesOf, isRegularFile, withSource } from '../import/source.ts';
 import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
+import { StoreClock } from '../store-clock.ts';
 
 /** The writer, or a dry run. */
 interface Destination {
@@ -37,7 +38,7 @@ const exportKeys: ClientCommand = {
   operations: [],
   summary: 'Prints keys with their values and metadata, as JSON lines for import',
   details:
-    'All of them are of one revision. Times to live are those that are left, by the clock of this machine. Keys with a lease are left out: they expire with the client that holds it.',
+    'All of them are of one revision. Times to live are those that are left, by the time of the store. Keys with a lease are left out: they expire with the client that holds it.',
   options: { ...PROGRESS, revision: { value: 'N', text: 'as of this revision' } },
   printsTables: false,
   emptyWords: () => ['PREFIX'],
@@ -46,9 +47,8 @@ const exportKeys: ClientCommand = {
     const revision = given.number('revision', 1);
     const progress = new Progress('keys', given.has('progress'));
     let leased = 0;
-    // The store lists no expired key, so one that has expired by this clock proves it wrong.
-    const expiredBeforeMs = revision === undefined ? Date.now() - CLOCK_TOLERANCE_MS : 0;
-    let isClockAhead = false;
+    const clock = new StoreClock(kv);
+    let hasExpiredKey = false;
     const at = revision === undefined ? {} : { revision };
     const doubtful = new Set<string>();
     // A listing shows invalid UTF-8 as U+FFFD. No key has that name, unless it is listed twice.
@@ -56,19 +56,24 @@ const exportKeys: ClientCommand = {
       if (doubtful.has(key) || (await kv.get(key, at)) === undefined) throw notText(key);
       doubtful.add(key);
     };
-    const own = async function* (): AsyncGenerator<Entry, void> {
+    const own = async function* (): AsyncGenerator<Row, void> {
       for await (const entry of kv.list(prefix, at)) {
         progress.add(1);
-        isClockAhead ||= (entry.expiresAt?.getTime() ?? Infinity) < expiredBeforeMs;
-        if (entry.lease === undefined && entry.key.includes('\uFFFD')) await checkName(entry.key);
-        if (entry.lease === undefined) yield entry;
-        else leased++;
+        if (entry.lease !== undefined) {
+          leased++;
+          continue;
+        }
+        if (entry.key.includes('\uFFFD')) await checkName(entry.key);
+        const leftMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
+        hasExpiredKey ||= (leftMs ?? 0) < -CLOCK_TOLERANCE_MS;
+        yield lineOf(entry, leftMs);
       }
     };
-    await output.jsonLines(own(), lineOf);
+    await output.jsonLines(own(), (line) => line);
     progress.end();
     if (leased > 0) notice(`left out ${leased} keys with a lease`);
-    if (isClockAhead) notice(CLOCK_AHEAD);
+    // The store lists no expired key, so one that has expired by this machine's clock proves that clock wrong.
+    if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD);
   },
 };
 
@@ -78,9 +83,8 @@ function notText(key: string): CommandError {
   );
 }
 
-function lineOf(entry: Entry): Row {
+function lineOf(entry: Entry, leftMs: number | undefined): Row {
   const { key, value = '', encoding, content_type, content_encoding, tags } = entry.toJSON();
-  const leftMs = entry.expiresAt && entry.expiresAt.getTime() - Date.now();
   return {
     key,
     value,
@@ -151,7 +155,9 @@ const importKeys: ClientCommand = {
     const [path = ''] = given.words;
     const records = recordOptionsOf(given);
     const format = choiceOf(given, 'format', FORMATS);
+    const clock = new StoreClock(given.has('dry-run') ? undefined : kv);
     const target = {
+      clock,
       prefix: given.text('prefix') ?? '',
       namespace,
       isNamespaceGiven: given.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
@@ -166,7 +172,7 @@ const importKeys: ClientCommand = {
       return dryRun.report(output);
     }
     const progress = new Progress('keys written', given.has('progress'));
-    const writer = new ImportWriter(kv, given.has('if-absent'), progress);
+    const writer = new ImportWriter(kv, given.has('if-absent'), progress, clock);
     try {
       await readInto(writer);
       await writer.flush();
@@ -180,7 +186,9 @@ const importKeys: ClientCommand = {
     const { existed, leased, expired } = writer;
     if (progress.count + existed + leased + expired === 0)
       notice(`${path === '-' ? 'standard input' : path} has no keys`);
-    if (expired > 0) notice(`left out ${expired} keys that have expired since the file was made`);
+    const judge = clock.isLocal ? ', by the clock of this machine' : '';
+    if (expired > 0)
+      notice(`left out ${expired} keys that have expired since the file was made${judge}`);
     await output.rows([{ written: progress.count, existed, leased }]);
   },
 };

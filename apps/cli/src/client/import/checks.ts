@@ -13,6 +13,7 @@ import {
 import { CommandError } from '../../command-error.ts';
 import { exitCodeOf } from '../exit-codes.ts';
 import { quoted } from '../json-scanner.ts';
+import type { StoreClock } from '../store-clock.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
 export interface Target {
@@ -20,6 +21,7 @@ export interface Target {
   readonly namespace: string;
   /** The user has named it, so keys of another namespace may be copied into it. */
   readonly isNamespaceGiven: boolean;
+  readonly clock: StoreClock;
 }
 
 /** The records with the prefix before their keys. Throws `CommandError` at the first one that cannot be written. */
@@ -31,7 +33,7 @@ export async function* checked(
   let previous: Imported | undefined;
   for await (const given of records) {
     const record = { ...given, key: target.prefix + given.key };
-    const { place, key, namespace, revision = Infinity } = record;
+    const { place, key, namespace, expiresAt, revision = Infinity } = record;
     source ??= namespace;
     if (namespace !== undefined && namespace !== source) {
       const cause = target.isNamespaceGiven
@@ -43,7 +45,9 @@ export async function* checked(
       const cause = `an older version of ${quoted(key)} would replace the newer one: keep only one`;
       throw new Unreadable(place, cause);
     }
-    const refusal = refusalOf(record);
+    const ttlMs =
+      expiresAt === undefined ? record.ttlMs : Math.max(await target.clock.msUntil(expiresAt), 1);
+    const refusal = refusalOf(record) ?? checkTtl(ttlMs);
     if (refusal !== undefined) throw writeError(record, new KvError(refusal.code, refusal.detail));
     previous = record;
     yield record;
@@ -51,7 +55,7 @@ export async function* checked(
 }
 
 function refusalOf(record: Imported): Failure | undefined {
-  const { place, key, value, contentType, contentEncoding, tags = {}, ttlMs, expiresAt } = record;
+  const { place, key, value, contentType, contentEncoding, tags = {} } = record;
   const max = needsTransaction(record) ? Limits.inlineBytesMax : Limits.valueBytesMax;
   if (value.length > max) {
     return failure('VALUE_TOO_LARGE', `The value has ${value.length} bytes, the limit is ${max}.`);
@@ -60,8 +64,7 @@ function refusalOf(record: Imported): Failure | undefined {
     checkKeyLength(utf8Of(key, place).length) ??
     (contentType === undefined ? undefined : checkMediaType(contentType)) ??
     checkContentEncoding(contentEncoding) ??
-    checkTags(Object.entries(tags).map(([name, text]) => ({ name, value: text }))) ??
-    checkTtl(expiresAt === undefined ? ttlMs : Math.max(expiresAt - Date.now(), 1))
+    checkTags(Object.entries(tags).map(([name, text]) => ({ name, value: text })))
   );
 }
 

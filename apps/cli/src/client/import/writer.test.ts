@@ -1,5 +1,6 @@
 import { type KvClient, KvError } from '@kvstore/client';
 import { Progress } from '../progress.ts';
+import { StoreClock } from '../store-clock.ts';
 import { ImportWriter } from './writer.ts';
 
 /** Imports keys that each time out so many times, and resolves with the number of written ones. */
@@ -8,7 +9,7 @@ async function importWithTimeouts(timeouts: number[]): Promise<number> {
     if (timeouts[Number(key)]!-- > 0) throw new KvError('DEADLINE_EXCEEDED', 'too late');
   };
   const written = new Progress('keys', false);
-  const writer = new ImportWriter({ put } as unknown as KvClient, false, written);
+  const writer = new ImportWriter({ put } as unknown as KvClient, false, written, new StoreClock());
   for (const n of timeouts.keys()) {
     await writer.add({ place: `line ${n + 1}`, key: String(n), value: new Uint8Array(0) });
   }

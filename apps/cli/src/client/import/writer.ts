@@ -3,6 +3,7 @@ import { type KvClient, KvError } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Progress } from '../progress.ts';
+import type { StoreClock } from '../store-clock.ts';
 import { needsTransaction, writeError } from './checks.ts';
 import type { Imported } from './imported.ts';
 
@@ -18,6 +19,7 @@ export class ImportWriter {
   readonly #kv: KvClient;
   readonly #ifAbsent: boolean;
   readonly #written: Progress;
+  readonly #clock: StoreClock;
   #part = new Map<string, Imported>();
   #bytes = 0;
   /** Keys that were not written. */
@@ -25,7 +27,8 @@ export class ImportWriter {
   leased = 0;
   expired = 0;
 
-  constructor(kv: KvClient, ifAbsent: boolean, written: Progress) {
+  constructor(kv: KvClient, ifAbsent: boolean, written: Progress, clock: StoreClock) {
+    this.#clock = clock;
     this.#kv = kv;
     this.#ifAbsent = ifAbsent;
     this.#written = written;
@@ -82,7 +85,7 @@ export class ImportWriter {
     const { key, value, contentType = 'application/octet-stream', contentEncoding, tags } = record;
     const { expiresAt, ttlMs } = record;
     if (record.isLeased === true) return void this.leased++;
-    const leftMs = expiresAt === undefined ? undefined : expiresAt - Date.now();
+    const leftMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
     if (leftMs !== undefined && leftMs <= 0) return void this.expired++;
     // Why whole seconds, as in an export: only those can be sent in a batch.
     const ttl = leftMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(leftMs / 1_000);

@@ -36,7 +36,10 @@ interface StoredRules {
 type Edit = (document: AccessDocument) => AccessDocument | Failure;
 
 export const accessHandlers = {
-  WhoAmI: async (_request, { client }) => client.standing(),
+  WhoAmI: async (_request, { client }) => {
+    const standing = await client.standing();
+    return isFailure(standing) ? standing : { ...standing, time: client.logTimeMs };
+  },
   RoleList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
     if (isFailure(stored)) return stored;

@@ -1,0 +1,10 @@
+/** The store's time, by which keys expire. The browser's clock may differ from it. */
+let aheadMs = 0;
+
+export function setStoreTime(now: Date | string | null | undefined): void {
+  if (now) aheadMs = new Date(now).getTime() - Date.now();
+}
+
+export function secondsUntil(time: Date | string): number {
+  return (new Date(time).getTime() - Date.now() - aheadMs) / 1_000;
+}
