@@ -4,11 +4,10 @@
  *
  * Every method throws `StartError`, whose message has no value but a path: values may be secrets.
  */
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { parseByteSize } from '@kvstore/options';
-import type { TlsFiles } from '@kvstore/outbound';
+import type { ReadFile, TlsFiles } from '@kvstore/outbound';
 import { nearestName } from '@kvstore/std';
 import { type PathSources, pathValue } from './path-value.ts';
 
@@ -97,14 +96,14 @@ export class Fields {
   }
 
   /** `hasTls`: whether the address of the mapping is an encrypted one. */
-  tlsFiles(hasTls: boolean): TlsFiles {
+  tlsFiles(hasTls: boolean, read: ReadFile): TlsFiles {
     const [ca, cert, key] = TLS_FIELDS.map((field) => {
       if (!this.names.includes(field)) return undefined;
       if (!hasTls) this.refuse(`${field} has no effect, because the address has no TLS`);
       const path = this.path(field);
       let pem: Buffer;
       try {
-        pem = readFileSync(path);
+        pem = read(path);
       } catch (error) {
         return this.refuse(`${field} ${path} cannot be read (${errorCode(error)})`);
       }

@@ -1,14 +1,17 @@
 import { once } from 'node:events';
+import { renameSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
+import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { discardBody, textAnswer } from './exchange.ts';
 import { HttpClient } from './http-client.ts';
 import { AddressRefused } from './judged-lookup.ts';
-import { reloading, type ReloadLog } from './tls-files.ts';
+import { reloading, type ReloadLog, type TlsFiles } from './tls-files.ts';
 
 const GET = { method: 'GET' };
 const folder = temporaryDirectory();
@@ -66,37 +69,40 @@ withOpenssl('a new connection uses replaced files, or else the last usable ones'
   const url = await serverOf(authority);
   const filesOf = (name: string, { ca }: Authority) => {
     const { cert, key } = authority.issue('client', { name, use: 'clientAuth' });
-    return () => ({ ca, cert, key });
+    return { ca: String(ca), cert: String(cert), key: String(key) };
   };
-  let read = filesOf('old', authority);
+  const path = join(folder.path, 'files.json');
+  writeFileSync(path, JSON.stringify(filesOf('old', authority)));
   const logged: string[] = [];
   const log: ReloadLog = { event: (level, _message, { cause }) => logged.push(cause ?? level) };
-  const client = new HttpClient({ tls: reloading(() => read(), 'the test', log) });
+  const tls = reloading((read) => JSON.parse(String(read(path))) as TlsFiles, 'the test', log);
+  const replace = async (files?: TlsFiles): Promise<void> => {
+    const [before, lines] = [tls(), logged.length];
+    writeFileSync(`${path}.next`, files ? JSON.stringify(files) : '{');
+    renameSync(`${path}.next`, path);
+    await eventually('the file is read', () => tls() !== before || logged.length > lines);
+  };
+  const client = new HttpClient({ tls });
   const shownName = async () => (await client.send(url, GET, textAnswer())).text;
   expect(await shownName()).toBe('CN=old');
-  read = filesOf('new', authority);
+  await replace(filesOf('new', authority));
   expect(await shownName()).toBe('CN=new');
-  read = () => {
-    throw new Error('half written');
-  };
+  await replace();
   expect([await shownName(), await shownName()]).toEqual(['CN=new', 'CN=new']);
-  const whole = filesOf('third', authority)();
-  for (const fault of [
-    { ca: whole.ca.subarray(0, 200) },
-    { key: filesOf('other', authority)().key },
-  ]) {
-    read = () => ({ ...whole, ...fault });
+  const whole = filesOf('third', authority);
+  for (const fault of [{ ca: whole.ca.slice(0, 200) }, { key: filesOf('other', authority).key }]) {
+    await replace({ ...whole, ...fault });
     expect(await shownName()).toBe('CN=new');
   }
-  read = () => whole;
+  await replace(whole);
   expect(await shownName()).toBe('CN=third');
   expect(logged).toEqual([
-    'half written',
+    expect.stringContaining('JSON'),
     expect.stringContaining('cut off'),
     expect.stringContaining('mismatch'),
     'info',
   ]);
-  read = filesOf('new', new Authority(folder.path, 'second'));
+  await replace(filesOf('new', new Authority(folder.path, 'second')));
   await expect(shownName()).rejects.toThrow('self-signed');
 });
 

@@ -4,13 +4,15 @@
  * Invariants
  *   1. Every authority in `ca` ends a chain. An intermediate authority is trusted without its root,
  *      and that root and its other intermediates are not.
- *   2. Each new connection uses the files as they are then, unless an invalid certificate would replace a valid one.
+ *   2. New connections use replaced files within a second, unless an invalid certificate would replace a valid one.
+ *   3. No connection waits for a file.
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP, type TcpNetConnectOpts } from 'node:net';
 import { connect, type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
 import { CertificatesInUse } from './certificates/certificates-in-use.ts';
 import { refusedReplacement } from './certificates/validity.ts';
+import { PolledFiles, type ReadFile } from './polled-files.ts';
 import { trustAnchorsIn } from './trust-anchors.ts';
 
 /** All in PEM. */
@@ -42,42 +44,42 @@ export interface ReloadLog {
 }
 
 /**
- * Calls `read` at once, so that unusable files stop a start. If they are unusable later, the last usable
+ * Calls `parse` at once, so that unusable files stop a start, and again when they change. If they are unusable later, the last usable
  * content stays: a certificate and its key are not replaced at the same instant. Each cause is logged
  * once. `owner` names the user of the files in the log. Unchanged files give the same object.
  */
-export function reloading(read: () => TlsFiles, owner: string, log: ReloadLog): ReadTls {
-  let files = read();
-  let fault: string | undefined;
-  const reload = (): TlsFiles => {
-    try {
-      const next = read();
-      if (!isSame(next, files)) files = usable(next, files);
-      if (fault !== undefined) log.event('info', `the TLS files of ${owner} can be used again`, {});
-      fault = undefined;
-    } catch (error) {
-      const { message: cause } = error as Error;
-      const message = `the TLS files of ${owner} cannot be used: the previous ones stay in use`;
-      const remedy = 'correct the files; each new connection reads them again';
-      if (cause !== fault) log.event('warn', message, { cause, remedy });
-      fault = cause;
-    }
-    return files;
-  };
-  if ((files.ca ?? files.cert) !== undefined) {
-    CertificatesInUse.of(log).add(owner, { current: () => files, fault: () => fault, reload });
+export function reloading<Files extends TlsFiles>(
+  parse: (read: ReadFile) => Files,
+  owner: string,
+  log: ReloadLog,
+): () => Files {
+  const files = new PolledFiles<Files>({
+    parse: (read, current) => (current ? usable(parse(read), current) : parse(read)),
+    onFault(cause) {
+      if (cause === undefined)
+        return log.event('info', `the files of ${owner} can be used again`, {});
+      const message = `the files of ${owner} cannot be used: the previous ones stay in use`;
+      log.event('warn', message, {
+        cause,
+        remedy: 'correct the files; they are read every second',
+      });
+    },
+  });
+  if ((files.current.ca ?? files.current.cert) !== undefined) {
+    CertificatesInUse.of(log).add(owner, {
+      current: () => files.current,
+      fault: () => files.fault,
+    });
   }
-  return reload;
-}
-
-function isSame(one: TlsFiles, other: TlsFiles): boolean {
-  return (['ca', 'cert', 'key'] as const).every(
-    (name) => String(one[name]) === String(other[name]),
-  );
+  return () => {
+    // If this connection fails with outdated files, its retry finds the new ones.
+    files.poll();
+    return files.current;
+  };
 }
 
 /** Why `ca` by itself: OpenSSL skips what it cannot parse there, and would then trust no certificate. */
-function usable(files: TlsFiles, current: TlsFiles): TlsFiles {
+function usable<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;
   if (ca !== undefined && !hasWholeCertificates(String(ca))) {
     throw new Error('the file of the authorities is empty, cut off or not in PEM');

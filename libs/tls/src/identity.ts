@@ -54,9 +54,9 @@ export async function readAuthorities(file: NamedFile): Promise<string> {
   return trustAnchors(await readCertificates(file));
 }
 
-/** The same, for a connection that is being opened. */
-export function readAuthoritiesSync(file: NamedFile): string {
-  return trustAnchors(readCertificatesSync(file));
+/** The same, for a caller that reads the file itself. */
+export function readAuthoritiesSync(file: NamedFile, bytesOf: (path: string) => Buffer): string {
+  return trustAnchors(readCertificatesSync(file, bytesOf));
 }
 
 export function isSameIdentity(one: Identity, other: Identity): boolean {

@@ -3,7 +3,6 @@
  * be used is a `StartError` with the option that names the file. It never shows a key.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DecodeError, decodeText } from '@kvstore/std';
@@ -28,10 +27,13 @@ export async function readCertificates(file: NamedFile): Promise<Certificates> {
   return certificatesIn(file, await read(file));
 }
 
-export function readCertificatesSync(file: NamedFile): Certificates {
+export function readCertificatesSync(
+  file: NamedFile,
+  bytesOf: (path: string) => Buffer,
+): Certificates {
   let bytes: Buffer;
   try {
-    bytes = readFileSync(file.path);
+    bytes = bytesOf(file.path);
   } catch (error) {
     throw unreadable(file, error);
   }

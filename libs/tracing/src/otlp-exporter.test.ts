@@ -1,5 +1,6 @@
 /** Every receiver is one that the test has started. */
 import { copyFileSync, writeFileSync } from 'node:fs';
+import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
 import { startGrpcReceiver, startReceiver } from '../../../test/support/otlp-receiver.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
@@ -35,11 +36,14 @@ withOpenssl.each(['http/protobuf', 'grpc'] as const)(
     try {
       expect(await failure()).toMatch(/certificate/);
       copyFileSync(authority.caFile, former.caFile);
-      expect(await failure()).toBeUndefined();
+      await eventually('the receiver is trusted', async () => (await failure()) === undefined);
       writeFileSync(former.caFile, '');
+      // Over HTTP the connection stays, so only the next poll would read the file.
+      await eventually('the empty file is reported', async () => {
+        expect(await failure()).toBeUndefined();
+        return protocol !== 'grpc' || levels.at(-1) === 'warn';
+      });
       expect(await failure()).toBeUndefined();
-      // Over HTTP the files are read only for a new connection.
-      if (protocol === 'grpc') expect(levels).toEqual(['warn']);
     } finally {
       await exporter.shutdown();
       receiver.close();

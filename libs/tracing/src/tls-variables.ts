@@ -1,16 +1,21 @@
 /** The TLS files that OpenTelemetry's variables name. */
-import { readFileSync } from 'node:fs';
-import { type ReadTls, reloading, type ReloadLog, type TlsFiles } from '@kvstore/outbound';
+import {
+  type ReadFile,
+  type ReadTls,
+  reloading,
+  type ReloadLog,
+  type TlsFiles,
+} from '@kvstore/outbound';
 
 /** Throws if a file cannot be read. */
 export function tlsOfVariables(env: NodeJS.ProcessEnv, log: ReloadLog): ReadTls {
-  return reloading(() => readFiles(env), 'tracing', log);
+  return reloading((read) => readFiles(env, read), 'tracing', log);
 }
 
-function readFiles(env: NodeJS.ProcessEnv): TlsFiles {
+function readFiles(env: NodeJS.ProcessEnv, read: ReadFile): TlsFiles {
   const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
     const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] ?? env[`OTEL_EXPORTER_OTLP_${name}`];
-    return path === undefined ? undefined : readFileSync(path);
+    return path === undefined ? undefined : read(path);
   });
   return { ca, cert, key };
 }

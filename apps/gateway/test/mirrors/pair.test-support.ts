@@ -39,7 +39,7 @@ export class Region {
     this.#hasWitness = hasWitness;
     this.client.clusterTag = clusters += 1;
     this.client.nowMs = Date.now();
-    const peer = new Peer(this.urls, () => ({ authorization: undefined }), this.harness.log);
+    const peer = new Peer(this.urls, () => ({ authorization: undefined }));
     this.#link = { peer, edge, hasCredentials: false };
     this.#follower = this.#newFollower();
     this.harness.etcd = {

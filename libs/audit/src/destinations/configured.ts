@@ -108,7 +108,7 @@ function syslog(fields: Fields, { log }: Surroundings): Destination {
     port: Number(target.port || (transport === 'tls' ? 6514 : 514)),
     priority:
       numberOf('facility', FACILITIES, 'auth') * 8 + numberOf('severity', SEVERITIES, 'info'),
-    tls: reloading(() => fields.tlsFiles(transport === 'tls'), fields.origin, log),
+    tls: reloading((read) => fields.tlsFiles(transport === 'tls', read), fields.origin, log),
   });
 }
 
@@ -118,6 +118,10 @@ function webhook(fields: Fields, { log }: Surroundings): Destination {
   if (refusal !== undefined) fields.refuse(`url ${refusal}`);
   const url = new URL(address);
   const headers = fields.headers('headers');
-  const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'), fields.origin, log);
+  const tls = reloading(
+    (read) => fields.tlsFiles(url.protocol === 'https:', read),
+    fields.origin,
+    log,
+  );
   return new WebhookDestination({ url, headers, tls });
 }

@@ -21,7 +21,7 @@ export interface AppRoleSettings {
   /** The file of the `SecretIdNote`. */
   readonly notePath?: string | undefined;
   /** Called each time it is needed, so that an agent can replace the file. */
-  readonly readSecret: () => string;
+  readonly readSecret: () => string | Promise<string>;
   readonly clock: Clock;
 }
 
@@ -56,7 +56,7 @@ export class AppRole {
 
   /** Resolves with Vault's answer. Rejects with an `Error` whose message is for operators. */
   async logIn(): Promise<unknown> {
-    const secretId = this.#settings.readSecret();
+    const secretId = await this.#settings.readSecret();
     this.#expectUsable(secretId);
     const answer = await this.#note.exclusively(this.#settings.timeoutMs, () => {
       // Another process may have been refused meanwhile.
@@ -74,7 +74,7 @@ export class AppRole {
     const { readSecret, clock } = this.#settings;
     const path = `${this.#mount}/role/${encodeURIComponent(this.#lookupRole)}/secret-id/lookup`;
     try {
-      const secretId = readSecret();
+      const secretId = await readSecret();
       const answer = await this.#send(path, { secret_id: secretId }, token);
       if (answer.status === 403) this.#lookupRole = undefined;
       if (answer.status === 200) {

@@ -56,7 +56,7 @@ export class VaultClient {
     const { readSecret, clock } = this.#settings;
     const role = this.#role;
     if (role !== undefined && this.#token === undefined) return this.#logInOnce(role);
-    const token = (role && this.#token) ?? readSecret();
+    const token = (role && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
       // A refusal is no failure: the token may not be renewable, and still be valid.
       const { status, body } = await this.#send('auth/token/renew-self', {}, token);

@@ -6,8 +6,6 @@ export interface CertificateSource {
   readonly current: () => Certificates;
   /** Says why the files on disk are not in use. */
   readonly fault?: () => string | undefined;
-  /** Reads the files again. Absent if their owner polls them. */
-  readonly reload?: () => unknown;
 }
 
 export interface CertificateReport {
@@ -60,13 +58,6 @@ export class CertificatesInUse {
       const isInvalid = validities.some((each) => whyInvalid(each, nowMs) !== undefined);
       return { owner, validities, warnings, isFailing: isInvalid || fault !== undefined };
     });
-  }
-
-  /** Lets a warning end without a new connection. Other files are left alone, because the read is synchronous. */
-  reloadWarned(): void {
-    for (const { owner, warnings } of this.reports()) {
-      if (warnings.length > 0) this.#sources.get(owner)?.reload?.();
-    }
   }
 }
 

@@ -1,3 +1,6 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { reloading, type TlsFiles } from '../tls-files.ts';
@@ -47,15 +50,20 @@ test('an invalid certificate replaces only an invalid one', () => {
   expect(refusal(retired, expired)).toBeUndefined();
 });
 
-test('an outgoing connection keeps its valid certificate, and the warning ends with the repair', () => {
+test('an outgoing connection keeps its valid certificate, and the warning ends with the repair', async () => {
   const log = { event: () => undefined };
   const list = CertificatesInUse.of(log);
-  let onDisk = fresh;
-  const read = reloading(() => onDisk, 'x', log);
-  onDisk = expired;
-  expect(read()).toBe(fresh);
-  expect(list.reports()).toMatchObject([{ isFailing: true }]);
-  onDisk = fresh;
-  list.reloadWarned();
-  expect(list.reports()).toMatchObject([{ isFailing: false, warnings: [] }]);
+  const path = join(folder.path, 'in-use');
+  writeFileSync(path, 'fresh');
+  const inUse = reloading((read) => (String(read(path)) === 'fresh' ? fresh : expired), 'x', log);
+  const untilFailing = (isFailing: boolean) =>
+    eventually(
+      'the files are read',
+      () => inUse() === fresh && list.reports()[0]?.isFailing === isFailing,
+    );
+  writeFileSync(path, 'expired');
+  await untilFailing(true);
+  writeFileSync(path, 'fresh');
+  await untilFailing(false);
+  expect(list.reports()).toMatchObject([{ warnings: [] }]);
 });

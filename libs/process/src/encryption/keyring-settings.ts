@@ -12,10 +12,11 @@ import {
 } from '@kvstore/encryption';
 import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { refusedAddress, reloading } from '@kvstore/outbound';
+import { type ReadFile, refusedAddress, reloading } from '@kvstore/outbound';
 import { DecodeError, decodeText } from '@kvstore/std';
 import { stopOn } from '../stop-on.ts';
-import { keyFileCheck, whyUnreadable } from './key-file-check.ts';
+import { keyFileCheck } from './key-file-check.ts';
+import { timelyReader, whyUnreadable } from './timely-reader.ts';
 
 const TIMEOUT_MS = 10_000;
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -133,11 +134,8 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
       'Set either encryption.vault.token_file, or role_id and secret_id_file.',
     );
   }
-  const readSecret = (): string => readFile(`encryption.vault.${option}`, path, decodeSecret);
-  readSecret();
-  const readTls = () => ({
-    ca: caFile && readFile('encryption.vault.ca_file', caFile, decodeText),
-  });
+  const readSecret = secretReader(`encryption.vault.${option}`, path);
+  const readTls = (read: ReadFile) => ({ ca: caFile && vaultAuthorities(caFile, read) });
   const tls = reloading(readTls, 'encryption.vault', log);
   const service = serviceAt('encryption.vault.address', address);
   const onExpiring = (cause: string): void =>
@@ -159,6 +157,27 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
     },
     key,
   );
+}
+
+/** Throws at once if the file cannot be used. */
+function secretReader(option: string, path: string): () => Promise<string> {
+  readFile(option, path, decodeSecret);
+  const read = timelyReader(path);
+  return async () => {
+    try {
+      return decodeSecret(await read());
+    } catch (error) {
+      throw unreadable(option, path, error);
+    }
+  };
+}
+
+function vaultAuthorities(path: string, read: ReadFile): string {
+  try {
+    return decodeText(read(path));
+  } catch (error) {
+    throw unreadable('encryption.vault.ca_file', path, error);
+  }
 }
 
 function approleMountOf(config: Config): string | undefined {
@@ -206,7 +225,7 @@ function readFile<T>(
   option: string,
   path: string,
   decode: (content: Uint8Array) => T,
-  remedy = 'Check that file.',
+  remedy?: string,
 ): T {
   let file: number | undefined;
   try {
@@ -214,10 +233,19 @@ function readFile<T>(
     const content = Buffer.alloc(FILE_BYTES_MAX);
     return decode(content.subarray(0, readSync(file, content)));
   } catch (error) {
-    throw refused(`${option} names ${path}, which ${whyUnreadable(error)}`, remedy);
+    throw unreadable(option, path, error, remedy);
   } finally {
     if (file !== undefined) closeSync(file);
   }
+}
+
+function unreadable(
+  option: string,
+  path: string,
+  error: unknown,
+  remedy = 'Check that file.',
+): StartError {
+  return refused(`${option} names ${path}, which ${whyUnreadable(error)}`, remedy);
 }
 
 function refused(message: string, remedy: string): StartError {

@@ -13,10 +13,7 @@ export function monitorCertificates(metrics: MetricRegistry, log: EventLog): voi
     list.onAdded = logChanges;
     observe(metrics, list);
     logChanges();
-    setInterval(() => {
-      list.reloadWarned();
-      logChanges();
-    }, CHECK_MS).unref();
+    setInterval(logChanges, CHECK_MS).unref();
   };
   if (list.isEmpty) list.onAdded = start;
   else start();

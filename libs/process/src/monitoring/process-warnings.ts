@@ -9,10 +9,7 @@ export function processWarnings(
   log: EventLog,
   keyring?: RotatingKeyring,
 ): readonly ProcessWarning[] {
-  const certificates = CertificatesInUse.of(log);
-  // A gateway thread has no monitor that would do this.
-  certificates.reloadWarned();
-  const warnings = certificates
+  const warnings = CertificatesInUse.of(log)
     .reports()
     .flatMap((report) => report.warnings.map((text): ProcessWarning => ({ topic: 'tls', text })));
   const unanswered = NameMonitor.of(log)?.problem;

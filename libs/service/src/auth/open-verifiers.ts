@@ -132,7 +132,7 @@ async function authoritiesIn(
 ): Promise<ReadTls | undefined> {
   if (path === undefined) return undefined;
   const { reloading } = await import('@kvstore/outbound');
-  return reloading(() => ({ ca: readAuthoritiesSync({ option, path }) }), option, log);
+  return reloading((read) => ({ ca: readAuthoritiesSync({ option, path }, read) }), option, log);
 }
 
 function missing(section: string, names: string): StartError {

@@ -1,9 +1,8 @@
 /** What the configuration says about the other store. */
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { refusedAddress, type ReloadLog } from '@kvstore/outbound';
+import { type ReadFile, refusedAddress, reloading, type ReloadLog } from '@kvstore/outbound';
 import { DecodeError, tokensIn } from '@kvstore/std';
 import { type Credentials, Peer } from './peer.ts';
 import type { Range } from '../source/page-reader.ts';
@@ -59,38 +58,42 @@ export function openPeer(
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Name gateways of the other store.');
   }
-  const { cert, ca } = credentialsOf(login);
+  const credentials = reloading((readFile) => credentialsOf(login, readFile), login.section, log);
+  const { cert, ca } = credentials();
   if ((cert ?? ca) !== undefined && !urls.every((url) => url.startsWith('https:'))) {
     refuse(
       `the certificates under ${login.section} have no effect, because ${option} has no TLS`,
       'Use https://.',
     );
   }
-  return new Peer(urls, () => credentialsOf(login), log, login.section);
+  return new Peer(urls, credentials, login.section);
 }
 
-function credentialsOf(login: Login): Credentials {
+function credentialsOf(login: Login, readFile: ReadFile): Credentials {
   const { section } = login;
-  const ca = pemOf(`${section}.ca_file`, login.caFile);
-  const cert = pemOf(`${section}.cert_file`, login.certFile);
-  const key = pemOf(`${section}.key_file`, login.keyFile);
+  const ca = pemOf(`${section}.ca_file`, login.caFile, readFile);
+  const cert = pemOf(`${section}.cert_file`, login.certFile, readFile);
+  const key = pemOf(`${section}.key_file`, login.keyFile, readFile);
   try {
     if (cert !== undefined) createSecureContext({ cert, key });
   } catch (error) {
     const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
     refuse(cause, 'Give a certificate and its own key.');
   }
-  return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login) };
+  return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login, readFile) };
 }
 
-function authorizationOf({ section, tokenFile, user, passwordFile }: Login): string | undefined {
+function authorizationOf(
+  { section, tokenFile, user, passwordFile }: Login,
+  readFile: ReadFile,
+): string | undefined {
   if (passwordFile !== undefined) {
-    const text = read(`${section}.password_file`, passwordFile).toString();
+    const text = read(`${section}.password_file`, passwordFile, readFile).toString();
     const password = text.replace(/^\uFEFF/, '').replace(/\r?\n$/, '');
     return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }
   try {
-    return tokenFile && `Bearer ${tokensIn(read(`${section}.token_file`, tokenFile))[0]}`;
+    return tokenFile && `Bearer ${tokensIn(read(`${section}.token_file`, tokenFile, readFile))[0]}`;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return refuse(
@@ -100,15 +103,15 @@ function authorizationOf({ section, tokenFile, user, passwordFile }: Login): str
   }
 }
 
-function pemOf(name: string, path: string | undefined): Buffer | undefined {
-  const pem = path === undefined ? undefined : read(name, path);
+function pemOf(name: string, path: string | undefined, readFile: ReadFile): Buffer | undefined {
+  const pem = path === undefined ? undefined : read(name, path, readFile);
   if (pem?.includes('-----BEGIN ') !== false) return pem;
   return refuse(`${name}: ${path} is not in PEM`, 'Convert it with openssl.');
 }
 
-function read(name: string, path: string): Buffer {
+function read(name: string, path: string, readFile: ReadFile): Buffer {
   try {
-    return readFileSync(path);
+    return readFile(path);
   } catch (error) {
     const cause = `${name}: cannot read ${path} (${errorCode(error)})`;
     return refuse(cause, 'Check the path, and let the user of this process read it.');

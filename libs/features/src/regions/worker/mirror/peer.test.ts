@@ -3,8 +3,6 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Peer } from './peer.ts';
 
-const NO_LOG = { event: () => undefined };
-
 const servers: Server[] = [];
 
 afterEach(() => {
@@ -24,11 +22,7 @@ test('after a failure it asks the next address, with its credentials read again'
     answer.end(JSON.stringify({ url, ...headers })),
   );
   let reads = 0;
-  const peer = new Peer(
-    [silent, echo],
-    () => ({ authorization: `Bearer ${(reads += 1)}` }),
-    NO_LOG,
-  );
+  const peer = new Peer([silent, echo], () => ({ authorization: `Bearer ${(reads += 1)}` }));
   expect(await peer.call('GET', '/a', {}, 20)).toMatchObject({ code: 'UNAVAILABLE' });
   expect(await peer.call('GET', '/a', { prefix: 'a b+&', empty: '' }, 60_000)).toMatchObject({
     url: '/api/v1/a?prefix=a%20b%2B%26',
@@ -42,7 +36,7 @@ test.each([
   ['a redirect', 302, '', /answers with 302/],
 ])('%s is reported', async (_, status, body, says) => {
   const url = await serve((_request, answer) => answer.writeHead(status).end(body));
-  const peer = new Peer([url], () => ({ authorization: undefined }), NO_LOG);
+  const peer = new Peer([url], () => ({ authorization: undefined }));
   expect(await peer.call('GET', '/a', {}, 60_000)).toMatchObject({
     detail: expect.stringMatching(says),
   });

@@ -1,18 +1,11 @@
 /**
- * The REST API of the other store. After any failure it moves on to the next address, and reads its
- * files again, so that rotated tokens and certificates take effect. Redirects are not followed.
+ * The REST API of the other store. After any failure it moves on to the next address, and takes the
+ * current credentials, so that rotated tokens and certificates take effect. Redirects are not followed.
  *
  * Invariant: no failure has a credential, because status and logs show it.
  */
 import { ErrorCodes, type Failure, failure } from '@kvstore/contract';
-import {
-  HttpClient,
-  type ReadTls,
-  reloading,
-  type ReloadLog,
-  textAnswer,
-  type TlsFiles,
-} from '@kvstore/outbound';
+import { HttpClient, textAnswer, type TlsFiles } from '@kvstore/outbound';
 
 export interface Credentials extends TlsFiles {
   /** The value of the header field. */
@@ -33,25 +26,14 @@ export class Peer {
   readonly #urls: readonly string[];
   readonly #credentials: () => Credentials;
   readonly #section: string;
-  readonly #log: ReloadLog;
-  /** The files outlive a connection, so that a valid certificate stays in use. */
-  #tls: () => ReadTls;
   #at = 0;
   #connection: Connection | undefined;
 
-  /** `credentials` may throw. `section`: where the configuration has them. */
-  constructor(
-    urls: readonly string[],
-    credentials: () => Credentials,
-    log: ReloadLog,
-    section = 'mirror',
-  ) {
-    this.#log = log;
+  /** `section`: where the configuration has the credentials. */
+  constructor(urls: readonly string[], credentials: () => Credentials, section = 'mirror') {
     this.#section = section;
     this.#urls = urls;
     this.#credentials = credentials;
-    let read: ReadTls | undefined;
-    this.#tls = () => (read ??= reloading(credentials, section, log));
   }
 
   get addressCount(): number {
@@ -100,11 +82,7 @@ export class Peer {
 
   /** One for each address, with connections of its own. The caller closes them. */
   split(): Peer[] {
-    return this.#urls.map((url) => {
-      const peer = new Peer([url], this.#credentials, this.#log, this.#section);
-      peer.#tls = this.#tls;
-      return peer;
-    });
+    return this.#urls.map((url) => new Peer([url], this.#credentials, this.#section));
   }
 
   close(): void {
@@ -121,8 +99,7 @@ export class Peer {
   async #exchange(url: URL, body: string | undefined, silenceMs: number, signal?: AbortSignal) {
     if (this.#connection === undefined) {
       const { authorization } = this.#credentials();
-      const tls = url.protocol === 'https:' ? this.#tls() : undefined;
-      const client = new HttpClient({ tls, allow: 'plain', keepAlive: true });
+      const client = new HttpClient({ tls: this.#credentials, allow: 'plain', keepAlive: true });
       this.#connection = { client, authorization };
     }
     const { client, authorization } = this.#connection;

@@ -38,7 +38,7 @@ export const jetstream: DestinationType = {
       isShared ? 'digest' : 'event',
     );
     const stream: Stream = { ...streamOf(fields), messageId };
-    const readTls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
+    const readTls = reloading((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
     const options = {
       servers: serverUrls(fields),
       timeout: DIAL_MS,

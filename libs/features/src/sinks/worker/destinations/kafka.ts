@@ -39,7 +39,7 @@ export const kafka: DestinationType = {
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
     const requestBytes = fields.size('max_event_size', '1MB');
-    const tls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
+    const tls = reloading((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
     const options = {
       retries: 0,
       repeatOnStaleMetadata: false,

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { copyFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
+import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../../../test/support/temporary-directory.ts';
 import { destinationOf, eventOf, NEVER } from './brokers.test-support.ts';
@@ -45,8 +46,10 @@ withOpenssl.each([
       await expect(deliver()).rejects.toThrow(/certificate/);
       expect(isTrusted).toBe(false);
       copyFileSync(authority.caFile, former.caFile);
-      await expect(deliver()).rejects.toBeDefined();
-      expect(isTrusted).toBe(true);
+      await eventually('the server is trusted', async () => {
+        await expect(deliver()).rejects.toBeDefined();
+        return isTrusted;
+      });
     } finally {
       server.close();
     }

@@ -34,7 +34,11 @@ export const webhook: DestinationType = {
     const own = Object.keys(given).find((name) => OWN_HEADER.test(name));
     if (own !== undefined) fields.refuse(`the header ${own} cannot be set`);
     const url = new URL(address);
-    const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'), fields.origin, log);
+    const tls = reloading(
+      (read) => fields.tlsFiles(url.protocol === 'https:', read),
+      fields.origin,
+      log,
+    );
     const eventBytesMax = fields.size('max_event_size', '1MB');
     return {
       // Why only the origin: path and query may hold a token.

@@ -1,0 +1,121 @@
+/**
+ * Keeps the content of some small files current, without blocking the thread.
+ *
+ * Invariants
+ *   1. Only the constructor reads synchronously.
+ *   2. A process has one such read in flight, over all its threads. Each read that hangs occupies a thread of
+ *      libuv's pool, which the log needs too.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { locks } from 'node:worker_threads';
+import { crash } from '@kvstore/std';
+
+/** Returns the content of a file, or throws the error of the file system. */
+export type ReadFile = (path: string) => Buffer;
+
+interface PolledOptions<Content> {
+  /** Reads the same paths at each call, and throws if their content cannot be used. */
+  readonly parse: (read: ReadFile, current?: Content) => Content;
+  /** Called when `fault` changes. */
+  readonly onFault: (fault: string | undefined) => void;
+}
+
+type Snapshot = ReadonlyMap<string, Buffer | Error>;
+
+const POLL_MS = 1_000;
+const READ_MS_MAX = 5_000;
+const LOCK = 'kvstore polled files';
+
+export class PolledFiles<Content> {
+  /** The last usable content. */
+  current: Content;
+  /** Says why the files on disk are not in use. */
+  fault: string | undefined;
+  readonly #options: PolledOptions<Content>;
+  /** Pipes are left out, because they can be read only once. */
+  readonly #paths: readonly string[];
+  /** The bytes that `current` was parsed from. */
+  #snapshot: Snapshot;
+  #pollBeganMs: number | undefined;
+  #reading: string | undefined;
+
+  /** Throws what `parse` throws. */
+  constructor(options: PolledOptions<Content>) {
+    const snapshot = new Map<string, Buffer>();
+    this.#options = options;
+    this.current = options.parse((path) => {
+      const bytes = snapshot.get(path) ?? readFileSync(path);
+      snapshot.set(path, bytes);
+      return bytes;
+    });
+    this.#snapshot = snapshot;
+    this.#paths = [...snapshot.keys()].filter((path) => !isPipe(path));
+    if (this.#paths.length > 0) pollWhileInUse(new WeakRef(this));
+  }
+
+  /** Reads the files in the background, unless that is under way. */
+  poll(): void {
+    if (this.#paths.length === 0) return;
+    if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
+    if (performance.now() - this.#pollBeganMs < READ_MS_MAX) return;
+    const file = this.#reading ?? 'a file of another outgoing connection';
+    this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
+  }
+
+  async #reload(): Promise<void> {
+    this.#pollBeganMs = performance.now();
+    const next = await locks.request(LOCK, () => this.#readAll());
+    this.#pollBeganMs = undefined;
+    try {
+      if (!isSame(next, this.#snapshot)) {
+        this.current = this.#options.parse((path) => bytesIn(next, path), this.current);
+        this.#snapshot = next;
+      }
+      this.#setFault(undefined);
+    } catch (error) {
+      this.#setFault((error as Error).message);
+    }
+  }
+
+  async #readAll(): Promise<Snapshot> {
+    const snapshot = new Map(this.#snapshot);
+    for (const path of this.#paths) {
+      this.#reading = path;
+      snapshot.set(path, await readFile(path).catch((error: unknown) => error as Error));
+    }
+    this.#reading = undefined;
+    return snapshot;
+  }
+
+  #setFault(fault: string | undefined): void {
+    if (fault === this.fault) return;
+    this.fault = fault;
+    this.#options.onFault(fault);
+  }
+}
+
+/** Why a weak reference: the users of the files have no common moment at which they close. */
+function pollWhileInUse(reference: WeakRef<{ poll(): void }>): void {
+  const timer = setInterval(() => {
+    const files = reference.deref();
+    if (files === undefined) clearInterval(timer);
+    else files.poll();
+  }, POLL_MS).unref();
+}
+
+function isPipe(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFIFO() === true;
+}
+
+function bytesIn(snapshot: Snapshot, path: string): Buffer {
+  const found = snapshot.get(path) ?? new Error(`${path} was not read at the start`);
+  if (Buffer.isBuffer(found)) return found;
+  throw found;
+}
+
+function isSame(next: Snapshot, usable: Snapshot): boolean {
+  return [...next].every(
+    ([path, bytes]) => Buffer.isBuffer(bytes) && bytes.equals(bytesIn(usable, path)),
+  );
+}
