@@ -9,7 +9,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { eventually, linkedThreads } from '@kvstore/testing';
 import { ConnectionCounts } from '../apps/gateway/src/threads/connection-counts.ts';
 import { CertificatesInUse } from '@kvstore/outbound';
-import { monitorCertificates } from '@kvstore/process';
+import { monitorCertificates, NatsMonitor } from '@kvstore/process';
 import { Authority } from '@kvstore/tls/authority';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
 import { observeFailover } from '../libs/features/src/regions/worker/failover/metrics.ts';
@@ -51,7 +51,7 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
       metrics = scrapes.metrics;
       return metrics.every(({ name }) => scrapes.withSeries.has(name));
     });
-    return [...metrics, ...otherMetrics(), ...certificateMetrics(directory.path)];
+    return [...metrics, ...otherMetrics(), ...natsMetrics(), ...certificateMetrics(directory.path)];
   } finally {
     await cluster.stop();
     directory.remove();
@@ -66,6 +66,13 @@ function otherMetrics(): readonly ServedMetric[] {
   const [main] = linkedThreads(1);
   if (main !== undefined) new ConnectionCounts(main, 'http').observe(registry);
   return metricsOf(registry, ['gateway']);
+}
+
+function natsMetrics(): readonly ServedMetric[] {
+  const registry = new MetricRegistry();
+  const probe = { address: 'example', certificate: undefined, fault: async () => undefined };
+  new NatsMonitor([probe], registry, { event: () => undefined }).stop();
+  return metricsOf(registry, ['consensus']);
 }
 
 function certificateMetrics(folder: string): readonly ServedMetric[] {

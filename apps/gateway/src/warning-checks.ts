@@ -1,4 +1,4 @@
-/** The checks `master-key` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
+/** The checks `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
 import { type Config, hasEncryption } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -25,6 +25,7 @@ export function addWarningChecks(
     });
   // The page needs no credentials, so it does not say where the key is.
   if (hasEncryption(config)) add('master-key', () => 'unavailable, see kvstore status');
+  if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
   // These files are loaded later, or by another thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const others =

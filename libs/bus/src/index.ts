@@ -20,6 +20,7 @@ export { NatsBus } from './nats/nats-bus.ts';
 export type { BusCounters, BusEvent, NatsBusOptions } from './nats/nats-bus.ts';
 export { BusConnectError, connectOnce } from './nats/nats-connect.ts';
 export type { BusConnectErrorCode, NatsServerInfo } from './nats/nats-connect.ts';
+export type { NatsProbe } from './nats/nats-probe.ts';
 export { PortBus } from './port/port-bus.ts';
 export { openPort } from './port/port-channel.ts';
 export type { PortEnd } from './port/port-channel.ts';

@@ -63,4 +63,5 @@ export { unfinishedWorkIn } from './files/unfinished-work.ts';
 export { memoryLimitBytes } from './memory/memory-limit.ts';
 export { followCertificates } from './files/certificate-reload.ts';
 export { monitorCertificates } from './monitoring/certificate-monitor.ts';
+export { NatsMonitor } from './monitoring/nats-monitor.ts';
 export { processWarnings } from './monitoring/process-warnings.ts';

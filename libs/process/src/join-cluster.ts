@@ -14,6 +14,7 @@ import type { ReadTls } from '@kvstore/bus';
 import { NodeDisk } from '@kvstore/disk';
 import { MetricRegistry } from '@kvstore/metrics';
 import { clusterSecrets } from './files/data-directory.ts';
+import { NatsMonitor } from './monitoring/nats-monitor.ts';
 import { observeProcess } from './monitoring/process-metrics.ts';
 import type { LaneOptions, NatsLanes } from './network/nats-lanes.ts';
 import type { ServiceStart } from './run-service.ts';
@@ -67,6 +68,10 @@ export async function connectToNats(
   const metrics = new MetricRegistry();
   const lanes = await connectLanes({ config, group, role, name, log, shutdown, ...options });
   observeLanes(metrics, lanes);
+  if (role === 'consensus' && (config.natsUrl.length > 1 || lanes.tls !== undefined)) {
+    const monitor = new NatsMonitor(lanes.control.serverProbes(`probe-${name}`), metrics, log);
+    shutdown.add('nats monitor', async () => monitor.stop());
+  }
   const { cluster } = config;
   return {
     secret,

@@ -43,6 +43,7 @@ import {
   unfitness,
 } from './nats-connect.ts';
 import { Liveness } from './nats-liveness.ts';
+import { NatsProbe } from './nats-probe.ts';
 import { NatsPublisher } from './nats-publisher.ts';
 import { NatsRequests } from './nats-requests.ts';
 import type { TlsFault } from './nats-tls.ts';
@@ -210,6 +211,12 @@ export class NatsBus implements Bus {
     this.#lost();
     // Unsent data is dropped, and the library dials again.
     socket.destroy();
+  }
+
+  /** Returns a new probe for each configured server. `name` is that of their connections. */
+  serverProbes(name: string): readonly NatsProbe[] {
+    const options = { ...this.#options, name };
+    return options.servers.map((server) => new NatsProbe(server, this, options));
   }
 
   probe(): void {

@@ -230,7 +230,7 @@ async function connect(options: NatsConnectOptions): Promise<Connected> {
   return { connection: await NatsConnectionImpl.connect(all), socket: () => newest };
 }
 
-function connectionOptions(options: NatsConnectOptions): TransportOptions {
+export function connectionOptions(options: NatsConnectOptions): TransportOptions {
   const { servers, user, password, tls } = options;
   return {
     servers: [...servers],

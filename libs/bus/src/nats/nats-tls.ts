@@ -182,7 +182,7 @@ export async function greeting(
   return { info: JSON.parse(json) as ServerInfo, bytes };
 }
 
-function addressOf(server: string): { readonly host: string; readonly port: number } {
+export function addressOf(server: string): { readonly host: string; readonly port: number } {
   const { hostname, port } = new URL(server);
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 4222) };
 }

@@ -15,6 +15,8 @@ import { greeting, secure } from './nats-tls.ts';
 /** The client passes the options of a connection to each of its transports. */
 export interface TransportOptions extends ConnectionOptions {
   readonly servers: string[];
+  /** A certificate may name any of these. Default: `servers`. */
+  readonly certifiedServers?: readonly string[];
   readonly readTls?: ReadTls | undefined;
   /** Resolves the names of servers. By default no address is refused. */
   readonly dial?: DialOptions;
@@ -42,7 +44,7 @@ export class SocketTransport implements Transport {
     const { info, bytes } = await greeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {
-      const { servers, readTls } = options;
+      const { certifiedServers: servers = options.servers, readTls } = options;
       const to = { socket, host: tlsName || hostname };
       socket = this.#use(readTls === undefined ? connectTls(to) : secure(to, servers, readTls()));
       await once(socket, 'secureConnect', { signal });

@@ -1,9 +1,10 @@
-/** The faults of keys, certificates and host names that a service reports in its status while it still serves. */
+/** The faults of keys, certificates, host names and nats-servers that a service reports in its status while it still serves. */
 import type { ProcessWarning } from '@kvstore/contract';
 import type { RotatingKeyring } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
 import { NameMonitor } from './name-monitor.ts';
+import { NatsMonitor } from './nats-monitor.ts';
 
 export function processWarnings(
   log: EventLog,
@@ -14,6 +15,8 @@ export function processWarnings(
     .flatMap((report) => report.warnings.map((text): ProcessWarning => ({ topic: 'tls', text })));
   const unanswered = NameMonitor.of(log)?.problem;
   if (unanswered !== undefined) warnings.push({ topic: 'names', text: unanswered });
+  for (const text of NatsMonitor.of(log)?.problems ?? [])
+    warnings.push({ topic: 'nats-servers', text });
   const failure = keyring?.failure;
   if (failure === undefined) return warnings;
   const text = `the master key is unavailable: ${failure.message}. ${failure.remedy}`;
