@@ -1,6 +1,7 @@
 #!/bin/sh
 # Builds the image of this checkout, and replaces the containers of docker-compose.yml one at a time, so that the cluster
-# keeps serving. It stops at the first one that does not become healthy: fix that, then run it again.
+# keeps serving. It stops at the first one that the cluster cannot spare, or that does not become healthy: fix that, then
+# run it again. A store with users and no token in `.env` needs KVSTORE_USER and KVSTORE_PASSWORD.
 set -eu
 cd "$(dirname "$0")/../.."
 
@@ -11,14 +12,32 @@ matching() {
   printf '%s\n' "$configured" "$running" | grep -E "$1" | sort -u
 }
 
+replace() {
+  # Not `up --no-deps`: Compose 2.26 then records another configuration, which the next `up` replaces.
+  docker compose rm --stop --force "$1"
+  docker compose up --no-recreate --no-build --detach --wait "$1"
+}
+
+# Fails unless the cluster can go on without the node of this service.
+can_stop() {
+  node=$(docker compose config "$1" | sed -n 's/^ *KVSTORE_NODE_ID: //p')
+  docker compose exec -T ${KVSTORE_USER:+--env KVSTORE_USER --env KVSTORE_PASSWORD} init \
+    kvstore member can-stop "$node" --wait "${CAN_STOP_WAIT-5m}" </dev/null
+}
+
 # The two services that exit are replaced as well, or the next `up` would restart all that depends on them.
 docker compose up --exit-code-from secrets secrets
 for service in $(matching '^certificates$'); do
   docker compose rm --force "$service"
 done
-for service in $(matching '^nats-') $(matching '^(consensus|storage)-') $(matching '^(init$|backup-)') \
-  $(matching '^gateway-') $(matching '^consumer$'); do
-  # Not `up --no-deps`: Compose 2.26 then records another configuration, which the next `up` replaces.
-  docker compose rm --stop --force "$service"
-  docker compose up --no-recreate --no-build --detach --wait "$service"
+# `init` comes before the members, because it has the `kvstore` that asks, and that of 0.3.0 lacks the command.
+for service in $(matching '^nats-') init; do
+  replace "$service"
+done
+for service in $(matching '^(consensus|storage)-'); do
+  can_stop "$service"
+  replace "$service"
+done
+for service in $(matching '^backup-') $(matching '^gateway-') $(matching '^consumer$'); do
+  replace "$service"
 done

@@ -78,7 +78,7 @@ test.each(['540eda48', '2176e1d4', 'f2b7a88e'])(
 );
 
 test(
-  'a rolling upgrade from f2b7a88e stops one container at a time, and leaves nothing for `up`',
+  'a rolling upgrade from f2b7a88e stops one container at a time, and only one that can be spared',
   async () => {
     const { cluster, client } = await startRelease('f2b7a88e');
     cluster.set('KVSTORE_GATEWAY_2_GRPC_PORT=19091');
@@ -95,6 +95,14 @@ test(
     const upgraded = await cluster.containerIds();
     await cluster.up();
     expect(await cluster.containerIds()).toEqual(upgraded);
+
+    await cluster.compose('stop', 'consensus-3');
+    const first = () => cluster.compose('ps', '--quiet', 'consensus-1');
+    const before = await first();
+    expect(
+      await cluster.shell('CAN_STOP_WAIT=5s deploy/compose/rolling-upgrade.sh || echo "exit $?"'),
+    ).toMatch(/no: do not stop node-1.*exit 3/s);
+    expect(await first()).toBe(before);
   },
   ENGINE_TEST_MS,
 );
