@@ -62,11 +62,14 @@ export async function openRegion(
 export const loadFailover = () => import('./failover/open-failover.ts');
 
 export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void {
-  if (mirror.link.edge !== undefined) health.addReadiness('mirror', () => mirror.follower.notReady);
+  if (mirror.link.edge !== undefined) {
+    health.addReadiness('mirror', () => mirror.follower.notReady);
+    health.addNote('source', () => mirror.follower.notCopying);
+    return;
+  }
   // Why no readiness: the regions must reach each other through their load balancers.
-  else
-    health.addNote(
-      'mirror',
-      () => mirror.follower.alarm ?? mirror.follower.notUsable ?? mirror.follower.notCopying,
-    );
+  health.addNote(
+    'mirror',
+    () => mirror.follower.alarm ?? mirror.follower.notUsable ?? mirror.follower.notCopying,
+  );
 }

@@ -180,7 +180,8 @@ export class Follower {
 
   get notCopying(): string | undefined {
     const isFailing = this.document?.state === 'failing';
-    return isFailing ? 'this standby cannot copy its source: see kvstore mirror status' : undefined;
+    const role = this.#parts.link.edge === undefined ? 'standby' : 'edge';
+    return isFailing ? `this ${role} cannot copy its source: see kvstore mirror status` : undefined;
   }
 
   whyUnusable(state: MirrorState): string | undefined {
