@@ -11,6 +11,7 @@ import { masterKeys } from './catalogue/master-keys.ts';
 import { members } from './catalogue/members.ts';
 import { mixtures } from './catalogue/mixtures.ts';
 import { names } from './catalogue/names.ts';
+import { natsServers } from './catalogue/nats-servers.ts';
 import { network } from './catalogue/network.ts';
 import { peers } from './catalogue/peers.ts';
 import { receivers } from './catalogue/receivers.ts';
@@ -34,6 +35,7 @@ export const faults: readonly Fault[] = [
   ...backups,
   ...backupDestinations,
   ...peers,
+  ...natsServers,
   ...receivers,
   ...regions,
   ...masterKeys,

@@ -1,5 +1,5 @@
 /** Stored data that is lost, damaged, outdated, or that of another store. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { changeStored } from '../../support/changed-value.ts';
@@ -145,6 +145,17 @@ export const data: readonly Fault[] = [
       log: ITS_CONSENSUS,
       line: 'the data directory is an older copy, put back: …',
       metric: LOG_IS_REPAIRED,
+    },
+  },
+  {
+    name: 'storage-of-another-store',
+    victims: storage,
+    spoilsCluster: true,
+    async inject(target) {
+      const path = dataOf(target, 'storage/identity.json');
+      const own = readFileSync(path);
+      await whileStopped(target, () => foundApart(path));
+      return () => whileStopped(target, () => writeFileSync(path, own));
     },
   },
   {

@@ -1,4 +1,6 @@
-/** The other region, or the witness, fails. Both are single nodes of the installed package. */
+/** The other region, the witness or the source of an edge fails. All are single nodes of the installed package. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { installedPackage } from '../../support/installed-package.ts';
 import { NodeProcess } from '../../support/node-process.ts';
@@ -42,9 +44,21 @@ const source: Need<OtherRegion> = (preparation) => startRegion(preparation);
 const standby: Need<OtherRegion> = (preparation) => startRegion(preparation);
 const activePeer: Need<OtherRegion> = (preparation) => startRegion(preparation);
 const witness: Need<Proxied & { readonly region: OtherRegion }> = async (preparation) => {
-  const place = await proxied(preparation, startNode);
+  const tokenFile = join(preparation.folder, 'other-token');
+  writeFileSync(tokenFile, 'token-of-another-store');
+  let starts = 0;
+  // The replacement needs a token, because the regions would adopt an open store as their new witness.
+  const place = await proxied(preparation, (folder) =>
+    startNode(folder, starts++ === 0 ? {} : { KVSTORE_AUTH_TOKEN_FILE: tokenFile }),
+  );
   const url = place.url.replace('127.0.0.1', 'localhost');
   return { ...place, region: await startRegion(preparation, { KVSTORE_FAILOVER_WITNESS: url }) };
+};
+
+const edgeSource: Need<Proxied> = async (preparation) => {
+  const place = await proxied(preparation, startNode);
+  preparation.setVariables({ KVSTORE_FOLLOW: place.url });
+  return place;
 };
 
 /** Each of these gives the regions their roles, once the cluster runs. */
@@ -96,7 +110,6 @@ function silentStandby(kind: string, fail: (back: TcpProxy) => void): Fault {
 }
 
 const [, , standbyReplaced] = serverFaults('standby', [standby, libfaketime]);
-const [witnessHangs, witnessMissing] = serverFaults('witness', [witness]);
 
 export const regions: readonly Fault[] = [
   ...serverFaults('source', [source, libfaketime]),
@@ -110,6 +123,7 @@ export const regions: readonly Fault[] = [
   clockFault('standby', [standby, libfaketime], -30),
   ...serverFaults('active-peer', [activePeer]),
   clockFault('active-peer', [activePeer, libfaketime], 30),
-  witnessHangs,
-  witnessMissing,
+  ...serverFaults('witness', [witness]),
+  ...serverFaults('edge-source', [edgeSource, libfaketime]),
+  clockFault('edge-source', [edgeSource, libfaketime], -30),
 ];

@@ -1,5 +1,7 @@
+import { ONE_NODE } from '../../faults/flags.ts';
 import { linesOf, type Signal, type Subject } from '../line.ts';
 import { alert, check, commandPrints, consoleNotice } from '../signals.ts';
+import { addSink } from './sinks.ts';
 
 function reporting(text: string): readonly Signal[] {
   return [
@@ -25,7 +27,7 @@ const EXPIRED = {
 export const certificates: Subject = {
   title: 'Certificates',
   remarks:
-    'The certificates of outgoing connections have [the same signals](security.md#expiry). Their files are read when the client connects, so a missing one shows only then, and one that hangs stalls the process.',
+    'The files of [other outgoing connections](security.md#expiry) have the same signals as those of a sink.',
   lines: [
     ...linesOf('tls', filesOf('tls'), [
       HANGS,
@@ -52,5 +54,32 @@ export const certificates: Subject = {
         signals: reporting('of nats_tls is not valid before'),
       },
     ]),
+    ...linesOf(
+      'sink-ca',
+      { ...filesOf('…'), dependency: 'the `ca_file` of a sink', prepare: addSink },
+      [HANGS, { kind: 'missing', example: 'deleted' }],
+    ),
+    {
+      dependency: 'the certificate of a webhook',
+      kind: 'clock',
+      example: 'the store is 400 days ahead',
+      fault: 'receiver-certificate-clock',
+      clusters: [ONE_NODE],
+      prepare: addSink,
+      signals: [commandPrints('sink list', 'failing…certificate has expired'), alert('SinkFails')],
+      withinSeconds: 10,
+    },
+    {
+      dependency: 'the certificate of a nats-server',
+      kind: 'replaced',
+      example: 'one that expires in five days',
+      fault: 'old-nats-certificate',
+      clusters: [[...ONE_NODE, '--nats', '1', '--tls']],
+      signals: [
+        commandPrints('status', 'the certificate of the nats-server at … expires on'),
+        alert('CertificateEnds'),
+      ],
+      withinSeconds: 15,
+    },
   ],
 };

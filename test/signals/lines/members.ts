@@ -1,8 +1,8 @@
-import { THREE_NODES } from '../../faults/flags.ts';
+import { ONE_NODE, THREE_NODES } from '../../faults/flags.ts';
 import { atLeader } from '../../faults/symptoms.ts';
 import { LAYOUTS } from '../../support/cluster-process.ts';
 import type { Line, Subject } from '../line.ts';
-import { alert, check } from '../signals.ts';
+import { alert, check, commandPrints, consoleNotice, logLine } from '../signals.ts';
 
 /** A killed process stays down until the repair. */
 const NODES = [...THREE_NODES, '--no-restart'];
@@ -26,14 +26,28 @@ const nats = {
   mayBeUnready: 'all',
 } satisfies Partial<Line>;
 
+function oneOfSeveralNats(fault: string) {
+  const text = `the nats-server at … ${fault}`;
+  return {
+    dependency: 'one of several nats-servers',
+    clusters: [SERVICES, [...ONE_NODE, '--no-restart']].map((flags) => [...flags, '--nats', '3']),
+    signals: [
+      commandPrints('status', text),
+      check('nats-servers'),
+      consoleNotice(text),
+      logLine(atLeader, { red: text, green: 'the nats-server at … works again' }),
+    ],
+    withinSeconds: 25,
+  } satisfies Partial<Line>;
+}
+
 const paused = { kind: 'hangs', example: 'its process is paused' } as const;
 const killed = { kind: 'missing', example: 'its process is killed' } as const;
 
 export const members: Subject = {
   title: 'Members',
   remarks:
-    'A storage that comes back with an empty disk rebuilds itself: see [the symptoms of faults](faults.md). ' +
-    'If one of several nats-servers fails, the processes move to another one and no signal stays red. So monitor the nats-servers themselves.',
+    'A storage that comes back with an empty disk rebuilds itself: see [the symptoms of faults](faults.md).',
   lines: [
     { ...follower, ...paused, fault: 'stop-follower' },
     { ...follower, ...killed, fault: 'kill-follower' },
@@ -54,8 +68,12 @@ export const members: Subject = {
     },
     { ...storage, ...paused, fault: 'stop-storage' },
     { ...storage, ...killed, fault: 'kill-storage' },
+    { ...storage, kind: 'replaced', example: 'it starts with the data of another store', fault: 'storage-of-another-store' },
     { ...nats, ...paused, fault: 'stop-nats' },
     { ...nats, ...killed, fault: 'kill-nats' },
+    { ...oneOfSeveralNats('cannot be used'), ...paused, fault: 'stop-nats-of-3' },
+    { ...oneOfSeveralNats('cannot be used'), ...killed, fault: 'kill-nats-of-3' },
+    { ...oneOfSeveralNats('passes no messages'), kind: 'replaced', example: 'a server without routes has its port', fault: 'unrouted-nats-of-3' },
     {
       dependency: 'the majority',
       kind: 'missing',

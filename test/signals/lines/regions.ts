@@ -49,6 +49,16 @@ const witness = {
   ],
   withinSeconds: 15,
 };
+const edgeSource = {
+  dependency: 'the source of an edge',
+  signals: [
+    commandPrints('status', 'edge, failing'),
+    check('source'),
+    consoleNotice('Role edge'),
+    alert('MirrorLags'),
+  ],
+  withinSeconds: 40,
+};
 
 export const regions: Subject = {
   title: 'Regions',
@@ -82,6 +92,16 @@ export const regions: Subject = {
         withinSeconds: 10,
       },
     ]),
-    ...linesOf('witness', witness, [HANGS, MISSING]),
+    ...linesOf('witness', witness, [
+      HANGS,
+      MISSING,
+      { kind: 'replaced', example: 'a store with other credentials' },
+    ]),
+    ...linesOf('edge-source', edgeSource, [
+      HANGS,
+      MISSING,
+      WIPED,
+      { ...BEHIND, example: 'the edge is 30 days behind' },
+    ]),
   ],
 };

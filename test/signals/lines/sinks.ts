@@ -4,21 +4,29 @@ import { send } from '../../faults/inject/requests.ts';
 import { linesOf, type Subject } from '../line.ts';
 import { alert, commandPrints } from '../signals.ts';
 
-function prepare(target: Target): Promise<void> {
-  const add = () => send(target, 'PUT', 'admin/sinks/search', '{"destination":"hook"}');
+export function addSink(target: Target): Promise<void> {
+  const add = () => send(target, 'PUT', 'admin/sinks/search', '{"destination":"receiver"}');
   return eventually('the sink exists', async () => (await add()).ok);
 }
 
 const signals = [commandPrints('sink list', 'failing'), alert('SinkFails')];
 
+function receiverLines(name: string, dependency: string, another: string) {
+  return linesOf(name, { dependency, prepare: addSink, signals, withinSeconds: 10 }, [
+    { kind: 'hangs', example: 'no answer', withinSeconds: 20 },
+    { kind: 'missing', example: 'connections are closed' },
+    { kind: 'replaced', example: another },
+    { kind: 'clock', example: 'the store is 30 days ahead', isHarmless: true },
+  ]);
+}
+
 export const sinks: Subject = {
   title: 'Sinks',
   remarks:
-    'The console shows the same state. A receiver is contacted only when there is a change for it. Without TLS, a sink cannot recognize another receiver that acknowledges its events.',
-  lines: linesOf('receiver', { dependency: 'a webhook', prepare, signals, withinSeconds: 10 }, [
-    { kind: 'hangs', example: 'no answer', withinSeconds: 20 },
-    { kind: 'missing', example: 'connections are closed' },
-    { kind: 'replaced', example: 'a server of another authority' },
-    { kind: 'clock', example: 'the store is 30 days ahead', isHarmless: true },
-  ]),
+    'The console shows the same state. A receiver is contacted only when there is a change for it. Without TLS, a sink cannot recognize another receiver that acknowledges its events. Kafka is tested with the mock cluster of librdkafka.',
+  lines: [
+    ...receiverLines('receiver', 'a webhook', 'a server of another authority'),
+    ...receiverLines('jetstream', 'JetStream', 'a server without JetStream'),
+    ...receiverLines('kafka', 'Kafka', 'a broker with other credentials'),
+  ],
 };

@@ -32,6 +32,8 @@ export class KafkaMock {
   #isDown = false;
   /** Sees each request to produce. It may return an error code, which the request is answered with. */
   onProduce: (request: { readonly acks: number; readonly bytes: number }) => number = () => 0;
+  /** The port that the metadata names, if a further proxy is in front. */
+  advertisedPort: number | undefined;
   readonly #processes: ChildProcess[];
   readonly #mockPort: number;
   readonly #server: Server;
@@ -139,7 +141,7 @@ export class KafkaMock {
     const address = Buffer.concat([Buffer.from('127.0.0.1'), int(this.#mockPort, 4)]);
     onFrames(broker, (response) => {
       const at = response.indexOf(address);
-      if (at >= 0) response.writeInt32BE(this.port, at + address.length - 4);
+      if (at >= 0) response.writeInt32BE(this.advertisedPort ?? this.port, at + address.length - 4);
       client.write(response);
     });
   }
