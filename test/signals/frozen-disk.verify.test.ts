@@ -97,7 +97,7 @@ test('the frozen disk of a member of the last release is found, by an old gatewa
   await disk.freeze();
   expect(await kvstore('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
   expect(await atOld('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
-  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(exits(1, 'node-3'));
+  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(exits(1, 'stops before node-3'));
   await disk.thaw();
   expect(await kvstore('member can-stop node-2 --wait 30s')).toEqual(exits(0, 'yes: node-2'));
 });

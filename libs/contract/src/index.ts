@@ -234,4 +234,4 @@ export type {
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
 export { BACKUP_ID } from './backups.ts';
-export { checkStop, type StopVerdict } from './stop-check.ts';
+export { checkStop, ownFaultIn, type StopVerdict } from './stop-check.ts';

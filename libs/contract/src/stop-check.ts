@@ -64,7 +64,7 @@ export async function checkStop(
   if (!members.some((each) => each.node === node)) return undefined;
   const index = Math.max(...members.map((each) => each.match_index ?? 0));
   const isCatchingUp = (report: Report): boolean =>
-    report.node !== node && faultLineOf(report) === undefined && reachedBy(report) < index;
+    faultLineOf(report) === undefined && reachedBy(report) < index;
   let seen = await status();
   for (const ms of PAUSES_MS) {
     if (!reportsIn(seen).some(isCatchingUp)) break;
@@ -74,14 +74,20 @@ export async function checkStop(
   return judge(node, list, seen, index);
 }
 
+/** Returns the warning that `node` itself is unfit, if the verdict on it has one. */
+export function ownFaultIn({ warnings }: StopVerdict, node: string): string | undefined {
+  return warnings.find((warning) => warning.startsWith(`${node}: `));
+}
+
 function judge(node: string, list: Listed, status: Status, index: number): StopVerdict {
   const { members = [] } = list;
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const others = voters.filter((each) => each !== node);
-  const unfit = others.flatMap((other) => {
-    const fault = unfitness(reportOf(other, status), index);
-    return fault === undefined ? [] : `${other}: ${fault}.`;
-  });
+  const faultLines = (name: string | undefined): readonly string[] => {
+    const fault = unfitness(reportOf(name, status), index);
+    return fault === undefined ? [] : [`${name}: ${fault}.`];
+  };
+  const unfit = others.flatMap(faultLines);
   const fit = others.length - unfit.length;
   const needed = Math.floor(voters.length / 2) + 1;
   const reasons: string[] = [];
@@ -95,14 +101,14 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
   }
   const warnings = warningsOf(node, others.length > 0 && list.leader === node, status);
   return reasons.length === 0
-    ? { can_stop: true, reasons, warnings: [...unfit, ...warnings] }
+    ? { can_stop: true, reasons, warnings: [...faultLines(node), ...unfit, ...warnings] }
     : { can_stop: false, reasons: [...reasons, ...unfit], warnings };
 }
 
 function unfitness(report: Report, index: number): string | undefined {
   const reached = reachedBy(report);
-  const lag = reached < index ? `lags, at entry ${reached} of ${index}` : undefined;
-  return faultLineOf(report) ?? lag;
+  const lag = report.match_index ? `lags, at entry ${reached} of ${index}` : 'no leader has confirmed its log yet';
+  return faultLineOf(report) ?? (reached < index ? lag : undefined);
 }
 
 function warningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {

@@ -8,7 +8,7 @@
  * upgrade failed are replaced first, while they are not ready.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterStatus, StopVerdict } from '@kvstore/contract';
+import { type ClusterStatus, ownFaultIn, type StopVerdict } from '@kvstore/contract';
 import { App, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import type { Outdated } from '../cluster/control-socket.ts';
@@ -103,18 +103,25 @@ async function hasSpareVoter(commands: UpgradeCommands): Promise<boolean> {
 async function requireStoppable(commands: UpgradeCommands, node: string): Promise<void> {
   const endMs = performance.now() + commands.timeoutMs;
   for (;;) {
-    const verdict = await commands.canStop(node);
-    if (verdict?.can_stop !== false) return;
+    const obstacle = await obstacleTo(commands, node);
+    if (obstacle === undefined) return;
     if (performance.now() + ASK_AGAIN_MS > endMs) {
       throw new CommandError(
-        `the upgrade stops before ${node}: ${verdict.reasons.join(' ')} Fix that, then run the command again`,
+        `the upgrade stops before ${node}: ${obstacle} Fix that, then run the command again`,
       );
     }
     await pause(ASK_AGAIN_MS);
   }
 }
 
-/** Of those for which there is a check. */
+/** The node itself has to work too, because a process on a stalled disk cannot exit. */
+async function obstacleTo(commands: UpgradeCommands, node: string): Promise<string | undefined> {
+  const verdict = await commands.canStop(node);
+  if (verdict?.can_stop === false) return verdict.reasons.join(' ');
+  return verdict && ownFaultIn(verdict, node);
+}
+
+/** The processes that have a readiness check. */
 function checked({ processes }: UpgradeCommands): readonly string[] {
   return processes.flatMap(({ app, name }) => (app === App.backup ? [] : name));
 }
