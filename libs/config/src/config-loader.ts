@@ -49,6 +49,8 @@ export type ConfigOutcome =
       /** The options that were set explicitly, even to their default. */
       readonly set: ReadonlySet<ConfigField>;
       readonly otel: OtelSettings;
+      /** The path of each secret that was read from a file. */
+      readonly secretFiles: ReadonlyMap<ConfigField, string>;
       /** The system-wide file, if it was read. */
       readonly systemFile?: string;
     }
@@ -59,6 +61,8 @@ export type ConfigOutcome =
 interface Setting {
   readonly value: unknown;
   readonly origin: string;
+  /** The file that holds a secret. */
+  readonly path?: string;
 }
 
 type Settings = Map<ConfigField, Setting>;
@@ -83,12 +87,14 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   const file = found && (await settingsIn(sources, found));
   const values: Partial<Record<ConfigField, unknown>> = {};
   const set = new Set<ConfigField>();
+  const secretFiles = new Map<ConfigField, string>();
   for (const field of fields) {
     const setting = flags.settings.get(field) ?? environment.get(field) ?? file?.get(field);
     const option: OptionRow<unknown> = configTable[field];
     if (setting !== undefined) {
       values[field] = parse(option, setting, sources);
       set.add(field);
+      if (setting.path !== undefined) secretFiles.set(field, setting.path);
     } else if (option.default !== undefined) {
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
@@ -103,7 +109,14 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   refuseUnusedFlags(config, new Set(flags.settings.keys()));
   // Why after that check: switching tracing off must not invalidate its flags.
   if (otel.isDisabled) values.tracingEndpoint = undefined;
-  return { kind: 'config', config, set, otel, ...(isOfSystem && { systemFile: SYSTEM_FILE }) };
+  return {
+    kind: 'config',
+    config,
+    set,
+    otel,
+    secretFiles,
+    ...(isOfSystem && { systemFile: SYSTEM_FILE }),
+  };
 }
 
 /** So nodes can share their whole configuration, as the pods of a StatefulSet do. */
@@ -258,7 +271,7 @@ function readSecret(
   const content = readFile(sources, path, decode);
   if (content === undefined)
     throw configurationError(`${origin} names ${path}, which does not exist`);
-  return { value: content, origin: `${origin} (${path})` };
+  return { value: content, origin: `${origin} (${path})`, path };
 }
 
 /**

@@ -197,7 +197,7 @@ export interface StorageStatus {
 
 /** A fault that does not keep a process from serving yet. */
 export interface ProcessWarning {
-  readonly topic: 'master-key' | 'names' | 'nats-servers' | 'tls';
+  readonly topic: 'master-key' | 'names' | 'nats-servers' | 'secrets' | 'tls';
   readonly text: string;
 }
 

@@ -15,7 +15,7 @@ export { discardBody, exchange, LimitError, readBody, textAnswer } from './excha
 export { HttpClient } from './http-client.ts';
 export { AddressRefused, judgeHost, judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
 export { onNameEvent } from './name-events.ts';
-export type { ReadFile } from './polled-files.ts';
+export { PolledFiles, type ReadFile } from './polled-files.ts';
 export { parseNoProxy } from './proxy/no-proxy.ts';
 export { currentProxy, setProxy } from './proxy/proxy-settings.ts';
 export { passesProxy } from './proxy/route.ts';

@@ -3,12 +3,11 @@
  *
  * Invariants
  *   1. Only the constructor reads synchronously.
- *   2. A process has one such read in flight, over all its threads. Each read that hangs occupies a thread of
+ *   2. A thread has one such read in flight. Each read that hangs occupies a thread of
  *      libuv's pool, which the log needs too.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { locks } from 'node:worker_threads';
 import { crash } from '@kvstore/std';
 
 /** Returns the content of a file, or throws the error of the file system. */
@@ -19,15 +18,18 @@ interface PolledOptions<Content> {
   readonly parse: (read: ReadFile, current?: Content) => Content;
   /** Called when `fault` changes. */
   readonly onFault: (fault: string | undefined) => void;
+  /** Default: one second. */
+  readonly pollMs?: number;
 }
 
 type Snapshot = ReadonlyMap<string, Buffer | Error>;
 
 const POLL_MS = 1_000;
 const READ_MS_MAX = 5_000;
-const LOCK = 'kvstore polled files';
 
 export class PolledFiles<Content> {
+  /** Why no Web Lock over all threads: Node.js 24 can abort when a worker that uses one exits. */
+  static #lastRead: Promise<unknown> = Promise.resolve();
   /** The last usable content. */
   current: Content;
   /** Says why the files on disk are not in use. */
@@ -51,7 +53,7 @@ export class PolledFiles<Content> {
     });
     this.#snapshot = snapshot;
     this.#paths = [...snapshot.keys()].filter((path) => !isPipe(path));
-    if (this.#paths.length > 0) pollWhileInUse(new WeakRef(this));
+    if (this.#paths.length > 0) pollWhileInUse(new WeakRef(this), options.pollMs);
   }
 
   /** Reads the files in the background, unless that is under way. */
@@ -59,13 +61,15 @@ export class PolledFiles<Content> {
     if (this.#paths.length === 0) return;
     if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
     if (performance.now() - this.#pollBeganMs < READ_MS_MAX) return;
-    const file = this.#reading ?? 'a file of another outgoing connection';
+    const file = this.#reading ?? 'another certificate or secret';
     this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
   }
 
   async #reload(): Promise<void> {
     this.#pollBeganMs = performance.now();
-    const next = await locks.request(LOCK, () => this.#readAll());
+    const reading = PolledFiles.#lastRead.then(() => this.#readAll());
+    PolledFiles.#lastRead = reading;
+    const next = await reading;
     this.#pollBeganMs = undefined;
     try {
       if (!isSame(next, this.#snapshot)) {
@@ -96,12 +100,12 @@ export class PolledFiles<Content> {
 }
 
 /** Why a weak reference: the users of the files have no common moment at which they close. */
-function pollWhileInUse(reference: WeakRef<{ poll(): void }>): void {
+function pollWhileInUse(reference: WeakRef<{ poll(): void }>, pollMs = POLL_MS): void {
   const timer = setInterval(() => {
     const files = reference.deref();
     if (files === undefined) clearInterval(timer);
     else files.poll();
-  }, POLL_MS).unref();
+  }, pollMs).unref();
 }
 
 function isPipe(path: string): boolean {

@@ -36,6 +36,7 @@ import {
   type ServicePart,
 } from './memory/memory-budget.ts';
 import { memoryLimitBytes } from './memory/memory-limit.ts';
+import { SecretMonitor } from './monitoring/secret-monitor.ts';
 import { configureOutbound } from './network/configure-outbound.ts';
 import { withGatewayOfNode } from './node-names.ts';
 import { serviceLogger } from './service-logger.ts';
@@ -110,6 +111,7 @@ export function runService(
     if (memory.warning !== undefined) log.event('warn', memory.warning);
     if (warning !== undefined) log.event('warn', warning);
     configureOutbound(config, log);
+    SecretMonitor.start(outcome.secretFiles, log);
     // Why otherwise after the start: see `tuneHeaps`.
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });

@@ -1,4 +1,4 @@
-/** Master keys in a file, in Vault and in KMS that fail under a running node. */
+/** The backup key, or a master key in a file, in Vault or in KMS, fails under a running node. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,13 +17,21 @@ import {
 } from '../inject/dependencies.ts';
 import { libfaketime } from '../inject/faketime.ts';
 import type { Need } from '../site.ts';
+import { backupFolder } from './backups.ts';
 
-const newKey = (): string => randomBytes(32).toString('hex');
+const newKey = (): string => randomBytes(32).toString('base64');
 
 const keyFile: Need<string> = ({ folder, setVariables }) => {
   const path = join(folder, 'master.key');
   writeFileSync(path, newKey());
   setVariables({ KVSTORE_ENCRYPTION_KEY_FILE: path });
+  return path;
+};
+
+const backupKey: Need<string> = ({ folder, setVariables }) => {
+  const path = join(folder, 'backup.key');
+  writeFileSync(path, newKey());
+  setVariables({ KVSTORE_BACKUP_KEY_FILE: path });
   return path;
 };
 
@@ -68,4 +76,10 @@ export const masterKeys: readonly Fault[] = [
   ...serverFaults('vault', [vault, libfaketime]),
   clockFault('vault', [vault, libfaketime], 400),
   ...serverFaults('kms', [kms]),
+  ...fileFaults('backup-key', [backupKey, backupFolder], ({ site }) => site.provided(backupKey)),
+  {
+    name: 'backup-key-replaced',
+    needs: [backupKey, backupFolder],
+    inject: async ({ site }) => replaceFile(site.provided(backupKey), newKey()),
+  },
 ];

@@ -9,12 +9,22 @@ const signals = [
   logLine(() => ['node-1'], { red: UNAVAILABLE, green: 'the master key is available again' }),
   alert('MasterKeyUnavailable'),
 ];
+const LOST = 'a restart would not find the secret';
+const backupKey = {
+  dependency: 'the file of `backup_key`',
+  signals: [
+    commandPrints('status', LOST),
+    consoleNotice(LOST),
+    logLine(() => ['node-1'], { red: LOST, green: 'the secret of … is back' }),
+  ],
+  withinSeconds: 15,
+};
 const AHEAD = { kind: 'clock', example: '400 days ahead', isHarmless: true } as const;
 
 export const keys: Subject = {
-  title: 'Master keys',
+  title: 'Keys',
   remarks:
-    'KMS bills each request, so it is checked every five minutes, or at each rotation if that is sooner. By default, add five minutes to its times. A wrong clock is not tested with KMS, because the test server does not check signatures.',
+    'KMS bills each request, so it is checked every five minutes, or at each rotation if that is sooner. By default, add five minutes to its times. A wrong clock is not tested with KMS, because the test server does not check signatures. The files of other secrets have the signals of `backup_key` when they hang or are missing. A backup service that is a process of its own reports them only by its log and `kvstore_lost_secret_files`.',
   lines: [
     ...linesOf('key-file', { dependency: '`encryption.key_file`', signals, withinSeconds: 20 }, [
       { kind: 'hangs', example: 'a read never ends' },
@@ -32,6 +42,11 @@ export const keys: Subject = {
       { kind: 'hangs', example: 'no answer' },
       { kind: 'missing', example: 'connections are closed' },
       { kind: 'replaced', example: 'another account with the same alias' },
+    ]),
+    ...linesOf('backup-key', backupKey, [
+      { kind: 'hangs', example: 'a read never ends' },
+      { kind: 'missing', example: 'deleted' },
+      { kind: 'replaced', example: 'a new key' },
     ]),
   ],
 };

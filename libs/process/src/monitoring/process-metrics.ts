@@ -17,6 +17,7 @@ import { version } from '../version.ts';
 import { monitorCertificates } from './certificate-monitor.ts';
 import { type HealthRegistry, reasonIn } from './health-registry.ts';
 import { NameMonitor } from './name-monitor.ts';
+import { SecretMonitor } from './secret-monitor.ts';
 import { monitorStalls } from './stall-monitor.ts';
 
 /** Help text of `kvstore_bus_connected`. */
@@ -29,6 +30,11 @@ export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: La
   monitorOpenFiles({ metrics, log });
   monitorStalls(log);
   monitorCertificates(metrics, log);
+  metrics.gauge(
+    'kvstore_lost_secret_files',
+    'Secret files of the configuration that no longer hold what a restart needs.',
+    () => SecretMonitor.problemsOf(log).length,
+  );
   NameMonitor.start(metrics, log);
   observeBuild(metrics, { ...names, version });
 }

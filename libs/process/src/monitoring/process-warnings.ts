@@ -5,6 +5,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
 import { NameMonitor } from './name-monitor.ts';
 import { NatsMonitor } from './nats-monitor.ts';
+import { SecretMonitor } from './secret-monitor.ts';
 
 export function processWarnings(
   log: EventLog,
@@ -17,6 +18,7 @@ export function processWarnings(
   if (unanswered !== undefined) warnings.push({ topic: 'names', text: unanswered });
   for (const text of NatsMonitor.of(log)?.problems ?? [])
     warnings.push({ topic: 'nats-servers', text });
+  for (const text of SecretMonitor.problemsOf(log)) warnings.push({ topic: 'secrets', text });
   const failure = keyring?.failure;
   if (failure === undefined) return warnings;
   const text = `the master key is unavailable: ${failure.message}. ${failure.remedy}`;

@@ -1,0 +1,65 @@
+/** Reports the secret files that are lost under a running process. They are read only at the start, so the next one would fail. */
+import { statSync } from 'node:fs';
+import type { ConfigField } from '@kvstore/config';
+import { errorCode } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { PolledFiles, type ReadFile } from '@kvstore/outbound';
+
+const POLL_MS = 6_000;
+
+export class SecretMonitor {
+  static readonly #byLog = new WeakMap<EventLog, SecretMonitor>();
+  readonly #files = new Map<string, PolledFiles<string>>();
+
+  /** Call it once in a process. A secret from a pipe is not monitored. */
+  static start(paths: ReadonlyMap<ConfigField, string>, log: EventLog): void {
+    const monitor = new SecretMonitor();
+    this.#byLog.set(log, monitor);
+    for (const [field, path] of paths) {
+      if (statSync(path, { throwIfNoEntry: false })?.isFile() === true)
+        monitor.#add(field, path, log);
+    }
+  }
+
+  /** Returns the problems of the monitor that writes to `log`. Only the main thread has one. */
+  static problemsOf(log: EventLog): readonly string[] {
+    const monitor = this.#byLog.get(log);
+    const files = monitor ? [...monitor.#files] : [];
+    return files.flatMap(([path, { fault }]) => (fault === undefined ? [] : describe(path, fault)));
+  }
+
+  #add(field: ConfigField, path: string, log: EventLog): void {
+    const files = new PolledFiles<string>({
+      pollMs: POLL_MS,
+      parse(read, inUse) {
+        const secret = secretIn(path, read);
+        if (inUse === undefined || secret === inUse) return secret;
+        // The rotation of a secret ends by emptying the file of its predecessor.
+        if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
+        // Nothing that is stored depends on the other secrets.
+        if (field === 'backupKey')
+          throw new Error('the file holds another key than the one that encrypts the backups');
+        return inUse;
+      },
+      onFault(fault) {
+        if (fault === undefined) return log.event('info', `the secret of ${path} is back`);
+        log.event('warn', describe(path, fault), {
+          remedy: 'put the same secret back before a restart',
+        });
+      },
+    });
+    this.#files.set(path, files);
+  }
+}
+
+function secretIn(path: string, read: ReadFile): string {
+  try {
+    return String(read(path)).trim();
+  } catch (cause) {
+    throw new Error(`the file cannot be read (${errorCode(cause)})`, { cause });
+  }
+}
+
+function describe(path: string, fault: string): string {
+  return `a restart would not find the secret of ${path}: ${fault}`;
+}
