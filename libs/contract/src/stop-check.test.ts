@@ -62,6 +62,19 @@ test('a refusal names the unfit member, and leadership and backups only warn', a
   });
 });
 
+test.each([
+  ['master-key', { can_stop: false, reasons: [expect.stringContaining('is lost')] }],
+  ['secrets', { can_stop: true, warnings: [expect.stringContaining('is lost')] }],
+  ['tls', { can_stop: true, warnings: [expect.stringContaining('is lost')] }],
+] as const)('the verdict considers a fault of %s at the node itself', async (topic, verdict) => {
+  const cluster = clusterOf('fit fit fit');
+  const status = async () => ({
+    ...(await cluster.status()),
+    ownWarnings: [{ topic, text: 'a file is lost' }],
+  });
+  expect(await checkStop('n2', { ...cluster, status })).toMatchObject(verdict);
+});
+
 test('a follower that is a moment behind counts as fit', async () => {
   const before = clusterOf('fit fit log-lags');
   let now = before;

@@ -7,6 +7,7 @@
  * check began.
  */
 import { faultLineOf, isDirectoryFault, type MemberHealth } from './member-faults.ts';
+import type { ProcessWarning } from './status.ts';
 
 export interface StopVerdict {
   readonly can_stop: boolean;
@@ -36,6 +37,8 @@ type Report = MemberHealth & {
 
 /** The fields of `StatusResponse` that the check reads. */
 interface Status {
+  /** The warnings of the node in question. An old gateway does not know them. */
+  readonly ownWarnings?: readonly ProcessWarning[];
   readonly groups?: readonly { readonly members?: readonly Report[] }[];
   readonly backups?: Maybe<{ readonly node?: Maybe<string>; readonly standby?: readonly string[] }>;
 }
@@ -99,6 +102,8 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
     const count = `${fit} of ${voters.length} voters would work, and writes need ${needed}`;
     reasons.push(`Without ${node}, ${count}.`);
   }
+  const lostKey = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
+  if (lostKey !== undefined) reasons.push(`${node} could not start again, because ${lostKey.text}`);
   const warnings = warningsOf(node, others.length > 0 && list.leader === node, status);
   return reasons.length === 0
     ? { can_stop: true, reasons, warnings: [...faultLines(node), ...unfit, ...warnings] }
@@ -107,12 +112,17 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
 
 function unfitness(report: Report, index: number): string | undefined {
   const reached = reachedBy(report);
-  const lag = report.match_index ? `lags, at entry ${reached} of ${index}` : 'no leader has confirmed its log yet';
+  const lag = report.match_index
+    ? `lags, at entry ${reached} of ${index}`
+    : 'no leader has confirmed its log yet';
   return faultLineOf(report) ?? (reached < index ? lag : undefined);
 }
 
 function warningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {
-  const warnings: string[] = [];
+  const ofFiles = status.ownWarnings?.filter(({ topic }) => topic === 'secrets' || topic === 'tls');
+  const warnings = [
+    ...new Set(ofFiles?.map(({ text }) => `Before ${node} starts again, note that ${text}.`)),
+  ];
   if (isDirectoryFault(reportOf(node, status).fault)) {
     warnings.push(
       `${node} has lost its data directory, and cannot start again with its data. If no other member has the data, run \`kvstore export\` first.`,

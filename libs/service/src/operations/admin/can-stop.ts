@@ -22,7 +22,9 @@ export const canStop: Handler<'MemberCanStop'> = async ({ node }, { kv, identity
     async status() {
       const nodes = await kv.status(share(6, ANSWER_MS_MAX));
       if (isFailure(nodes)) throw new FailureException(nodes);
-      return { ...clusterStatus(identity, nodes, kv), backups };
+      const own = nodes.find((each) => each.node === node);
+      const ownWarnings = [own?.consensus, own?.storage].flatMap((part) => part?.warnings ?? []);
+      return { ...clusterStatus(identity, nodes, kv), backups, ownWarnings };
     },
     pause: (ms) => pause(share(8, ms)),
   });
