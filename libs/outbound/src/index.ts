@@ -3,6 +3,7 @@ export { awsOptions } from './aws-options.ts';
 export { checkAcknowledged, RefusedError } from './batches/acknowledgement.ts';
 export { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from './batches/batch-sender.ts';
 export { CertificatesInUse, expiryWarning } from './certificates/certificates-in-use.ts';
+export { lostNames } from './certificates/lost-names.ts';
 export {
   type Certificates,
   refusedReplacement,

@@ -39,9 +39,15 @@ const fileAt =
     join(site.folder, path);
 
 function expiredCertificate(section: Section): Injector {
+  return otherCertificate(section, 400, SUBJECT);
+}
+
+function otherCertificate(section: Section, ageDays: number, subject: typeof SUBJECT): Injector {
   return async ({ site }) => {
     const folder = join(site.folder, section);
-    const { cert, key } = Authority.open(folder, section, Date.now() - 400 * DAY_MS).issue(SUBJECT);
+    const { cert, key } = Authority.open(folder, section, Date.now() - ageDays * DAY_MS).issue(
+      subject,
+    );
     const repairs = [
       replaceFile(join(folder, 'own.crt'), cert),
       replaceFile(join(folder, 'own.key'), key),
@@ -53,6 +59,11 @@ function expiredCertificate(section: Section): Injector {
 export const certificates: readonly Fault[] = [
   ...fileFaults('tls', needs, fileAt('tls/own.crt')),
   { name: 'tls-replaced', needs, inject: expiredCertificate('tls') },
+  {
+    name: 'tls-of-another-machine',
+    needs,
+    inject: otherCertificate('tls', 0, { name: 'node-2', hosts: ['machine-2.test'] }),
+  },
   clockFault('tls', needs, 400),
   ...fileFaults('nats-tls', needs, fileAt('nats_tls/ca.crt')),
   {

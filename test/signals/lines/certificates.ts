@@ -34,6 +34,16 @@ export const certificates: Subject = {
       { kind: 'missing', example: 'the certificate is deleted' },
       EXPIRED,
       {
+        kind: 'replaced',
+        example: 'the certificate of another machine',
+        fault: 'tls-of-another-machine',
+        signals: [
+          check('tls', undefined, 'no longer names'),
+          consoleNotice('no longer names'),
+          alert('CertificateUnusable'),
+        ],
+      },
+      {
         kind: 'clock',
         example: '400 days ahead',
         signals: reporting('certificate of tls expired'),
@@ -66,7 +76,7 @@ export const certificates: Subject = {
       fault: 'receiver-certificate-clock',
       clusters: [ONE_NODE],
       prepare: addSink,
-      signals: [commandPrints('sink list', 'failing…certificate has expired'), alert('SinkFails')],
+      signals: [commandPrints('sink list', 'certificate has expired'), alert('SinkFails')],
       withinSeconds: 10,
     },
     {

@@ -4,7 +4,7 @@ import type { Config } from '@kvstore/config';
 import { type GatewayThread, type Shutdown, StartError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { CertificatesInUse } from '@kvstore/outbound';
+import { CertificatesInUse, lostNames } from '@kvstore/outbound';
 import { followCertificates, type HealthRegistry } from '@kvstore/process';
 import type { RequestAudit } from '@kvstore/service';
 import {
@@ -23,7 +23,8 @@ import { observeTls } from './tls-metrics.ts';
 type TlsConfig = Pick<
   Config,
   'tlsEnabled' | 'tlsCertFile' | 'tlsKeyFile' | 'tlsCaFile' | 'tlsClientAuth' | 'tlsCipherSuites'
->;
+> &
+  Partial<Pick<Config, 'host'>>;
 
 interface Parts {
   readonly metrics: MetricRegistry;
@@ -105,6 +106,10 @@ export class GatewayTls {
     followCertificates({
       owner: 'tls',
       certificatesOf: (identity) => identity,
+      mismatchOf({ cert }) {
+        const lost = lostNames(first.cert, cert, config.host).join(', ');
+        return lost === '' ? undefined : `the certificate of tls no longer names ${lost}`;
+      },
       paths: [certFile, keyFile, ...(caFile === undefined ? [] : [caFile])],
       first,
       read,

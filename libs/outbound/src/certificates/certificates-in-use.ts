@@ -6,6 +6,8 @@ export interface CertificateSource {
   readonly current: () => Certificates;
   /** Says why the files on disk are not in use. */
   readonly fault?: () => string | undefined;
+  /** Says why peers will refuse the certificate in use, apart from its dates. */
+  readonly mismatch?: () => string | undefined;
 }
 
 export interface CertificateReport {
@@ -55,8 +57,15 @@ export class CertificatesInUse {
       const fault = source.fault?.();
       const warnings = validities.flatMap((each) => expiryWarning(owner, each, nowMs) ?? []);
       if (fault !== undefined) warnings.push(`the files of ${owner} cannot be used: ${fault}`);
+      const mismatch = source.mismatch?.();
+      if (mismatch !== undefined) warnings.push(mismatch);
       const isInvalid = validities.some((each) => whyInvalid(each, nowMs) !== undefined);
-      return { owner, validities, warnings, isFailing: isInvalid || fault !== undefined };
+      return {
+        owner,
+        validities,
+        warnings,
+        isFailing: isInvalid || (fault ?? mismatch) !== undefined,
+      };
     });
   }
 }

@@ -5,6 +5,7 @@ import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { reloading, type TlsFiles } from '../tls-files.ts';
 import { CertificatesInUse } from './certificates-in-use.ts';
+import { lostNames } from './lost-names.ts';
 import { refusedReplacement } from './validity.ts';
 
 const DAY_MS = 86_400_000;
@@ -67,3 +68,18 @@ test('an outgoing connection keeps its valid certificate, and the warning ends w
   await untilFailing(false);
   expect(list.reports()).toMatchObject([{ warnings: [] }]);
 });
+
+test.each([
+  ['a.test b.test', 'a.test', ''],
+  ['a.test localhost ::1', 'b.test localhost ::1', 'a.test'],
+  ['10.0.0.1 all.test', '10.0.0.2 all.test', '10.0.0.1'],
+  ['a.kv.test', '*.kv.test', ''],
+])(
+  'at 10.0.0.1, replacing the names "%s" by "%s" is reported as the loss of "%s"',
+  (before, next, lost) => {
+    const authority = Authority.open(join(folder.path, 'names'), 'names');
+    const naming = (hosts: string) =>
+      authority.issue({ name: 'own', hosts: hosts.split(' ') }).cert;
+    expect(lostNames(naming(before), naming(next), '10.0.0.1').join(' ')).toBe(lost);
+  },
+);

@@ -14,11 +14,14 @@ interface Options<Content> extends FollowOptions<Content> {
   readonly certificatesOf: (content: Content) => Certificates;
   /** The peers verify this certificate with the same authorities. */
   readonly sharesAuthorities?: boolean;
+  /** Says why peers will refuse a replacement. It is used nevertheless, because the change may be intended. */
+  readonly mismatchOf?: (next: Content) => string | undefined;
 }
 
 export function followCertificates<Content>(options: Options<Content>): void {
   const { owner, certificatesOf, log, shutdown } = options;
   let inUse = certificatesOf(options.first);
+  let mismatch: string | undefined;
   const refusalOf = (next: Certificates): string | undefined =>
     options.sharesAuthorities === true && trustsItself(inUse) && !trustsItself(next)
       ? `no authority of ${owner}.ca_file has signed the certificate`
@@ -37,9 +40,20 @@ export function followCertificates<Content>(options: Options<Content>): void {
     },
     onChange(next) {
       inUse = certificatesOf(next);
+      mismatch = options.mismatchOf?.(next);
       options.onChange(next);
     },
+    onInForce(next) {
+      options.onInForce?.(next);
+      const remedy =
+        'put the certificate of this machine back, or restart it if the change is intended';
+      if (mismatch !== undefined) log.event('warn', mismatch, { remedy });
+    },
   });
-  const remove = CertificatesInUse.of(log).add(owner, { current: () => inUse, fault });
+  const remove = CertificatesInUse.of(log).add(owner, {
+    current: () => inUse,
+    fault,
+    mismatch: () => mismatch,
+  });
   shutdown.add('certificates', async () => remove());
 }

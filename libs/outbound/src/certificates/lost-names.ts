@@ -1,0 +1,35 @@
+/** Recognizes a replacement certificate that was made for another machine. */
+import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { isLoopback } from '@kvstore/std';
+
+/**
+ * Returns the names of `before` that `next` lacks, if they include `host` or all but the loopback ones.
+ * Otherwise returns none, because dropping one of several names is routine. Both certificates are in PEM.
+ */
+export function lostNames(
+  before: string,
+  next: string,
+  host: string | undefined,
+): readonly string[] {
+  const names = namesOf(new X509Certificate(before));
+  const certificate = new X509Certificate(next);
+  const lost = names.filter((name) => !covers(certificate, name));
+  const remote = names.filter((name) => !isLoopback(name));
+  const hasLostAll = (remote.length > 0 ? remote : names).every((name) => lost.includes(name));
+  return hasLostAll || lost.some((name) => name === host) ? lost : [];
+}
+
+function namesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
+  const names = subjectAltName.match(/(?<=DNS:|IP Address:)[\w*.:-]+/g) ?? [];
+  // OpenSSL prints an IPv6 address in its long form.
+  return names.map((name) =>
+    isIP(name) === 6 ? new URL(`http://[${name}]`).hostname.slice(1, -1) : name,
+  );
+}
+
+function covers(certificate: X509Certificate, name: string): boolean {
+  const match =
+    isIP(name) === 0 ? certificate.checkHost(name.replace('*', 'any')) : certificate.checkIP(name);
+  return match !== undefined;
+}
