@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { backupFolder } from '../faults/catalogue/backups.ts';
 import { freezableDisk } from '../faults/inject/disks.ts';
 import { Site } from '../faults/site.ts';
 import { NEWEST_RELEASE, releasedMain } from '../releases/fixtures.ts';
@@ -11,6 +12,7 @@ import { installedPackage, runInstalled } from '../support/installed-package.ts'
 import { LoopDisk } from '../support/loop-disk.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { periodsOf, succeed, untilPrinted } from './backup-steps.ts';
 
 const diskOfNode3 = freezableDisk('node-3');
 const cleanups: (() => unknown)[] = [];
@@ -97,9 +99,38 @@ test('the frozen disk of a member of the last release is found, by an old gatewa
   await disk.freeze();
   expect(await kvstore('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
   expect(await atOld('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
-  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(exits(1, 'stops before node-3'));
+  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(
+    exits(1, 'stops before node-3'),
+  );
   await disk.thaw();
   expect(await kvstore('member can-stop node-2 --wait 30s')).toEqual(exits(0, 'yes: node-2'));
+});
+
+test('the node that makes backups hands them over when its data disk is frozen', async () => {
+  const disks = [1, 2, 3].map((n) => freezableDisk(`node-${n}`));
+  const { supervisor: main } = await installedPackage();
+  const site = await Site.launch({ flags: LAYOUTS.nodes, needs: [...disks, backupFolder], main });
+  cleanups.push(() => site.stop());
+  const { cluster } = site;
+  await cluster.untilReady();
+  const first = { rest: cluster.http[0] as string };
+  await untilPrinted(first, 'backup list', /restorable up to/);
+  const maker = Number(/made by node-(\d)/.exec(await succeed(first, 'status'))?.[1]);
+  const other = { rest: cluster.http[maker % 3] as string };
+  const disk = site.provided(disks[maker - 1]!);
+
+  await disk.freeze();
+  await untilPrinted(other, 'status', new RegExp(`FAILING on node-${maker}`));
+  await succeed(other, 'put a 1');
+  // A verification blocks the thread of the service in its scratch store.
+  await at(other.rest)('backup verify --timeout 3s');
+  await untilPrinted(other, 'status', new RegExp(`made by node-[^${maker}]`));
+  await untilPrinted(other, 'backup list', /restorable up to/);
+  await disk.thaw();
+  await untilPrinted(other, 'status', new RegExp(`on standby: [^;]*node-${maker}`));
+  await succeed(other, 'put b 1');
+  await succeed(other, 'backup verify');
+  expect(await periodsOf(other)).toMatchObject([{ state: 'restorable' }]);
 });
 
 test('one idle node reports its frozen disk, stays ready, and serves reads', async () => {

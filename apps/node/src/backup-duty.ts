@@ -30,7 +30,7 @@ export interface BackupDutyOptions {
   readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
   /** What the other processes do. */
   readonly others: () => Promise<OtherNodes>;
-  /** Whether this node cannot use its destination. */
+  /** Whether this node cannot use its destination or its disk, or its service hangs. */
   readonly isBlocked: () => boolean;
   readonly startService: () => RunningService;
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -112,7 +112,7 @@ export class BackupDuty {
       log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
     } else if (hasCheckedStandby && this.#shouldHandOver) {
       this.#handOverAtMs = clock.monotonicMs() + HANDOVER_MS;
-      log.event('warn', 'this node cannot use its backup destination, and hands the backups over', {
+      log.event('warn', 'this node cannot make backups, and hands them over', {
         nodes: standby,
       });
     } else return;

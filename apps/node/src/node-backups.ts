@@ -44,6 +44,21 @@ const ANSWER_MS = 750;
 const REVIEW_MS = 2_000;
 /** Until the node is ready, so that the first service starts without delay. */
 const STARTING_REVIEW_MS = 250;
+/** Half a minute, with the time that each one waits for the answer. */
+const SILENT_REVIEWS_MAX = 10;
+
+const SILENT_SERVICE: DestinationTrouble = {
+  code: 'UNAVAILABLE',
+  message: 'its backup service does not answer',
+  remedy: 'Check the disks of that node, and read its log.',
+  blocksBackups: true,
+};
+const FAULTY_DISK: DestinationTrouble = {
+  code: 'SCRATCH_FAILED',
+  message: 'its data directory, which the backup service needs, does not work',
+  remedy: '`kvstore member list` shows the fault.',
+  blocksBackups: true,
+};
 
 export class NodeBackups {
   readonly #options: NodeBackupsOptions;
@@ -51,7 +66,9 @@ export class NodeBackups {
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
   /** The last word of the service, or of the check while this node stands by. */
-  #trouble: DutyAnswer['trouble'];
+  #reported: DutyAnswer['trouble'];
+  /** Reviews in a row at which the service has not answered. */
+  #silentReviews = 0;
   readonly #standbyMetrics = new MetricRegistry();
 
   constructor(options: NodeBackupsOptions) {
@@ -104,8 +121,8 @@ export class NodeBackups {
     });
     const review = async (): Promise<void> => {
       await duty.review();
-      if (duty.isRunning) this.#trouble = (await this.#thread?.trouble()) ?? this.#trouble;
-      else if (client.notReady === undefined && !isStopped) {
+      await this.#askService();
+      if (!duty.isRunning && client.notReady === undefined && !isStopped) {
         const isRunnerFailing =
           others?.troubles?.some(({ node }) => node === others?.node) === true;
         standby
@@ -119,10 +136,13 @@ export class NodeBackups {
     review().catch(context.onFatal);
   }
 
-  /** The metrics of the service while it runs here, and otherwise those of the standby. */
+  /** The metrics of the service while it runs here and answers, and otherwise those of the standby. */
   async families(): Promise<readonly MetricFamily[]> {
     if (this.#duty?.isRunning !== true) return this.#standbyMetrics.families();
-    return (await this.#thread?.families()) ?? [];
+    const families = (await this.#thread?.families()) ?? [];
+    return families.length === 0 && isBlocking(this.#trouble)
+      ? this.#standbyMetrics.families()
+      : families;
   }
 
   /** Of all members. */
@@ -130,11 +150,23 @@ export class NodeBackups {
     return this.#ask(this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble });
   }
 
+  get #trouble(): DutyAnswer['trouble'] {
+    if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK;
+    return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reported;
+  }
+
+  async #askService(): Promise<void> {
+    const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
+    const answer = await thread?.trouble();
+    this.#reported = answer ?? this.#reported;
+    this.#silentReviews = thread && answer === undefined ? this.#silentReviews + 1 : 0;
+  }
+
   #onChecked(result: DestinationTrouble | 'none'): void {
     if (this.#duty?.isRunning === true) return;
     const { log } = this.#options.start;
-    const before = typeof this.#trouble === 'object' ? this.#trouble.code : undefined;
-    this.#trouble = result;
+    const before = typeof this.#reported === 'object' ? this.#reported.code : undefined;
+    this.#reported = result;
     if (result === 'none') {
       if (before !== undefined)
         log.event('info', 'this node can use its backup destinations again');
