@@ -1,5 +1,6 @@
 /** Three nodes name one backup folder, and two of them see a disk of their own there. */
 import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
@@ -74,3 +75,16 @@ test.each(['this version', '0.3.0'])(
     ).toContain(' 1 key');
   },
 );
+
+test('a standby with another backup key is reported', async () => {
+  mkdirSync(path('backups'));
+  const withNewKey = () => ({ ...env(), KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64') });
+  const first = await startNode({ dataDir: path('node-1'), env: withNewKey() });
+  await succeed(first, 'backup now');
+  const second = await startNode({
+    dataDir: path('node-2'),
+    env: withNewKey(),
+    args: ['--join', first.rest],
+  });
+  await untilPrinted(second, 'status', /FAILING on node-2: .* is encrypted with the key/);
+});

@@ -3,7 +3,8 @@
  * another disk on each node, and an address may lead to another server.
  */
 import { join } from 'node:path';
-import { BackupError } from '../backup-error.ts';
+import { BackupError, ifBackupError } from '../backup-error.ts';
+import { type BackupKey, keyOf } from '../objects/backup-key.ts';
 import { Forks } from '../repository/forks.ts';
 import { Repository } from '../repository/repository.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
@@ -42,11 +43,27 @@ export async function backupIdsIn(
   clusterId: string,
 ): Promise<readonly string[]> {
   const ids: string[] = [];
-  const forks = await new Forks(target, clusterId, []).list();
-  for (const history of [clusterId, ...forks.map(({ id }) => id)]) {
-    ids.push(...(await new Repository(target, history, []).backups.ids()));
-  }
+  for (const { backups } of await historiesIn(target, clusterId))
+    ids.push(...(await backups.ids()));
   return ids;
+}
+
+/** Throws `BackupError`, WRONG_KEY if none of `keys` opens the backup that the cluster remembers. */
+export async function checkKeys(
+  target: BackupTarget,
+  known: KnownDestination,
+  keys: readonly BackupKey[],
+): Promise<void> {
+  for (const { backups } of await historiesIn(target, known.clusterId)) {
+    // Why ignored: the backup is in another history, or the service reports its damage.
+    const record = await backups.read(known.backup).catch(ifBackupError);
+    if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
+  }
+}
+
+async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
+  const forks = await new Forks(target, clusterId, []).list();
+  return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));
 }
 
 /** By the revisions with which the ids end, and then by their times. */

@@ -17,7 +17,7 @@ import {
   type KnownDestination,
   type RegistryClient,
 } from './destination-registry.ts';
-import { backupIdsIn, recognize } from './recognition.ts';
+import { backupIdsIn, checkKeys, recognize } from './recognition.ts';
 
 export interface StandbyCheckOptions {
   readonly config: Parameters<typeof destinationOf>[0] & Parameters<typeof copyTargetOf>[0];
@@ -104,12 +104,14 @@ export class DestinationProbe {
     { known, inUse }: Expectation,
     writes: boolean,
   ): Promise<void> {
-    const { clusterId } = this.#options;
+    const { clusterId, config, isEncrypted } = this.#options;
     const expected =
       (this.#isFirst ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {
       await backupIdsIn(target, clusterId);
-    } else if ((await recognize(target, expected)) === 'same' && writes) {
+    } else if ((await recognize(target, expected)) === 'same') {
+      await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
+      if (!writes) return;
       const path = `${clusterId}/standby-probe`;
       await target.put(path, onePart(Uint8Array.of(0)), 1);
       await target.remove(path);
