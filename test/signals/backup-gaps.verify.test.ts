@@ -1,6 +1,6 @@
 /** Restore points are not lost in silence: a reseal keeps them, and `backup list` shows those that are gone. */
 import { randomBytes } from 'node:crypto';
-import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { releasedMain, releasedNode } from '../releases/fixtures.ts';
@@ -46,19 +46,24 @@ async function expectTrueGap(node: Store): Promise<void> {
   expect((await run(node, restore(middle))).output).toContain('OUT_OF_RANGE');
 }
 
-test('a piece that is deleted between two backups is a gap', async () => {
+test('a piece that is emptied or deleted between two backups is a gap', async () => {
   const node = await start(withBackups());
   for (let piece = 0; piece < 4; piece++) await writeAndVerify(node);
   const lost = globSync(path('backups/*/log/*')).toSorted().at(-2) as string;
   await succeed(node, 'backup now');
   await writeAndVerify(node);
   expect(await periodsOf(node)).toMatchObject([{ state: 'restorable' }]);
-  rmSync(lost);
+  writeFileSync(lost, '');
   await untilPrinted(node, 'backup list', /GAP/);
+  rmSync(lost);
   await expectTrueGap(node);
   const metrics = await (await fetch(node.metrics)).text();
   expect(metrics).toMatch(/^kvstore_backup_gaps 1$/m);
   expect(metrics).toMatch(/^kvstore_backup_failures_total 1$/m);
+
+  renameSync(path('backups'), path('moved'));
+  mkdirSync(path('backups'));
+  await untilPrinted(node, 'backup list --ranges', /backups: nothing can be restored/);
 });
 
 test('log that is compacted while backups are off is a gap', async () => {

@@ -29,6 +29,7 @@ const RANDOM_BYTES = 16;
 
 /** Up to the length of the key id. */
 export const HEADER_START_BYTES = MAGIC.length + 4;
+export const HEADER_BYTES_MIN = HEADER_START_BYTES + SALT_BYTES;
 
 export function saltFor(path: string): Uint8Array {
   return saltOf(randomBytes(RANDOM_BYTES), path);

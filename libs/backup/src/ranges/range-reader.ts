@@ -6,6 +6,7 @@
  */
 import { decodeEntryHeader, type RestoreRange } from '@kvstore/contract';
 import { type HealthRecord, isFault } from '../health/health-record.ts';
+import { HEADER_BYTES_MIN } from '../objects/object-header.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { type LogPiece, pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
@@ -33,13 +34,15 @@ export class RangeReader {
     this.#unreadable.clear();
     const backups = await usableBackups(repository, damage);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      const pieces = await repository.log.list(0);
+      const pieces = await repository.log.listWithSizes();
       for (const index of damage?.damagedEntries ?? []) {
         const suspects = pieces.filter(({ first, last }) => first <= index && index <= last);
         for (const piece of suspects) await this.#stampOf(repository, piece, index);
       }
       const known = this.#unreadable.size;
-      const usable = pieces.filter((piece) => !this.#unreadable.has(pieceName(piece)));
+      const usable = pieces.filter(
+        (piece) => piece.bytes > HEADER_BYTES_MIN && !this.#unreadable.has(pieceName(piece)),
+      );
       const end = pieces.reduce((highest, { last }) => Math.max(highest, last), 0);
       const ranges: RestoreRange[] = [];
       for (const span of logSpans(backups, usable, end)) {

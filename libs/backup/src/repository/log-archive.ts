@@ -83,6 +83,17 @@ export class LogArchive {
     return pieces;
   }
 
+  /** All pieces, with their stored sizes. */
+  async listWithSizes(): Promise<(LogPiece & { readonly bytes: number })[]> {
+    const root = this.#folder.pathOf('');
+    const pieces = [];
+    for await (const { path, bytes } of this.#folder.target.list(`${root}log/`)) {
+      const piece = pieceOfName(path.slice(root.length));
+      if (piece !== undefined) pieces.push({ ...piece, bytes });
+    }
+    return pieces;
+  }
+
   /**
    * What to read for all entries from `first` to `last`, or to the end of the archive. Throws
    * `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them. Pieces that begin

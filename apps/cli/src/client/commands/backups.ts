@@ -106,6 +106,11 @@ export const backupCommands: readonly ClientCommand[] = [list, now, verify];
 /** Fails if the ranges of a destination are unknown, because no rows would mean that it has none. */
 async function listRanges({ output }: Session, backups: Backups): Promise<void> {
   await output.rows(periodsOf(backups));
+  for (const each of destinationsOf(backups)) if (each.trouble) notice(shownHealth(each));
+  for (const each of [backups, backups.copy]) {
+    if (each?.restorable && !each.restorable.ranges?.length)
+      notice(`${each.target}: nothing can be restored`);
+  }
   const unknown = [backups, backups.copy].find((each) => each && !each.restorable);
   if (!unknown) return;
   throw errorOf(
