@@ -75,6 +75,13 @@ test.each([
   expect(await checkStop('n2', { ...cluster, status })).toMatchObject(verdict);
 });
 
+test('a member without free disk space does not count', async () => {
+  const cluster = clusterOf('fit fit fit');
+  const capacity = [{ node: 'n3', resource: 'storage', used_percent: 100 }];
+  const status = async () => ({ ...(await cluster.status()), capacity });
+  expect(await checkStop('n2', { ...cluster, status })).toMatchObject({ can_stop: false });
+});
+
 test('a follower that is a moment behind counts as fit', async () => {
   const before = clusterOf('fit fit log-lags');
   let now = before;

@@ -39,6 +39,11 @@ type Report = MemberHealth & {
 interface Status {
   /** The warnings of the node in question. An old gateway does not know them. */
   readonly ownWarnings?: readonly ProcessWarning[];
+  readonly capacity?: readonly {
+    readonly node?: string;
+    readonly resource?: string;
+    readonly used_percent?: number;
+  }[];
   readonly groups?: readonly { readonly members?: readonly Report[] }[];
   readonly backups?: Maybe<{ readonly node?: Maybe<string>; readonly standby?: readonly string[] }>;
 }
@@ -87,7 +92,7 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const others = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
-    const fault = unfitness(reportOf(name, status), index);
+    const fault = unfitness(reportOf(name, status), index) ?? fullDiskOf(name, status);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
   const unfit = others.flatMap(faultLines);
@@ -116,6 +121,12 @@ function unfitness(report: Report, index: number): string | undefined {
     ? `lags, at entry ${reached} of ${index}`
     : 'no leader has confirmed its log yet';
   return faultLineOf(report) ?? (reached < index ? lag : undefined);
+}
+
+/** A member stays healthy on a full disk until its log needs a new file. */
+function fullDiskOf(node: string | undefined, { capacity = [] }: Status): string | undefined {
+  const disk = capacity.find((each) => each.node === node && each.resource === 'storage');
+  return (disk?.used_percent ?? 0) >= 100 ? 'has no free disk space' : undefined;
 }
 
 function warningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {
