@@ -42,6 +42,8 @@ test.each<[string, string, Record<string, string>, number]>([
   ['GET', '/livez', {}, 200],
   ['GET', '/readyz', {}, 503],
   ['PUT', '/api/v1/keys/a', {}, 401],
+  ['PUT', '/api/v1/keys/a', { authorization: 'Basic YTpi' }, 503],
+  ['POST', INIT, { authorization: 'Basic YTpi' }, 401],
   ['POST', INIT, {}, 401],
   ['POST', INIT, { authorization: `Bearer ${'b'.repeat(32)}` }, 401],
   ['POST', INIT, { ...OWNER, origin: 'https://other.example' }, 403],

@@ -22,6 +22,10 @@ export interface Waiting {
 }
 
 const INIT_ROUTE = '/api/v1/admin/init';
+/** The answer for callers without the token. The full reason names other nodes. */
+const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
+/** A password or a JWT. */
+const LOGIN = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
 const CONNECTIONS_MAX = 256;
 /** A connection carries one short request. */
 const SILENCE_MS = 30_000;
@@ -114,10 +118,12 @@ export class WaitingServer {
     | { readonly founded: boolean; readonly members: number | undefined }
   > {
     if (path === '/livez') return { status: 'ok' };
-    // The reason names other nodes, and this route needs no token.
-    if (path === '/readyz') return failure('UNAVAILABLE', 'This node has no store: see its log.');
+    if (path === '/readyz') return NO_STORE;
     const caller = this.#tokens?.admit(headers.authorization);
-    if (isFailure(caller)) return caller;
+    if (isFailure(caller)) {
+      // Only a store can check a login, so the client has to retry, and not conclude that it is wrong.
+      return path !== INIT_ROUTE && LOGIN.test(headers.authorization ?? '') ? NO_STORE : caller;
+    }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
     // A page of another site can send a POST without being asked.
     if (headers.origin !== undefined) {
