@@ -63,7 +63,10 @@ test('a piece that is emptied or deleted between two backups is a gap', async ()
 
   renameSync(path('backups'), path('moved'));
   mkdirSync(path('backups'));
-  await untilPrinted(node, 'backup list --ranges', /backups: nothing can be restored/);
+  await untilPrinted(node, 'backup list --ranges', /backups: (FAILING|nothing can be restored)/);
+  await succeed(node, 'put a 2');
+  await untilPrinted(node, 'status', /FAILING on node-1/);
+  expect(await (await fetch(`${node.rest}/readyz?verbose`)).text()).toContain('failing on node-1');
 });
 
 test('log that is compacted while backups are off is a gap', async () => {

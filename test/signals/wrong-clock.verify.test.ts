@@ -118,6 +118,8 @@ test('a single node keeps its backups when its clock jumps, also while it is dow
   await expectAllKept(2 * MONTH_MS);
   await setClock(0);
   await expectAllKept(2 * MONTH_MS);
+  const { warnings } = await clientOf(node.rest).call('Status', {});
+  expect(warnings?.join()).toContain('days ahead of the clocks');
 });
 
 test('an edge that has lost its source ages, although its clock is set back', async () => {

@@ -69,6 +69,7 @@ export class ConsensusControl {
       foundedBy: this.consensus.foundedBy,
       otherStore: this.consensus.alarm?.detail,
       wrongClocks: sequencer?.clocks?.wrongClocks,
+      time: sequencer?.clocks?.time,
       foundsWith: this.consensus.foundsWith,
       usage: usage?.(),
       plainTraffic: plainTraffic?.(),

@@ -1,9 +1,9 @@
-/** The checks `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
+/** The checks `backups`, `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
 import { type Config, hasEncryption } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
-import type { HealthRegistry } from '@kvstore/process';
+import { hasBackups, type HealthRegistry } from '@kvstore/process';
 import { clusterWarnings, type Service } from '@kvstore/service';
 
 const INQUIRY_MS = 1_000;
@@ -25,6 +25,12 @@ export function addWarningChecks(
     });
   // The page needs no credentials, so it does not say where the key is.
   if (hasEncryption(config)) add('master-key', () => 'unavailable, see kvstore status');
+  if (hasBackups(config) && identity.backups !== undefined) {
+    health.addInquiry('backups', async () => {
+      const nodes = (await identity.backups?.())?.troubles?.map(({ node }) => node) ?? [];
+      return nodes.length === 0 ? undefined : `failing on ${nodes.join(', ')}, see kvstore status`;
+    });
+  }
   if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
   // These files are loaded later, or by another thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;

@@ -85,6 +85,7 @@ export async function startStandalone(start: ServiceStart, alone: Alone): Promis
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       nats: () => null,
+      ...(backups && { backups: () => dutiesOf(context.node, backups) }),
       ...(canRestart && { invite: inviter(config, shutdown, () => ports) }),
     },
     metrics,
@@ -144,6 +145,12 @@ export async function startStandalone(start: ServiceStart, alone: Alone): Promis
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
   return addressesOf(config, gateway, metricsPort, hasTls);
+}
+
+async function dutiesOf(node: string, backups: BackupThread) {
+  const trouble = await backups.trouble();
+  const troubles = typeof trouble === 'object' ? [{ ...trouble, node }] : [];
+  return { isRunning: true, node, standby: [], troubles };
 }
 
 /** Opens the member and founds its cluster of one. */

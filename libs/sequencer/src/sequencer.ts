@@ -233,7 +233,8 @@ export class Sequencer {
   }
 
   /** While this node leads: log time, and the wall clocks of the cluster's processes. */
-  get clocks(): Pick<ClockMonitor, 'aheadMs' | 'wrongClocks' | 'exchangeTime'> | undefined {
+  get clocks():
+    Pick<ClockMonitor, 'aheadMs' | 'wrongClocks' | 'exchangeTime' | 'time'> | undefined {
     return this.#soft.role === Role.leader ? this.#clockMonitor : undefined;
   }
 

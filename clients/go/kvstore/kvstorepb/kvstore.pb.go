@@ -12690,7 +12690,7 @@ type StatusResponse struct {
 	Capacity []*Capacity `protobuf:"bytes,12,rep,name=capacity,proto3" json:"capacity,omitempty"`
 	// Gateways that serve anyone while others of the cluster ask for credentials, by name.
 	OpenGateways []string `protobuf:"bytes,13,rep,name=open_gateways,json=openGateways,proto3" json:"open_gateways,omitempty"`
-	// Which node makes backups. Unset for a single node, and where the backup service is a process of its own.
+	// Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own.
 	Backups *BackupStatus `protobuf:"bytes,14,opt,name=backups,proto3,oneof" json:"backups,omitempty"`
 	// What this gateway and the members send beyond their machine without encryption, one sentence each.
 	PlainTraffic []string `protobuf:"bytes,15,rep,name=plain_traffic,json=plainTraffic,proto3" json:"plain_traffic,omitempty"`

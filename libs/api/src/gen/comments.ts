@@ -518,7 +518,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.history": "How much history there is, and by which rule it is dropped.",
     "StatusResponse.capacity": "Of each node that answers: its disk, and its requests.",
     "StatusResponse.open_gateways": "Gateways that serve anyone while others of the cluster ask for credentials, by name.",
-    "StatusResponse.backups": "Which node makes backups. Unset for a single node, and where the backup service is a process of its own.",
+    "StatusResponse.backups": "Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own.",
     "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
     "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
     "StatusResponse.warnings": "Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports.",

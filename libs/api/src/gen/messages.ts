@@ -1772,7 +1772,7 @@ export interface StatusResponse {
   readonly capacity: readonly Capacity[];
   /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
   readonly open_gateways: readonly string[];
-  /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
+  /** Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own. */
   readonly backups: BackupStatus | undefined;
   /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
   readonly plain_traffic: readonly string[];

@@ -105,10 +105,14 @@ export class ClockMonitor {
 
   /** Notes the clock of a gateway or of the backup service, and tells it log time. */
   exchangeTime(client: ProcessClock): ClusterTime {
-    const { clusterClock, clock } = this.#of;
-    const logTimeMs = clusterClock.now();
-    this.#clients.hear(client, logTimeMs + clusterClock.aheadMs, clock.monotonicMs());
-    return { logTimeMs, aheadMs: -clusterClock.aheadMs };
+    const { time } = this;
+    this.#clients.hear(client, time.logTimeMs - time.aheadMs, this.#of.clock.monotonicMs());
+    return time;
+  }
+
+  get time(): ClusterTime {
+    const { clusterClock } = this.#of;
+    return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.aheadMs };
   }
 
   /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */

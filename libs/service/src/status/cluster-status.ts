@@ -109,10 +109,12 @@ function groupStatus(
   const current = nodes.filter((node) => node.consensus?.term === term);
   const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
   const leading = nodes.find((node) => node.node === leader)?.consensus;
+  // A member without a majority remembers its last leader, because it cannot begin another term.
+  const isGone = leading === undefined && 2 * current.length < nodes.length;
   return {
     group,
     term,
-    leader: leader ?? null,
+    leader: isGone ? null : (leader ?? null),
     commit_index: highest(nodes.map((node) => node.consensus?.commitIndex)),
     members: nodes.map((node) => ({
       ...memberStatus(node, leading),

@@ -1,12 +1,21 @@
-/** Describes the clocks that the leader has found wrong. */
+/** Describes the clocks that the leader has found wrong, and a log time that is ahead of them. */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import { roughDuration } from '@kvstore/std';
 
+const TOLERANCE_MS = 60_000;
+
 export function wrongClocks(nodes: readonly NodeStatus[]): readonly string[] {
-  return nodes
+  const lines = nodes
     .flatMap(({ consensus }) => consensus?.wrongClocks ?? [])
     .map(
       ({ name, aheadMs }) =>
         `the clock of ${name} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`,
     );
+  const leadMs =
+    nodes.find(({ consensus }) => consensus?.role === 'leader')?.consensus?.time?.aheadMs ?? 0;
+  if (leadMs <= TOLERANCE_MS) return lines;
+  return [
+    ...lines,
+    `log time, which dates keys and backups, is ${roughDuration(leadMs)} ahead of the clocks: see kvstore docs clocks`,
+  ];
 }
