@@ -76,6 +76,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       position: scratch.applied,
       source: { clusterId: source.id, cluster: source.name, backup: backup.id, revision: at, time },
       warnings: [
+        ...(source.warnings ?? []),
         ...rebuilt.warnings,
         ...accessWarnings(settings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),

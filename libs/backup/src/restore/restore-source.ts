@@ -2,6 +2,7 @@
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
+import { Forks } from '../repository/forks.ts';
 import { clustersIn, Repository } from '../repository/repository.ts';
 import { readWriter } from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
@@ -32,6 +33,8 @@ export interface SourceCluster {
   readonly backups: readonly BackupRecord[];
   /** Records that are damaged, or that a later version wrote. */
   readonly unreadable: readonly BackupError[];
+  /** Warnings about histories that have branched from this one. */
+  readonly warnings?: readonly string[];
 }
 
 const LISTED_MAX = 10;
@@ -51,7 +54,9 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);
   const [first, second] = wanted;
-  if (first !== undefined && second === undefined) return first;
+  if (first !== undefined && second === undefined) {
+    return { ...first, warnings: await branchWarnings(options, first, found) };
+  }
   if (first !== undefined) {
     throw new BackupError(
       'SEVERAL_CLUSTERS',
@@ -66,6 +71,26 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
     `${target.name} has no backup ${what}${others}`,
     'Check where the old cluster kept its backups: backup_folder, or backup_bucket and backup_prefix.',
   );
+}
+
+/** A cluster's id names its first history, which lacks the writes that were archived after a fork. */
+async function branchWarnings(
+  { target, keys, clusterId }: SourceOptions,
+  source: SourceCluster,
+  found: readonly SourceCluster[],
+): Promise<readonly string[]> {
+  const namesakes = found.filter(({ name }) => name === source.name);
+  if (namesakes.length === 1) return [];
+  const ids = new Set<string>();
+  for (const { id } of namesakes) {
+    const forks = await new Forks(target, id, keys).list();
+    for (const fork of forks) if (fork.parent === source.id) ids.add(fork.id);
+  }
+  const branches = namesakes.filter(({ id }) => ids.has(id));
+  if (branches.length === 0) return [];
+  return [
+    `Later writes may be in a history that has branched from the restored one: ${shown(branches, clusterId)}. To restore that history, pass its id to \`--from\`.`,
+  ];
 }
 
 async function clusterOf(

@@ -53,7 +53,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isRollback) await sourceOf(options, false);
   };
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
-  const warnings: string[] = [];
+  const warnings = [...(source.warnings ?? [])];
   try {
     // Why fixed after the first attempt: the log may go on, also with what is being restored.
     const point = state.source === undefined ? request : { revision: state.source.revision };

@@ -264,6 +264,10 @@ test('a restore asks which history, and names their writers', async () => {
   for (const { name } of [original, copy]) await expect(refusal).rejects.toThrow(name);
   const from = copy.state.history;
   expect((await sourceCluster({ ...options, from })).backups[0]?.position).toEqual(copy.end);
+  expect((await sourceCluster({ ...options, from })).warnings).toEqual([]);
+  expect((await sourceCluster({ ...options, from: CLUSTER })).warnings).toEqual([
+    expect.stringContaining(`branched from the restored one: ${from}`),
+  ]);
   await eventually('the original notices', () =>
     original.notices.some(({ kind }) => kind === 'copy-found'),
   );
