@@ -43,12 +43,12 @@ function errorsPage(): string {
 ${GENERATED}
 
 REST answers errors as \`application/problem+json\` (RFC 9457): \`{type, title, status, detail, code,
-request_id, retryable}\` and, where it helps, members of the case (e.g. the actual revision). gRPC
+request_id, retryable}\` and, where it helps, members specific to the error (e.g. the actual revision). gRPC
 carries the same code in \`google.rpc.ErrorInfo.reason\`, GraphQL in \`extensions.code\`. A condition
 that fails in a transaction is 409 instead of 412.
 
-"Retryable" means: the same request may succeed later, and is safe to retry unchanged. An answer of REST and GraphQL may
-say no where the table says yes, if what is missing will not come by itself, such as a backup service.
+"Retryable" means: the same request may succeed later, and is safe to retry unchanged. A REST or GraphQL response may
+have \`retryable: false\` where the table says yes, if the cause needs an operator, such as a missing backup service.
 
 ${table(['code', 'title', 'HTTP', 'gRPC', 'retryable', 'what to do'], rows)}
 `;

@@ -125,14 +125,14 @@ const rows = {
     GrpcStatus.failedPrecondition,
     false,
     'Condition failed',
-    'Read the key again and decide on its current state.',
+    'Read the current state of the key, then decide whether to retry.',
   ),
   UNIQUE_VIOLATION: row(
     409,
     GrpcStatus.alreadyExists,
     false,
     'Unique violation',
-    'Use another value, or change or delete the key that has this one.',
+    'Use another value, or change or delete the key that already has this indexed value.',
   ),
   WRONG_STORE: row(
     409,
@@ -167,7 +167,7 @@ const rows = {
     GrpcStatus.invalidArgument,
     false,
     'Schema violation',
-    'Correct the value at the pointer, or change the schema of its prefix.',
+    'Correct the value at the reported JSON pointer, or change the schema of its prefix.',
   ),
   RATE_LIMITED: row(
     429,
@@ -237,14 +237,14 @@ const rows = {
     GrpcStatus.unimplemented,
     false,
     'Unimplemented',
-    'This version does not offer it.',
+    'This version does not support the requested feature.',
   ),
   INTERNAL: row(
     500,
     GrpcStatus.internal,
     false,
     'Internal error',
-    'Report it with the request id.',
+    'Report the error with its request id.',
   ),
 } as const;
 

@@ -37,11 +37,14 @@ type Consistency int32
 const (
 	// The default: linearizable.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	Consistency_LINEARIZABLE            Consistency = 1
-	// Linearizable while clocks run evenly. A gateway in the leader's process does not ask it while its lease is valid.
+	// The read sees every write that was acknowledged before it started.
+	Consistency_LINEARIZABLE Consistency = 1
+	// The read is linearizable as long as the nodes' clocks run at the same rate. A gateway in the leader's process skips
+	// the check with the leader while the leader lease is valid.
 	Consistency_LEASE Consistency = 2
-	// At least as new as min_revision, which is required.
-	Consistency_SESSION  Consistency = 3
+	// The read sees the store at `min_revision` or later. Requires `min_revision`.
+	Consistency_SESSION Consistency = 3
+	// The read is served by the nearest storage replica, and may return stale data.
 	Consistency_EVENTUAL Consistency = 4
 )
 
@@ -96,9 +99,9 @@ const (
 	OperationType_OPERATION_TYPE_UNSPECIFIED OperationType = 0
 	OperationType_PUT                        OperationType = 1
 	OperationType_DELETE                     OperationType = 2
-	// Sees what the operations before it have done.
+	// Reads the key, including changes made by earlier operations of the transaction.
 	OperationType_GET OperationType = 3
-	// Adds `by` to a decimal integer; a missing key counts as 0.
+	// Adds `by` to the key's value, which must be a decimal integer. A key that does not exist counts as 0.
 	OperationType_ADD OperationType = 4
 )
 
@@ -260,11 +263,11 @@ func (CompareOp) EnumDescriptor() ([]byte, []int) {
 	return file_kvstore_proto_rawDescGZIP(), []int{3}
 }
 
-// What becomes of the samples in a bucket.
+// The function that aggregates the samples in a time bucket.
 type SeriesAggregate int32
 
 const (
-	// The default: their mean.
+	// The default: AVG, the mean of the values in the bucket.
 	SeriesAggregate_SERIES_AGGREGATE_UNSPECIFIED SeriesAggregate = 0
 	SeriesAggregate_AVG                          SeriesAggregate = 1
 	SeriesAggregate_MIN                          SeriesAggregate = 2
@@ -326,17 +329,17 @@ func (SeriesAggregate) EnumDescriptor() ([]byte, []int) {
 	return file_kvstore_proto_rawDescGZIP(), []int{4}
 }
 
-// All that are set must hold, or the call fails with CONDITION_FAILED.
+// Preconditions on a key. If one is not met, the call fails with CONDITION_FAILED.
 type Conditions struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Exists *bool `protobuf:"varint,1,opt,name=exists,proto3,oneof" json:"exists,omitempty"`
-	// 0: the key does not exist.
+	// The version that the key must have. 0 requires that the key does not exist.
 	Version       *uint64  `protobuf:"varint,2,opt,name=version,proto3,oneof" json:"version,omitempty"`
 	ModRevisionIn []uint64 `protobuf:"varint,3,rep,packed,name=mod_revision_in,json=modRevisionIn,proto3" json:"mod_revision_in,omitempty"`
-	// A missing key passes.
+	// The key's `mod_revision` must not be any of these revisions. A key that does not exist meets this condition.
 	ModRevisionNotIn []uint64 `protobuf:"varint,4,rep,packed,name=mod_revision_not_in,json=modRevisionNotIn,proto3" json:"mod_revision_not_in,omitempty"`
 }
 
@@ -405,22 +408,23 @@ type PutRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the key. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Value     []byte `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
-	// Empty: "application/octet-stream".
+	// The media type to store with the value. Default: "application/octet-stream".
 	ContentType string `protobuf:"bytes,4,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	// 0: the key does not expire.
+	// The time to live of the key, in seconds. Default (0): the key does not expire.
 	TtlSeconds     int64             `protobuf:"varint,5,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Tags           map[string]string `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
 	Conditions     *Conditions       `protobuf:"bytes,7,opt,name=conditions,proto3" json:"conditions,omitempty"`
 	IdempotencyKey string            `protobuf:"bytes,8,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	// "gzip", "br" or "zstd" when the value is compressed with it; empty: it is not compressed.
+	// The compression that the client has applied to the value: gzip, br or zstd. Default: none.
 	ContentEncoding string `protobuf:"bytes,9,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
-	// The key expires with this lease, and has no time to live of its own. 0: it has no lease.
+	// The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+	// lease.
 	Lease uint64 `protobuf:"varint,10,opt,name=lease,proto3" json:"lease,omitempty"`
-	// The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.
+	// If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`.
 	KeepTtl bool `protobuf:"varint,11,opt,name=keep_ttl,json=keepTtl,proto3" json:"keep_ttl,omitempty"`
 }
 
@@ -644,9 +648,9 @@ type GetRequest struct {
 	Namespace   string      `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key         string      `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Consistency Consistency `protobuf:"varint,3,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,4,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -730,15 +734,15 @@ type GetResponse struct {
 	Version        uint64            `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
 	CreateRevision uint64            `protobuf:"varint,7,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
 	ModRevision    uint64            `protobuf:"varint,8,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
-	// Of the store, when it was read.
+	// The store revision at which the data was read.
 	Revision        uint64                 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	CreatedAt       *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	UpdatedAt       *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	ExpiresAt       *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	ContentEncoding string                 `protobuf:"bytes,13,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
-	// The key expires with it.
+	// The id of the lease that the key expires with, if any.
 	Lease *uint64 `protobuf:"varint,14,opt,name=lease,proto3,oneof" json:"lease,omitempty"`
-	// Of the value: "crc32c:" and 8 hexadecimal digits.
+	// The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits.
 	Checksum string `protobuf:"bytes,15,opt,name=checksum,proto3" json:"checksum,omitempty"`
 }
 
@@ -886,7 +890,7 @@ type DeleteRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// A key that is not there is KEY_NOT_FOUND.
+	// If true, deleting a key that does not exist fails with KEY_NOT_FOUND. Default: false.
 	Strict         bool        `protobuf:"varint,3,opt,name=strict,proto3" json:"strict,omitempty"`
 	Conditions     *Conditions `protobuf:"bytes,4,opt,name=conditions,proto3" json:"conditions,omitempty"`
 	IdempotencyKey string      `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
@@ -1021,10 +1025,11 @@ type PatchRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
-	// value and the result have at most 320 KiB each.
+	// The merge patch (RFC 7396), as JSON text. Objects are merged, null removes a member, and any other value replaces
+	// the stored one. The patch, the value and the result are limited to 320 KiB each.
 	Patch string `protobuf:"bytes,3,opt,name=patch,proto3" json:"patch,omitempty"`
-	// From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease.
+	// The new time to live in seconds; 0 means that the key does not expire. Default: the key keeps its time to live or
+	// lease.
 	TtlSeconds     *int64      `protobuf:"varint,4,opt,name=ttl_seconds,json=ttlSeconds,proto3,oneof" json:"ttl_seconds,omitempty"`
 	Conditions     *Conditions `protobuf:"bytes,5,opt,name=conditions,proto3" json:"conditions,omitempty"`
 	IdempotencyKey string      `protobuf:"bytes,6,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
@@ -1214,7 +1219,7 @@ type SetTtlRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// From now on; 0: the key does not expire.
+	// The new time to live, in seconds from now. 0 means that the key does not expire.
 	TtlSeconds     int64       `protobuf:"varint,3,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Conditions     *Conditions `protobuf:"bytes,4,opt,name=conditions,proto3" json:"conditions,omitempty"`
 	IdempotencyKey string      `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
@@ -1390,18 +1395,18 @@ func (x *SetTtlResponse) GetExpiresAt() *timestamppb.Timestamp {
 	return nil
 }
 
-// One of prefix, start and end is needed.
+// The key range to delete. At least one of `prefix`, `start` and `end` is required.
 type DeleteRangeRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Keys that begin with it.
+	// Deletes only keys with this prefix.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Of these, those from it on.
+	// Inclusive lower bound of the key range. Can be combined with `prefix`.
 	Start string `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
-	// Of these, those before it.
+	// Exclusive upper bound of the key range. Can be combined with `prefix`.
 	End            string `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
 	IdempotencyKey string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 }
@@ -1480,7 +1485,7 @@ type DeleteRangeResponse struct {
 
 	Deleted  uint64 `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Above 1: others may have seen the keys go one part after the other.
+	// The number of atomic steps that the delete took. If above 1, other clients may have seen a partly deleted range.
 	Steps uint32 `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"`
 }
 
@@ -1554,17 +1559,17 @@ type Entry struct {
 	CreatedAt      *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	UpdatedAt      *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	ExpiresAt      *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
-	// The coding that the value is stored in, as in HTTP; empty: it is not compressed.
+	// The compression of the stored value, as in HTTP's Content-Encoding. Empty if the value is not compressed.
 	ContentEncoding string `protobuf:"bytes,13,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
-	// Of the value: "crc32c:" and 8 hexadecimal digits.
+	// The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits.
 	Checksum string `protobuf:"bytes,14,opt,name=checksum,proto3" json:"checksum,omitempty"`
-	// In a history: "delete" or "expire" when the key was removed at mod_revision, at the time updated_at. Nothing else is
-	// set then.
+	// The reason for a removal in a key's history: "delete" or "expire". Such an entry has only the key, and the revision
+	// (`mod_revision`) and time (`updated_at`) of the removal.
 	Removed *string `protobuf:"bytes,15,opt,name=removed,proto3,oneof" json:"removed,omitempty"`
-	// The key expires with it.
+	// The id of the lease that the key expires with, if any.
 	Lease *uint64 `protobuf:"varint,16,opt,name=lease,proto3,oneof" json:"lease,omitempty"`
-	// The value is larger than 320 KiB, and not in this answer: this is its size. A Get of the key has the newest one. When its
-	// mod_revision is another, a Get with the revision mod_revision of this entry has this one, as long as history has it.
+	// The size in bytes of a value that was omitted because it exceeds 320 KiB. Read the value with Get. If the key has
+	// changed since, pass this `mod_revision` as `revision`, which works until that revision is compacted.
 	OmittedBytes *uint64 `protobuf:"varint,17,opt,name=omitted_bytes,json=omittedBytes,proto3,oneof" json:"omitted_bytes,omitempty"`
 }
 
@@ -1718,30 +1723,33 @@ type ListRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Keys that begin with it; empty: all.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Of these, those from it on.
+	// Inclusive lower bound of the key range. Can be combined with `prefix`.
 	Start string `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
-	// Of these, those before it.
+	// Exclusive upper bound of the key range. Can be combined with `prefix`.
 	End string `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
-	// Keys and common prefixes in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.
+	// The maximum number of keys and common prefixes in a page, up to 1,000. Default (0): 100. A page is also limited to
+	// 4 MiB.
 	Limit uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	// next_cursor of the page before, with the same request otherwise.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor string `protobuf:"bytes,6,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// From the last key to the first one.
+	// If true, lists keys in descending order. Default: false.
 	Reverse bool `protobuf:"varint,7,opt,name=reverse,proto3" json:"reverse,omitempty"`
-	// Entries have no more than key, version and mod_revision.
+	// If true, entries contain only `key`, `version` and `mod_revision`. Default: false.
 	KeysOnly bool `protobuf:"varint,8,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
-	// No entries: how many there are, all pages together.
+	// If true, returns the total number of matching keys instead of entries. Default: false.
 	CountOnly bool `protobuf:"varint,9,opt,name=count_only,json=countOnly,proto3" json:"count_only,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision    uint64      `protobuf:"varint,10,opt,name=revision,proto3" json:"revision,omitempty"`
 	Consistency Consistency `protobuf:"varint,11,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,12,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Keys that share what comes before the next delimiter after `prefix` are answered once, in `prefixes`.
+	// A separator, such as /, that groups keys like folders. Keys that contain it after `prefix` are returned as common
+	// prefixes in `prefixes`, instead of as entries.
 	Delimiter string `protobuf:"bytes,13,opt,name=delimiter,proto3" json:"delimiter,omitempty"`
-	// With keys_only: only the first key and each Nth after it, which split the range into parts of N keys. 0: all keys.
+	// Returns only the first key and every Nth key after it, to split the range into parts of N keys. Requires
+	// `keys_only`. Default (0): all keys.
 	Every uint32 `protobuf:"varint,14,opt,name=every,proto3" json:"every,omitempty"`
 }
 
@@ -1881,12 +1889,12 @@ type ListResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Unset: this was the last page.
+	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// What was read.
+	// The store revision at which the data was read.
 	Revision uint64  `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Count    *uint64 `protobuf:"varint,4,opt,name=count,proto3,oneof" json:"count,omitempty"`
-	// Common prefixes, each up to and with its delimiter.
+	// The distinct common prefixes of the keys grouped by `delimiter`. Each ends with the delimiter.
 	Prefixes []string `protobuf:"bytes,5,rep,name=prefixes,proto3" json:"prefixes,omitempty"`
 }
 
@@ -1963,7 +1971,7 @@ type NamespacesRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Consistency Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,2,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
 }
 
@@ -2019,7 +2027,7 @@ type NamespacesResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespaces []*Namespace `protobuf:"bytes,1,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
-	// What was read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -2076,7 +2084,7 @@ type Namespace struct {
 
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Keys uint64 `protobuf:"varint,2,opt,name=keys,proto3" json:"keys,omitempty"`
-	// Of keys and their values.
+	// The total size of the keys and their values, in bytes.
 	Bytes uint64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 }
 
@@ -2140,12 +2148,12 @@ type HistoryRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.
+	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	// next_cursor of the page before.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	Consistency Consistency `protobuf:"varint,5,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,6,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
 }
 
@@ -2229,11 +2237,12 @@ type HistoryResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Unset: this was the last page.
+	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// History is kept from this revision on: of what was written before, only the version that was current then is left.
+	// The revision from which history is retained. Of the earlier versions, only the one that was current at this
+	// revision remains.
 	Oldest uint64 `protobuf:"varint,3,opt,name=oldest,proto3" json:"oldest,omitempty"`
-	// Of the store, when it was read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -2297,7 +2306,8 @@ func (x *HistoryResponse) GetRevision() uint64 {
 	return 0
 }
 
-// What is older than the age, or has more revisions after it than these, is not kept.
+// The history retention policy. History beyond the age limit or the revision limit is discarded, but the last two
+// minutes are always kept.
 type HistoryStatus struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -2305,11 +2315,11 @@ type HistoryStatus struct {
 
 	// The oldest revision that can be read.
 	Oldest uint64 `protobuf:"varint,1,opt,name=oldest,proto3" json:"oldest,omitempty"`
-	// When it was written; unset while nothing was dropped.
+	// The time when the oldest readable revision was written. Unset if no history has been discarded yet.
 	OldestAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=oldest_at,json=oldestAt,proto3" json:"oldest_at,omitempty"`
-	// 0: forever.
+	// The time for which history stays readable, in seconds. 0 means no age limit.
 	AgeSeconds int64 `protobuf:"varint,3,opt,name=age_seconds,json=ageSeconds,proto3" json:"age_seconds,omitempty"`
-	// 0: unlimited.
+	// The maximum number of past revisions to keep. 0 means no limit.
 	Revisions uint64 `protobuf:"varint,4,opt,name=revisions,proto3" json:"revisions,omitempty"`
 }
 
@@ -2416,15 +2426,15 @@ type RetentionResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// What was current within this time can be read; 0: forever.
+	// The time for which history stays readable, in seconds. 0 means no age limit.
 	AgeSeconds int64 `protobuf:"varint,1,opt,name=age_seconds,json=ageSeconds,proto3" json:"age_seconds,omitempty"`
-	// At most so many revisions before the present one are kept; 0: unlimited. The last two minutes always are.
+	// The maximum number of past revisions to keep. 0 means no limit. The last two minutes are always kept.
 	Revisions uint64 `protobuf:"varint,2,opt,name=revisions,proto3" json:"revisions,omitempty"`
 	// The oldest revision that can be read.
 	Oldest uint64 `protobuf:"varint,3,opt,name=oldest,proto3" json:"oldest,omitempty"`
-	// When it was written; unset while nothing was dropped.
+	// The time when the oldest readable revision was written. Unset if no history has been discarded yet.
 	OldestAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=oldest_at,json=oldestAt,proto3" json:"oldest_at,omitempty"`
-	// Of the store.
+	// The current revision of the store.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -2495,7 +2505,7 @@ func (x *RetentionResponse) GetRevision() uint64 {
 	return 0
 }
 
-// The most work that one atomic change of several keys may cause.
+// The limit on the bytes that one atomic change of several keys may write.
 type WorkLimit struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -2503,15 +2513,15 @@ type WorkLimit struct {
 
 	// The limit, in bytes of keys, values and index rows.
 	Bytes uint64 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// The limit follows the memory of the smallest member. False: an operator has set it.
+	// True if the limit is derived from the member with the least memory, false if an operator has set it.
 	Automatic bool `protobuf:"varint,2,opt,name=automatic,proto3" json:"automatic,omitempty"`
-	// The highest limit that is safe for the smallest member.
+	// The highest limit that is safe for the member with the least memory, in bytes.
 	SafeBytes uint64 `protobuf:"varint,3,opt,name=safe_bytes,json=safeBytes,proto3" json:"safe_bytes,omitempty"`
 	// The member with the least memory, among those that answered.
 	SmallestMember string `protobuf:"bytes,4,opt,name=smallest_member,json=smallestMember,proto3" json:"smallest_member,omitempty"`
-	// The memory limit of that member's storage.
+	// The memory limit of the storage replica of `smallest_member`, in bytes.
 	MemoryBytes uint64 `protobuf:"varint,5,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
-	// Set if the limit is above the safe one, or a member did not answer.
+	// A warning if the limit exceeds `safe_bytes`, or if a member did not respond.
 	Warning *string `protobuf:"bytes,6,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -2679,9 +2689,9 @@ type WorkLimitSetRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`.
+	// The new limit in bytes, from 16 MiB to 2 GiB. Give either this or `automatic`.
 	Bytes *uint64 `protobuf:"varint,1,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
-	// Lets the limit follow the memory of the smallest member again.
+	// If true, the limit is again derived from the member with the least memory.
 	Automatic bool `protobuf:"varint,2,opt,name=automatic,proto3" json:"automatic,omitempty"`
 }
 
@@ -2783,9 +2793,9 @@ type SetRetentionRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// At least 120, or 0: forever.
+	// The time for which history stays readable, in seconds: at least 120, or 0 for no age limit.
 	AgeSeconds int64 `protobuf:"varint,1,opt,name=age_seconds,json=ageSeconds,proto3" json:"age_seconds,omitempty"`
-	// 0: unlimited.
+	// The maximum number of past revisions to keep. 0 means no limit.
 	Revisions uint64 `protobuf:"varint,2,opt,name=revisions,proto3" json:"revisions,omitempty"`
 }
 
@@ -2919,7 +2929,7 @@ type CompactRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The oldest one that shall be left.
+	// The oldest revision to keep.
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -2970,7 +2980,7 @@ type CompactResponse struct {
 	// The oldest revision that can be read now.
 	Oldest   uint64                 `protobuf:"varint,1,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	OldestAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=oldest_at,json=oldestAt,proto3" json:"oldest_at,omitempty"`
-	// Of the store.
+	// The current revision of the store.
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -3027,42 +3037,46 @@ func (x *CompactResponse) GetRevision() uint64 {
 	return 0
 }
 
-// One of key, prefix, and a range of start and end; none of them: every key.
+// A request to watch one `key`, a `prefix`, or a range from `start` to `end`. By default, all keys are watched.
 type WatchRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Only this key.
+	// A single key to watch, instead of a prefix.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// Keys that begin with it.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Keys from it on.
+	// Inclusive lower bound of the key range to watch, instead of a prefix.
 	Start string `protobuf:"bytes,4,opt,name=start,proto3" json:"start,omitempty"`
-	// Keys before it.
+	// Exclusive upper bound of the key range to watch, instead of a prefix.
 	End string `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
-	// Changes above this revision; 0: from the first one on. Absent: changes from now on.
+	// Delivers the changes after this revision. To resume, pass the last `revision` received; 0 starts at the first
+	// change ever made. Default: only new changes.
 	FromRevision *uint64 `protobuf:"varint,6,opt,name=from_revision,json=fromRevision,proto3,oneof" json:"from_revision,omitempty"`
-	// Each change also has what was there before.
+	// If true, each event includes the entry as it was before the change. Default: false.
 	Previous bool `protobuf:"varint,7,opt,name=previous,proto3" json:"previous,omitempty"`
-	// Between two answers without changes while nothing happens; 0: 10 seconds. At least 100.
+	// The interval between progress messages while no key changes, in milliseconds, at least 100. Default (0): 10
+	// seconds.
 	ProgressMs uint32 `protobuf:"varint,8,opt,name=progress_ms,json=progressMs,proto3" json:"progress_ms,omitempty"`
-	// Begins with a snapshot of the current keys. With a from_revision above 0 it resumes there instead. Whenever history
-	// lacks the changes that come next, a new snapshot is sent in place of REVISION_COMPACTED.
+	// If true, the watch starts with a snapshot of the current keys, unless it resumes from a `from_revision` above 0. If
+	// the next changes have been compacted, a new snapshot is sent instead of REVISION_COMPACTED. Default: false.
 	Current bool `protobuf:"varint,9,opt,name=current,proto3" json:"current,omitempty"`
-	// Makes the watch a live query of this index. A key that enters the result or changes in it is a put, and one that leaves
-	// it is a delete. Of the selectors above, only prefix can be combined with it.
+	// Makes the watch a live query of this index. A key that enters the result or changes in it is a put, and one that
+	// leaves it is a delete. Can be combined with `prefix`, but not with `key`, `start` or `end`.
 	Index *string `protobuf:"bytes,10,opt,name=index,proto3,oneof" json:"index,omitempty"`
-	// The values of the first fields of the index, as in IndexQuery. None: all keys of the index.
+	// The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
+	// match.
 	Eq []string `protobuf:"bytes,11,rep,name=eq,proto3" json:"eq,omitempty"`
-	// Inclusive lower bound of the next field. Empty: no bound.
+	// Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound.
 	From string `protobuf:"bytes,12,opt,name=from,proto3" json:"from,omitempty"`
-	// Exclusive upper bound of the next field. Empty: no bound.
+	// Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound.
 	To string `protobuf:"bytes,13,opt,name=to,proto3" json:"to,omitempty"`
-	// The gateway keeps this lease alive while the watch is open. The watch ends with LEASE_NOT_FOUND if the lease has ended.
+	// The id of a lease that the gateway keeps alive while the watch is open. The watch fails with LEASE_NOT_FOUND if the
+	// lease has expired or was revoked.
 	Lease *uint64 `protobuf:"varint,14,opt,name=lease,proto3,oneof" json:"lease,omitempty"`
-	// The watch has no keys, and only keeps its lease alive.
+	// If true, the watch covers no keys and only keeps `lease` alive. Default: false.
 	LeaseOnly bool `protobuf:"varint,15,opt,name=lease_only,json=leaseOnly,proto3" json:"lease_only,omitempty"`
 }
 
@@ -3208,14 +3222,16 @@ type WatchResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// All changes up to it have been delivered now. The first answer says where the watch begins.
-	// With `current` it is 0 until the last page of a snapshot, so an interrupted snapshot starts again.
+	// All changes up to this revision have been delivered. In the first message, it is the starting revision. During a
+	// snapshot it is 0 until the last page, so an interrupted snapshot starts again.
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	// What happened in this revision, in the order of the operations. None: nothing happened since the answer before.
+	// The changes of this revision, in operation order. Empty if nothing has changed since the previous message.
 	Events []*Change `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
-	// Present if the events are a page of the current keys, as puts in the order of the keys or of the index.
+	// The position of this page in a snapshot, or unset for ordinary changes. A snapshot delivers the current keys as PUT
+	// events, in key or index order.
 	Snapshot *SnapshotPage `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	// Only in the first answer: the id of the store. If a resumed watch gets another one, its revision was not of this store.
+	// The id of the store, sent only in the first message. If it differs after a reconnect, the revision that the watch
+	// resumed from belongs to another store.
 	Store *string `protobuf:"bytes,4,opt,name=store,proto3,oneof" json:"store,omitempty"`
 }
 
@@ -3285,9 +3301,9 @@ type SnapshotPage struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The snapshot begins: discard the keys that came before.
+	// Whether this is the first page of the snapshot. If so, discard the keys received earlier.
 	First bool `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
-	// The snapshot is complete with this page.
+	// Whether this is the last page of the snapshot.
 	Last bool `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
 }
 
@@ -3342,8 +3358,8 @@ type Change struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "put", "delete" or "expire". After the last two there is no value. A sink also has "reset": drop your copy of its
-	// range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.
+	// The type of the change: "put", "delete" or "expire". Only a put has a value. Sinks also send "reset": discard your
+	// copy of the keys in `namespace` with the prefix in `key`; a snapshot at `mod_revision` follows.
 	Type            string            `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	Namespace       string            `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key             string            `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
@@ -3351,24 +3367,25 @@ type Change struct {
 	ContentType     string            `protobuf:"bytes,5,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
 	ContentEncoding string            `protobuf:"bytes,6,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
 	Tags            map[string]string `protobuf:"bytes,7,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
-	// Of a put: 1 when it created the key.
+	// The version of the key after a PUT. 1 means that the PUT created the key.
 	Version        uint64                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	CreateRevision uint64                 `protobuf:"varint,9,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
 	ModRevision    uint64                 `protobuf:"varint,10,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
 	ExpiresAt      *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
-	// The key before the change, where it was asked for and was there.
+	// The entry before the change. Set only if `previous` was requested and the key existed.
 	Previous *Entry `protobuf:"bytes,12,opt,name=previous,proto3" json:"previous,omitempty"`
-	// As in an entry: the size of a value that is too large for this answer.
+	// The size in bytes of a value that was omitted because it is too large for this response.
 	OmittedBytes *uint64 `protobuf:"varint,13,opt,name=omitted_bytes,json=omittedBytes,proto3,oneof" json:"omitted_bytes,omitempty"`
-	// Not in a watch: "<cluster>:<revision>:<n>". It is the same whenever the change is read again.
+	// The id of the change, `<cluster>:<revision>:<n>`, which is the same on every read. Not set in watches.
 	Id *string `protobuf:"bytes,14,opt,name=id,proto3,oneof" json:"id,omitempty"`
-	// Not in a watch: when it happened.
+	// The time of the change. Not set in watches.
 	Time *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=time,proto3" json:"time,omitempty"`
-	// Not in a watch: the key expires with this lease.
+	// The id of the lease that the key expires with. Not set in watches.
 	Lease *uint64 `protobuf:"varint,16,opt,name=lease,proto3,oneof" json:"lease,omitempty"`
-	// Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place.
+	// The key in base64, if it is not valid UTF-8, which the etcd API allows. `key` then has U+FFFD for the invalid
+	// bytes. Not set in watches.
 	KeyBase64 *string `protobuf:"bytes,17,opt,name=key_base64,json=keyBase64,proto3,oneof" json:"key_base64,omitempty"`
-	// Set on the puts of a live query. Sorting by this opaque text, then by key, gives the order of the index.
+	// An opaque sort key, set on the PUT events of a live query. Sort by it, then by `key`, to get the index order.
 	Order *string `protobuf:"bytes,18,opt,name=order,proto3,oneof" json:"order,omitempty"`
 	// True on a delete of a live query if the key still exists, but no longer matches.
 	Left *bool `protobuf:"varint,19,opt,name=left,proto3,oneof" json:"left,omitempty"`
@@ -3544,19 +3561,22 @@ type ChangesRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// `next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink.
+	// The position to read after: the previous page's `next`, a change id, or a revision. Default: the current revision,
+	// or the cursor of `sink`.
 	After string `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
-	// Empty: all namespaces. With a prefix: "default".
+	// Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set.
 	OnlyNamespace string `protobuf:"bytes,2,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
-	// Only keys that begin with it. Empty: all.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// A sink with the destination "pull", which has its own namespace and prefix. `after` becomes its cursor.
+	// The name of a pull sink to read from. The sink's own namespace and prefix apply, and `after` is saved as its
+	// cursor.
 	Sink string `protobuf:"bytes,4,opt,name=sink,proto3" json:"sink,omitempty"`
-	// How long to wait for a change if there is none, at most 60 seconds; 0: do not wait.
+	// The time to wait for a change if there is none, in seconds, up to 60. Default (0): no wait.
 	WaitSeconds int64 `protobuf:"varint,5,opt,name=wait_seconds,json=waitSeconds,proto3" json:"wait_seconds,omitempty"`
-	// Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow.
+	// The maximum number of changes in a page, up to 1,000. Default (0): 1,000. A page may be shorter even if more
+	// changes follow.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Needs a limit of 1. The change has its value even if that is above 320 KiB. False: such a value is left out.
+	// If true, a value above 320 KiB is included instead of omitted. Requires a `limit` of 1. Default: false.
 	LargeValue bool `protobuf:"varint,7,opt,name=large_value,json=largeValue,proto3" json:"large_value,omitempty"`
 }
 
@@ -3646,11 +3666,11 @@ type ChangesResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// In the order of their revisions.
+	// The changes, in revision order.
 	Changes []*Change `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	// `after` of the next request. It also moves past changes of other keys.
+	// The cursor to pass as `after` in the next request. It also advances past changes to keys that were not selected.
 	Next string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
-	// More changes may be there already.
+	// Whether more changes may already be available.
 	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 }
 
@@ -3778,15 +3798,16 @@ type BatchPutEntry struct {
 	Key         string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Value       []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	ContentType string `protobuf:"bytes,3,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	// 0: the key does not expire.
+	// The time to live of the key, in seconds. Default (0): the key does not expire.
 	TtlSeconds int64             `protobuf:"varint,4,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Tags       map[string]string `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
-	// 0: the key does not exist.
+	// Writes the key only if it has this version. 0 requires that the key does not exist.
 	IfVersion       *uint64 `protobuf:"varint,6,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
 	ContentEncoding string  `protobuf:"bytes,7,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
-	// The key expires with it. 0: it has none.
+	// The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+	// lease.
 	Lease uint64 `protobuf:"varint,8,opt,name=lease,proto3" json:"lease,omitempty"`
-	// The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.
+	// If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`.
 	KeepTtl bool `protobuf:"varint,9,opt,name=keep_ttl,json=keepTtl,proto3" json:"keep_ttl,omitempty"`
 }
 
@@ -3946,9 +3967,9 @@ type BatchPutResult struct {
 	unknownFields protoimpl.UnknownFields
 
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// "ok" or "error".
+	// The outcome for this key: "ok" or "error".
 	Status string `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
-	// Of an error.
+	// The error code. Set only if `status` is "error".
 	Code           *string                `protobuf:"bytes,3,opt,name=code,proto3,oneof" json:"code,omitempty"`
 	Detail         *string                `protobuf:"bytes,4,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
 	Version        *uint64                `protobuf:"varint,5,opt,name=version,proto3,oneof" json:"version,omitempty"`
@@ -3957,7 +3978,7 @@ type BatchPutResult struct {
 	CreatedAt      *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	UpdatedAt      *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	ExpiresAt      *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
-	// With UNIQUE_VIOLATION: the name of the index.
+	// The name of the violated unique index. Set only if the code is UNIQUE_VIOLATION.
 	Index *string `protobuf:"bytes,11,opt,name=index,proto3,oneof" json:"index,omitempty"`
 }
 
@@ -4078,7 +4099,7 @@ type BatchGetRequest struct {
 	Namespace   string      `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Keys        []string    `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
 	Consistency Consistency `protobuf:"varint,3,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,4,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
 }
 
@@ -4197,7 +4218,7 @@ func (x *BatchGetResponse) GetRevision() uint64 {
 	return 0
 }
 
-// What an Entry has, or an error; a key that does not exist is KEY_NOT_FOUND.
+// The result of one read in a batch: the fields of an Entry, or an error. A missing key has the code KEY_NOT_FOUND.
 type BatchGetResult struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -4216,7 +4237,7 @@ type BatchGetResult struct {
 	ExpiresAt       *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	ContentEncoding string                 `protobuf:"bytes,13,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
 	Checksum        string                 `protobuf:"bytes,14,opt,name=checksum,proto3" json:"checksum,omitempty"`
-	// "ok" or "error".
+	// The outcome for this key: "ok" or "error".
 	Status       string  `protobuf:"bytes,15,opt,name=status,proto3" json:"status,omitempty"`
 	Code         *string `protobuf:"bytes,16,opt,name=code,proto3,oneof" json:"code,omitempty"`
 	Detail       *string `protobuf:"bytes,17,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
@@ -4506,7 +4527,7 @@ type BatchDeleteResult struct {
 	unknownFields protoimpl.UnknownFields
 
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// "ok" or "error".
+	// The outcome for this key: "ok" or "error".
 	Status  string  `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
 	Code    *string `protobuf:"bytes,3,opt,name=code,proto3,oneof" json:"code,omitempty"`
 	Detail  *string `protobuf:"bytes,4,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
@@ -4580,7 +4601,8 @@ func (x *BatchDeleteResult) GetExisted() bool {
 	return false
 }
 
-// At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most.
+// A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A
+// list of operations may write each key at most once.
 type TransactionRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -4677,16 +4699,16 @@ type TransactionOperation struct {
 	Key         string        `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Value       []byte        `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	ContentType string        `protobuf:"bytes,4,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	// 0: the key does not expire. An ADD sets it only when it creates the key.
+	// The time to live in seconds, for a PUT or for an ADD that creates the key. Default (0): the key does not expire.
 	TtlSeconds int64             `protobuf:"varint,5,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Tags       map[string]string `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
-	// Of `operations` only.
+	// Preconditions on the key. Allowed only in `operations`, not in `success` or `failure`.
 	Conditions      []*OperationCondition `protobuf:"bytes,7,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	By              int64                 `protobuf:"varint,8,opt,name=by,proto3" json:"by,omitempty"`
 	ContentEncoding string                `protobuf:"bytes,9,opt,name=content_encoding,json=contentEncoding,proto3" json:"content_encoding,omitempty"`
-	// Of a PUT: the key expires with it. 0: it has none.
+	// The id of a lease that a PUT attaches the key to. The key expires with the lease. Default (0): no lease.
 	Lease uint64 `protobuf:"varint,10,opt,name=lease,proto3" json:"lease,omitempty"`
-	// Of a PUT: the key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.
+	// If true, a PUT keeps the key's current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`.
 	KeepTtl bool `protobuf:"varint,11,opt,name=keep_ttl,json=keepTtl,proto3" json:"keep_ttl,omitempty"`
 }
 
@@ -4799,13 +4821,13 @@ func (x *TransactionOperation) GetKeepTtl() bool {
 	return false
 }
 
-// Of the operation's key; all that are set must hold.
+// Preconditions on the key of an operation. All that are set must be met.
 type OperationCondition struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// 0: the key does not exist.
+	// The version that the key must have. 0 requires that the key does not exist.
 	IfVersionMatch  *uint64 `protobuf:"varint,1,opt,name=if_version_match,json=ifVersionMatch,proto3,oneof" json:"if_version_match,omitempty"`
 	IfRevisionMatch *uint64 `protobuf:"varint,2,opt,name=if_revision_match,json=ifRevisionMatch,proto3,oneof" json:"if_revision_match,omitempty"`
 	IfExists        *bool   `protobuf:"varint,3,opt,name=if_exists,json=ifExists,proto3,oneof" json:"if_exists,omitempty"`
@@ -4872,7 +4894,8 @@ func (x *OperationCondition) GetIfValueMatch() []byte {
 	return nil
 }
 
-// Numbers of a missing key are 0; its value compares to nothing.
+// A comparison of one property of a key with an operand. If the key does not exist, its version and revisions are 0,
+// and any comparison of its value is false.
 type Compare struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -4880,11 +4903,11 @@ type Compare struct {
 
 	Key    string        `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Target CompareTarget `protobuf:"varint,2,opt,name=target,proto3,enum=kvstore.v1.CompareTarget" json:"target,omitempty"`
-	// Unspecified: EQUAL.
+	// The comparison operator. Default: EQUAL.
 	Op CompareOp `protobuf:"varint,3,opt,name=op,proto3,enum=kvstore.v1.CompareOp" json:"op,omitempty"`
-	// For VALUE.
+	// The bytes to compare with, if the target is VALUE.
 	Value []byte `protobuf:"bytes,4,opt,name=value,proto3,oneof" json:"value,omitempty"`
-	// For all others; for EXISTS 0 or 1.
+	// The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist).
 	Number *uint64 `protobuf:"varint,5,opt,name=number,proto3,oneof" json:"number,omitempty"`
 }
 
@@ -4960,10 +4983,10 @@ type TransactionResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// With `compare`: whether it held.
+	// Whether all comparisons in `compare` were true, so that `success` ran instead of `failure`.
 	Succeeded bool   `protobuf:"varint,1,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
 	Revision  uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Of the operations that were carried out, in their order.
+	// The results of the operations that ran, in request order.
 	Results []*TransactionResult `protobuf:"bytes,3,rep,name=results,proto3" json:"results,omitempty"`
 }
 
@@ -5025,16 +5048,16 @@ type TransactionResult struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "put", "delete", "get" or "add".
+	// The type of the operation: "put", "delete", "get" or "add".
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	Key  string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// Of a put and an addition.
+	// The new version of the key. Set only for PUT and ADD.
 	Version *uint64 `protobuf:"varint,3,opt,name=version,proto3,oneof" json:"version,omitempty"`
-	// Of a delete.
+	// Whether the key existed before the operation. Set only for DELETE.
 	Existed *bool `protobuf:"varint,4,opt,name=existed,proto3,oneof" json:"existed,omitempty"`
-	// Of an addition.
+	// The value of the key after the addition. Set only for ADD.
 	Number *int64 `protobuf:"varint,5,opt,name=number,proto3,oneof" json:"number,omitempty"`
-	// Of a get; unset: there is no such key.
+	// The entry that a GET read. Unset if the key does not exist, and for other operations.
 	Entry *Entry `protobuf:"bytes,6,opt,name=entry,proto3" json:"entry,omitempty"`
 }
 
@@ -5117,9 +5140,9 @@ type LeaseGrantRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Of all its keys.
+	// The namespace of the lease and of all its keys. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// 1 second to 24 hours.
+	// The time to live of the lease, from 1 second to 24 hours.
 	TtlSeconds     int64  `protobuf:"varint,2,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	IdempotencyKey string `protobuf:"bytes,3,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 }
@@ -5184,7 +5207,7 @@ type LeaseGrantResponse struct {
 
 	Lease      uint64 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	TtlSeconds int64  `protobuf:"varint,2,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
-	// When it expires unless it is renewed.
+	// The time when the lease expires unless it is renewed.
 	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 }
 
@@ -5303,7 +5326,7 @@ type LeaseKeepAliveResponse struct {
 
 	Lease      uint64 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	TtlSeconds int64  `protobuf:"varint,2,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
-	// When it expires unless it is renewed.
+	// The time when the lease expires unless it is renewed.
 	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 }
 
@@ -5422,11 +5445,11 @@ type LeaseGetResponse struct {
 
 	Lease      uint64 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	TtlSeconds int64  `protobuf:"varint,2,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
-	// When it expires unless it is renewed.
+	// The time when the lease expires unless it is renewed.
 	ExpiresAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
-	// At most 1,000.
+	// The keys attached to the lease. At most 1,000 are returned.
 	Keys []string `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
-	// Of the store, when it was read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -5565,7 +5588,7 @@ type LeaseRevokeResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Keys that were deleted with it.
+	// The number of keys deleted with the lease.
 	Deleted  uint32 `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 }
@@ -5622,13 +5645,14 @@ type LockAcquireRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// The key that is the lock.
+	// The name of the lock, which is also the key that stores it.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The lock is released when it expires.
+	// The id of the lease that will hold the lock. The lock is released when the lease expires.
 	Lease uint64 `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
-	// What others read of the holder, such as its address.
+	// A value that describes the lock holder to other clients, such as its address.
 	Value []byte `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	// Wait until the lock is free, for most of the time that the request may take. The lease needs its keep-alives meanwhile.
+	// If true, waits for the lock to become free, for up to three quarters of the request timeout. Keep renewing the
+	// lease meanwhile. Default: false.
 	Wait bool `protobuf:"varint,5,opt,name=wait,proto3" json:"wait,omitempty"`
 }
 
@@ -5705,8 +5729,8 @@ type LockAcquireResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The fencing revision: the create_revision of the key while it is held. Compare it in the transactions that the lock
-	// guards.
+	// The fencing token. In each transaction that the lock guards, compare it with the `create_revision` of the lock's
+	// key.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 
@@ -5818,7 +5842,7 @@ type LockGetResponse struct {
 
 	Name  string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Value []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
-	// The fencing revision of the holder.
+	// The holder's fencing token: the `create_revision` of the lock's key.
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Lease    uint64 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
 }
@@ -5952,7 +5976,7 @@ type LockReleaseResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Whether it was held.
+	// Whether the lock was held before this request.
 	Existed bool `protobuf:"varint,2,opt,name=existed,proto3" json:"existed,omitempty"`
 }
 
@@ -6009,23 +6033,23 @@ type Index struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// Empty: all keys of the namespace.
+	// The key prefix that the index covers. Empty means the whole namespace.
 	Prefix string   `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
 	Unique bool     `protobuf:"varint,5,opt,name=unique,proto3" json:"unique,omitempty"`
-	// "building", "ready" or "failed".
+	// The state of the index: "building", "ready" or "failed".
 	State string `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"`
-	// How many keys it has. A key that lacks one of the fields is not among them.
+	// The number of indexed keys. Keys that lack an indexed field are not counted.
 	Keys uint64 `protobuf:"varint,7,opt,name=keys,proto3" json:"keys,omitempty"`
-	// When ready: the first revision at which it can be read.
+	// The first revision at which the index can be queried. Set only if the index is ready.
 	ReadyRevision *uint64 `protobuf:"varint,8,opt,name=ready_revision,json=readyRevision,proto3,oneof" json:"ready_revision,omitempty"`
-	// When failed: at which keys and why.
+	// The reason why the index build failed, and the keys that caused it. Set only if the index has failed.
 	Detail *string `protobuf:"bytes,9,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
-	// When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
-	// also if it was built below feature level 22.
+	// The number of keys under the prefix that are not indexed because a field is missing, null or an empty array. Unset
+	// if the index is not ready, or was built below feature level 22.
 	LeftOutKeys *uint64 `protobuf:"varint,10,opt,name=left_out_keys,json=leftOutKeys,proto3,oneof" json:"left_out_keys,omitempty"`
-	// Set if it leaves out all keys with its prefix, which suggests a misspelt field.
-	// IndexAdd and IndexGet also name a standby that is too old for the index.
+	// A warning if no key under the prefix is indexed, which suggests a misspelt field. IndexAdd and IndexGet also warn
+	// of a standby that is too old for the index.
 	Warning *string `protobuf:"bytes,11,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -6143,15 +6167,16 @@ type IndexAddRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the index. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// It covers the keys that begin with it; empty: all.
+	// The key prefix that the index covers. Empty means the whole namespace.
 	Prefix string `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
-	// "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
+	// The fields to index, one to three. Each is a JSON pointer to a string such as "/mail", or "number:/age",
+	// "boolean:/active" or "tag:team". "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the
+	// elements of an array.
 	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
-	// A write that would give a second key the same values fails with UNIQUE_VIOLATION.
+	// If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false.
 	Unique bool `protobuf:"varint,5,opt,name=unique,proto3" json:"unique,omitempty"`
 }
 
@@ -6274,31 +6299,33 @@ type IndexQueryRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the index. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The values of the first fields, as text: a number is written as in JSON. None: any values.
+	// The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
+	// match.
 	Eq []string `protobuf:"bytes,3,rep,name=eq,proto3" json:"eq,omitempty"`
-	// Keys whose next field has at least this value; empty: no bound.
+	// Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound.
 	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
-	// Keys whose next field is below this value; empty: no bound.
+	// Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound.
 	To string `protobuf:"bytes,5,opt,name=to,proto3" json:"to,omitempty"`
-	// Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.
+	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// next_cursor of the page before, with the same request otherwise.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor string `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// From the highest value to the lowest one.
+	// If true, returns keys in descending index order. Default: false.
 	Reverse bool `protobuf:"varint,8,opt,name=reverse,proto3" json:"reverse,omitempty"`
-	// Entries have no more than key, version and mod_revision.
+	// If true, entries contain only `key`, `version` and `mod_revision`. Default: false.
 	KeysOnly bool `protobuf:"varint,9,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision    uint64      `protobuf:"varint,10,opt,name=revision,proto3" json:"revision,omitempty"`
 	Consistency Consistency `protobuf:"varint,11,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,12,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index.
+	// Matches only keys with this prefix. The caller then needs permissions only for the prefix. Default: all indexed
+	// keys.
 	Prefix string `protobuf:"bytes,13,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Answer with the number of all matching keys, and no entries.
+	// If true, returns the total number of matching keys instead of entries. Default: false.
 	CountOnly bool `protobuf:"varint,14,opt,name=count_only,json=countOnly,proto3" json:"count_only,omitempty"`
 }
 
@@ -6438,11 +6465,11 @@ type IndexQueryResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Unset: this was the last page.
+	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// What was read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
-	// With count_only: how many keys match.
+	// The number of matching keys. Set only with `count_only`.
 	Count *uint64 `protobuf:"varint,4,opt,name=count,proto3,oneof" json:"count,omitempty"`
 }
 
@@ -6511,27 +6538,28 @@ type TraverseRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the index. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Its first field is the node that an edge leaves.
+	// The name of the index of edges. Its first field must hold the source node of each edge.
 	Index string `protobuf:"bytes,2,opt,name=index,proto3" json:"index,omitempty"`
-	// 1 to 1,000 nodes, as text: a number is written as in JSON.
+	// The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON.
 	Start []string `protobuf:"bytes,3,rep,name=start,proto3" json:"start,omitempty"`
-	// The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
-	// "each:/to" follows all elements of an array.
+	// The field that holds the target node of an edge: a JSON pointer to a string such as "/to", or "number:/to" or
+	// "tag:to". "each:/to" follows all elements of an array.
 	Follow string `protobuf:"bytes,4,opt,name=follow,proto3" json:"follow,omitempty"`
-	// The most edges between a start and a node, at most 5; 0: 5.
+	// The maximum number of edges to follow from a start node, up to 5. Default (0): 5.
 	Depth uint32 `protobuf:"varint,5,opt,name=depth,proto3" json:"depth,omitempty"`
-	// The most nodes in the answer, at most 10,000; 0: 10,000.
+	// The maximum number of nodes to return, up to 10,000. Default (0): 10,000.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Only edges with these values in the further fields of the index. None: all edges.
+	// Follows only edges whose index fields after the first equal these values. Default: all edges.
 	Eq []string `protobuf:"bytes,7,rep,name=eq,proto3" json:"eq,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision    uint64      `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`
 	Consistency Consistency `protobuf:"varint,9,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,10,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index.
+	// Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix. Default: all
+	// indexed keys.
 	Prefix string `protobuf:"bytes,11,opt,name=prefix,proto3" json:"prefix,omitempty"`
 }
 
@@ -6650,11 +6678,11 @@ type GraphNode struct {
 	unknownFields protoimpl.UnknownFields
 
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Number of edges on a shortest path from a start.
+	// The number of edges on a shortest path from a start node.
 	Depth uint32 `protobuf:"varint,2,opt,name=depth,proto3" json:"depth,omitempty"`
-	// The node before it on that path. Unset for a start.
+	// The previous node on a shortest path to this node. Unset for a start node.
 	Parent *string `protobuf:"bytes,3,opt,name=parent,proto3,oneof" json:"parent,omitempty"`
-	// The key of the edge from the parent. Unset for a start.
+	// The key of the edge from `parent` to this node. Unset for a start node.
 	Edge *string `protobuf:"bytes,4,opt,name=edge,proto3,oneof" json:"edge,omitempty"`
 }
 
@@ -6723,22 +6751,24 @@ type TraverseResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Each once, by depth. The starts come first.
+	// The reached nodes, without duplicates and ordered by depth. The start nodes come first.
 	Nodes []*GraphNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// More nodes can be reached, or may be.
+	// Whether the traversal stopped at a limit, so that more nodes may be reachable.
 	Truncated bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	// "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated.
+	// The limit that stopped the traversal: "depth", "limit" (node count), "size" (of the response) or "time". Unset if
+	// it was not truncated.
 	TruncatedBy *string `protobuf:"bytes,3,opt,name=truncated_by,json=truncatedBy,proto3,oneof" json:"truncated_by,omitempty"`
-	// Number of edges that were looked at.
+	// The number of edges examined.
 	Edges uint64 `protobuf:"varint,4,opt,name=edges,proto3" json:"edges,omitempty"`
-	// Those of them that have no node in the field `follow`.
+	// The number of edges skipped because their `follow` field holds no target node.
 	SkippedEdges uint64 `protobuf:"varint,5,opt,name=skipped_edges,json=skippedEdges,proto3" json:"skipped_edges,omitempty"`
-	// Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out.
+	// A warning that explains why nodes may be missing. It names the first skipped edge, and the keys that the index
+	// leaves out.
 	Warning *string `protobuf:"bytes,6,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
-	// What was read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
-	// How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
-	// `prefix` selects a part of the index, or if that was built below feature level 22.
+	// The number of keys currently missing from the index, and so never followed, because they lack an indexed field.
+	// Unset if `prefix` selects only part of the index, or if the index was built below feature level 22.
 	LeftOutKeys *uint64 `protobuf:"varint,8,opt,name=left_out_keys,json=leftOutKeys,proto3,oneof" json:"left_out_keys,omitempty"`
 }
 
@@ -6835,7 +6865,7 @@ type IndexGetRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the index. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 }
@@ -6976,7 +7006,7 @@ type IndexListResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// By namespace and name.
+	// The indexes, sorted by namespace and name.
 	Indexes []*Index `protobuf:"bytes,1,rep,name=indexes,proto3" json:"indexes,omitempty"`
 }
 
@@ -7024,7 +7054,7 @@ type IndexRemoveRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the index. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 }
@@ -7128,20 +7158,22 @@ type UsageRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Keys that begin with it; empty: all.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// A folder ends with the first one after `prefix`; empty: each key is a group.
+	// The separator that groups keys into folders, at its first occurrence after `prefix`. Default: each key is its own
+	// group.
 	Delimiter string `protobuf:"bytes,3,opt,name=delimiter,proto3" json:"delimiter,omitempty"`
-	// Of groups, at most 1,000; 0: 100.
+	// The maximum number of groups to return, up to 1,000. Default (0): 100.
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	// If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED.
+	// If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+	// DEADLINE_EXCEEDED.
 	Paged bool `protobuf:"varint,6,opt,name=paged,proto3" json:"paged,omitempty"`
-	// next_cursor of the page before, with the same request otherwise.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	Consistency Consistency `protobuf:"varint,8,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,9,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
 }
 
@@ -7245,14 +7277,15 @@ type UsageResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Of all groups, also those beyond the limit.
+	// The number of keys in all groups, including groups beyond `limit`.
 	Keys uint64 `protobuf:"varint,1,opt,name=keys,proto3" json:"keys,omitempty"`
-	// Of keys and values, as a quota counts them.
+	// The total size of the keys and their values in bytes, as counted for quotas.
 	Bytes uint64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// The largest first.
+	// The folders and single keys under the prefix, largest first.
 	Groups   []*UsageGroup `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
 	Revision uint64        `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up.
+	// The cursor that continues a `paged` scan; unset if the scan is complete. Each group appears in only one page. Add
+	// up all pages to get the totals.
 	NextCursor *string `protobuf:"bytes,5,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
 }
 
@@ -7323,13 +7356,13 @@ func (x *UsageResponse) GetNextCursor() string {
 	return ""
 }
 
-// A folder, or a key that is in none.
+// The usage of one folder (keys with a common prefix), or of a single key outside any folder.
 type UsageGroup struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The key, or what the keys of the folder begin with.
+	// The common prefix of the folder, or the key if the group is a single key.
 	Name   string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Folder bool   `protobuf:"varint,2,opt,name=folder,proto3" json:"folder,omitempty"`
 	Keys   uint64 `protobuf:"varint,3,opt,name=keys,proto3" json:"keys,omitempty"`
@@ -7402,20 +7435,23 @@ type AggregateRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Keys that begin with it; empty: all.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts.
+	// A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the number; with
+	// `group_by`, values are then only counted.
 	Field string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	// A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups.
+	// A JSON pointer to the string, integer or boolean to group by. At most 1,000 groups are allowed. Default: no
+	// grouping.
 	GroupBy string `protobuf:"bytes,4,opt,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	// If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED.
+	// If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+	// DEADLINE_EXCEEDED.
 	Paged bool `protobuf:"varint,6,opt,name=paged,proto3" json:"paged,omitempty"`
-	// next_cursor of the page before, with the same request otherwise.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	Consistency Consistency `protobuf:"varint,8,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,9,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
 }
 
@@ -7519,16 +7555,16 @@ type AggregateResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The values that were counted. Without a number, sum, min and max are unset.
+	// The number of aggregated values. If no number was aggregated, `sum`, `min` and `max` are unset.
 	Count  uint64            `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
 	Sum    *float64          `protobuf:"fixed64,2,opt,name=sum,proto3,oneof" json:"sum,omitempty"`
 	Min    *float64          `protobuf:"fixed64,3,opt,name=min,proto3,oneof" json:"min,omitempty"`
 	Max    *float64          `protobuf:"fixed64,4,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	Groups []*AggregateGroup `protobuf:"bytes,5,rep,name=groups,proto3" json:"groups,omitempty"`
-	// The keys that are not in the figures.
+	// The keys that could not be aggregated, counted by reason.
 	Skipped  []*SkippedKeys `protobuf:"bytes,6,rep,name=skipped,proto3" json:"skipped,omitempty"`
 	Revision uint64         `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Of a paged scan that is not complete. The figures are those of this page.
+	// The cursor that continues a `paged` scan; unset if the scan is complete. The aggregates cover only this page.
 	NextCursor *string `protobuf:"bytes,8,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
 }
 
@@ -7625,7 +7661,7 @@ type AggregateGroup struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// What its values have at group_by, as JSON: a string has its quotes.
+	// The value of the `group_by` field for this group, as JSON text, so a string includes its quotes.
 	Group string   `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Count uint64   `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	Sum   *float64 `protobuf:"fixed64,3,opt,name=sum,proto3,oneof" json:"sum,omitempty"`
@@ -7705,7 +7741,8 @@ type SkippedKeys struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group.
+	// The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed, no_field,
+	// not_a_number or no_group.
 	Reason   string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Keys     uint64 `protobuf:"varint,2,opt,name=keys,proto3" json:"keys,omitempty"`
 	FirstKey string `protobuf:"bytes,3,opt,name=first_key,json=firstKey,proto3" json:"first_key,omitempty"`
@@ -7769,9 +7806,9 @@ type HotKeysRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: all namespaces.
+	// Reports only keys in this namespace. Default: all namespaces.
 	OnlyNamespace string `protobuf:"bytes,1,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
-	// At most 100; 0: 20.
+	// The maximum number of keys to return, up to 100. Default (0): 20.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 }
 
@@ -7826,11 +7863,11 @@ type HotKeysResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The requests of other gateways are not counted.
+	// The name of the gateway whose requests were counted. Other gateways are not included.
 	Gateway string `protobuf:"bytes,1,opt,name=gateway,proto3" json:"gateway,omitempty"`
-	// The time that the figures cover.
+	// The length of the measurement window, in seconds.
 	Seconds uint32 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	// The hottest first. Only keys that the caller may list.
+	// The most accessed keys, in descending order. Includes only keys that the caller may list.
 	Keys []*HotKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 }
 
@@ -7887,7 +7924,7 @@ func (x *HotKeysResponse) GetKeys() []*HotKey {
 	return nil
 }
 
-// Under load, the numbers are estimates from samples.
+// The access counts of one key. Under load, they are estimated by sampling.
 type HotKey struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -7965,11 +8002,12 @@ type SeriesAppendRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// 1 to 256 bytes. The first append creates the series.
+	// The name of the time series: 1 to 256 bytes. The first append creates the series.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// In any order. A sample replaces an earlier one with the same time.
+	// The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets
+	// `keep_others`.
 	Samples []*SampleInput `protobuf:"bytes,3,rep,name=samples,proto3" json:"samples,omitempty"`
-	// How long these samples are kept, from now on; 0: they do not expire.
+	// The time to keep these samples, in seconds from now. Default (0): they do not expire.
 	RetentionSeconds int64  `protobuf:"varint,4,opt,name=retention_seconds,json=retentionSeconds,proto3" json:"retention_seconds,omitempty"`
 	IdempotencyKey   string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 }
@@ -8046,10 +8084,10 @@ type SampleInput struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Milliseconds since 1970; 0 is refused.
+	// The time of the sample, as Unix time in milliseconds. 0 is rejected.
 	TimeMs uint64  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	Value  float64 `protobuf:"fixed64,2,opt,name=value,proto3" json:"value,omitempty"`
-	// It is stored beside earlier samples with the same time; false: it replaces them.
+	// If true, earlier samples with the same time are kept instead of replaced. Default: false.
 	KeepOthers bool `protobuf:"varint,3,opt,name=keep_others,json=keepOthers,proto3" json:"keep_others,omitempty"`
 }
 
@@ -8112,9 +8150,11 @@ type SeriesAppendResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it.
+	// True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
+	// gRPC.
 	KeptOthers *bool `protobuf:"varint,2,opt,name=kept_others,json=keptOthers,proto3,oneof" json:"kept_others,omitempty"`
-	// A warning that a time looks like seconds. The sample is stored all the same, in 1970.
+	// A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
+	// date in 1970.
 	Warning *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -8171,7 +8211,7 @@ func (x *SeriesAppendResponse) GetWarning() string {
 	return ""
 }
 
-// One of from and to is needed.
+// The time range to delete from a time series. At least one of `from` and `to` is required.
 type SeriesDeleteRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -8179,9 +8219,11 @@ type SeriesDeleteRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// Milliseconds since 1970 (13 digits, or 0), or a time with its zone in ISO 8601; unset: from the first sample.
+	// Inclusive start of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone.
+	// Default: no bound.
 	From *string `protobuf:"bytes,3,opt,name=from,proto3,oneof" json:"from,omitempty"`
-	// The same, and excluded; unset: up to the last sample.
+	// Exclusive end of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no
+	// bound.
 	To *string `protobuf:"bytes,4,opt,name=to,proto3,oneof" json:"to,omitempty"`
 }
 
@@ -8250,7 +8292,7 @@ type SeriesDeleteResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The number of stored samples, including those that later appends had replaced.
+	// The number of deleted samples, including stored samples that later appends had replaced.
 	Deleted  uint64 `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 }
@@ -8307,26 +8349,26 @@ type SeriesGetRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// A series that does not exist has no samples.
+	// The name of the time series. A series that does not exist is treated as empty.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample.
+	// Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound.
 	From string `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
-	// The same, and excluded; empty: up to the last sample.
+	// Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound.
 	To string `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
-	// The length of a bucket, such as "5m"; empty: samples come as they are.
+	// The duration of each time bucket, such as 5m. Default: raw samples are returned.
 	Step string `protobuf:"bytes,5,opt,name=step,proto3" json:"step,omitempty"`
-	// It needs a step. Without it: avg.
+	// The function that aggregates the samples in each bucket. Requires `step`. Default: avg.
 	Aggregate SeriesAggregate `protobuf:"varint,6,opt,name=aggregate,proto3,enum=kvstore.v1.SeriesAggregate" json:"aggregate,omitempty"`
-	// Samples or buckets in a page, at most 10,000; 0: 1,000.
+	// The maximum number of samples or buckets in a page, up to 10,000. Default (0): 1,000.
 	Limit uint32 `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`
-	// next_cursor of the page before, with the same request otherwise.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor string `protobuf:"bytes,8,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Read the past; 0: the present.
+	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision    uint64      `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	Consistency Consistency `protobuf:"varint,10,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
-	// Wait until the store has reached it; 0: do not wait.
+	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,11,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Newest first; false: oldest first.
+	// If true, returns the newest sample or bucket first. Default: false.
 	Reverse bool `protobuf:"varint,12,opt,name=reverse,proto3" json:"reverse,omitempty"`
 }
 
@@ -8451,14 +8493,15 @@ type SeriesGetResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// In order of time. Buckets without a sample are left out.
+	// The samples or buckets, in time order. Empty buckets are omitted.
 	Samples  []*Sample `protobuf:"bytes,1,rep,name=samples,proto3" json:"samples,omitempty"`
 	Revision uint64    `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Unset on the last page.
+	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,3,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first.
+	// True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
+	// over gRPC.
 	Reversed *bool `protobuf:"varint,4,opt,name=reversed,proto3,oneof" json:"reversed,omitempty"`
-	// A warning that from or to looks like seconds. It is read as milliseconds all the same.
+	// A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds.
 	Warning *string `protobuf:"bytes,5,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -8534,7 +8577,7 @@ type Sample struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Milliseconds since 1970. Of a bucket: its start, a multiple of the step.
+	// The time of the sample, or the start of the bucket (a multiple of `step`), as Unix time in milliseconds.
 	TimeMs uint64  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	Value  float64 `protobuf:"fixed64,2,opt,name=value,proto3" json:"value,omitempty"`
 }
@@ -8585,7 +8628,7 @@ func (x *Sample) GetValue() float64 {
 	return 0
 }
 
-// The limits of a namespace, and its usage. History does not count.
+// A version of the JSON Schema of a key prefix.
 type Schema struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -8593,15 +8636,16 @@ type Schema struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Prefix    string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// 1, 2, 3…
+	// The version number of the schema, starting at 1.
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
-	// The oldest version that is kept.
+	// The oldest version of the schema that is still stored.
 	OldestVersion uint32 `protobuf:"varint,4,opt,name=oldest_version,json=oldestVersion,proto3" json:"oldest_version,omitempty"`
-	// "backward", "forward", "full" or "none".
+	// The compatibility rule for changes to the schema: `backward`, `forward`, `full` or `none`.
 	Compatibility string `protobuf:"bytes,5,opt,name=compatibility,proto3" json:"compatibility,omitempty"`
-	// JSON Schema, as JSON text. Unset in a list.
+	// The JSON Schema, as JSON text. Unset in the results of SchemaList.
 	Schema *string `protobuf:"bytes,6,opt,name=schema,proto3,oneof" json:"schema,omitempty"`
-	// Only in the answer to SchemaSet: what is not enforced, and what the change puts at risk.
+	// Warnings about parts of the schema that are not enforced, and about risks of the change. Returned only by
+	// SchemaSet.
 	Warnings []string `protobuf:"bytes,7,rep,name=warnings,proto3" json:"warnings,omitempty"`
 }
 
@@ -8693,11 +8737,11 @@ type SchemaViolation struct {
 	unknownFields protoimpl.UnknownFields
 
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// Of the schema.
+	// The key prefix of the violated schema.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Of the schema. 0: a proposed one.
+	// The version of the violated schema, or 0 for a proposed schema.
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
-	// JSON pointer into the value. Empty: the whole value.
+	// A JSON pointer to the invalid part of the value. Empty means the whole value.
 	Pointer string `protobuf:"bytes,4,opt,name=pointer,proto3" json:"pointer,omitempty"`
 	Detail  string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 }
@@ -8774,17 +8818,18 @@ type SchemaSetRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the schema. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Empty: the whole namespace.
+	// The key prefix that the schema applies to. Empty means the whole namespace.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// JSON Schema 2020-12 or draft 7, as JSON text.
+	// The JSON Schema (2020-12 or draft 7), as JSON text.
 	Schema string `protobuf:"bytes,3,opt,name=schema,proto3" json:"schema,omitempty"`
-	// The rule for this change and later ones: "backward", "forward", "full" or "none". Empty: as before, at first "backward".
+	// The compatibility rule for this and later changes: `backward`, `forward`, `full` or `none`. Default: the current
+	// rule, or `backward` for a new schema.
 	Compatibility string `protobuf:"bytes,4,opt,name=compatibility,proto3" json:"compatibility,omitempty"`
-	// The version that the schema must have now. 0: there must be none. Unset: any.
+	// Sets the schema only if this is its current version. 0 requires that no schema exists. Default: no check.
 	IfVersion *uint32 `protobuf:"varint,5,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
-	// Skips the comparison with the previous version, for this change only. False: the rule applies.
+	// If true, skips the compatibility check against the previous version, for this change only. Default: false.
 	Force bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 }
 
@@ -8914,11 +8959,11 @@ type SchemaGetRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the schema. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Empty: the whole namespace.
+	// The key prefix that the schema applies to. Empty means the whole namespace.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// 0: the newest.
+	// The schema version to read. Default (0): the latest.
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 }
 
@@ -9027,7 +9072,7 @@ type SchemaListRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace whose schemas are listed. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 }
 
@@ -9075,7 +9120,7 @@ type SchemaListResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// By prefix.
+	// The schemas, sorted by key prefix.
 	Schemas []*Schema `protobuf:"bytes,1,rep,name=schemas,proto3" json:"schemas,omitempty"`
 }
 
@@ -9123,13 +9168,13 @@ type SchemaCheckRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the schema. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Empty: the whole namespace.
+	// The key prefix that the schema applies to. Empty means the whole namespace.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// A proposed JSON Schema, as JSON text. Empty: the schema of the prefix.
+	// A proposed JSON Schema to check against, as JSON text. Default: the current schema of the prefix.
 	Schema string `protobuf:"bytes,3,opt,name=schema,proto3" json:"schema,omitempty"`
-	// next_cursor of the previous page. Empty: the first page.
+	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 }
 
@@ -9198,15 +9243,15 @@ type SchemaCheckResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Number of values in this page.
+	// The number of values checked for this page.
 	Checked uint64 `protobuf:"varint,1,opt,name=checked,proto3" json:"checked,omitempty"`
-	// By key, at most 1,000.
+	// The schema violations in this page, sorted by key. At most 1,000.
 	Violations []*SchemaViolation `protobuf:"bytes,2,rep,name=violations,proto3" json:"violations,omitempty"`
-	// Unset: this is the last page.
+	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,3,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// The revision that this page has read.
+	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	// What is not enforced of a proposed schema.
+	// Warnings about parts of the proposed schema that would not be enforced.
 	Warnings []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 }
 
@@ -9282,7 +9327,7 @@ type SchemaValidateRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the key. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Value     []byte `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
@@ -9348,7 +9393,7 @@ type SchemaValidateResponse struct {
 
 	// Whether a schema applies to the key.
 	HasSchema bool `protobuf:"varint,1,opt,name=has_schema,json=hasSchema,proto3" json:"has_schema,omitempty"`
-	// Unset: the value matches.
+	// The first schema violation, or unset if the value is valid.
 	Violation *SchemaViolation `protobuf:"bytes,2,opt,name=violation,proto3" json:"violation,omitempty"`
 }
 
@@ -9403,9 +9448,9 @@ type SchemaDeleteRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The namespace of the schema. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Empty: the whole namespace.
+	// The key prefix that the schema applies to. Empty means the whole namespace.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
 }
 
@@ -9502,25 +9547,28 @@ func (x *SchemaDeleteResponse) GetExisted() bool {
 	return false
 }
 
+// The limits of a namespace, and its usage. History does not count.
 type Quota struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Unset: unlimited.
+	// The maximum number of keys in the namespace. Unset means no limit.
 	Keys *uint64 `protobuf:"varint,2,opt,name=keys,proto3,oneof" json:"keys,omitempty"`
-	// Of keys and values. Unset: unlimited.
+	// The maximum total size of keys and values, in bytes. Unset means no limit.
 	Bytes     *uint64 `protobuf:"varint,3,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
 	UsedKeys  uint64  `protobuf:"varint,4,opt,name=used_keys,json=usedKeys,proto3" json:"used_keys,omitempty"`
 	UsedBytes uint64  `protobuf:"varint,5,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
-	// What large values that are still arriving will add. It counts against `bytes`, too.
+	// The bytes that unfinished uploads of large values will add. They also count against `bytes`.
 	UploadBytes uint64 `protobuf:"varint,6,opt,name=upload_bytes,json=uploadBytes,proto3" json:"upload_bytes,omitempty"`
-	// Of the tighter limit. Above 100 if the quota is below the usage.
+	// The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds
+	// the quota.
 	UsedPercent uint32 `protobuf:"varint,7,opt,name=used_percent,json=usedPercent,proto3" json:"used_percent,omitempty"`
-	// The keys that were there before the quota are still being counted. Until then nothing is refused.
+	// True while the keys that existed before the quota are being counted. The quota is not enforced until the count
+	// completes.
 	Counting bool `protobuf:"varint,8,opt,name=counting,proto3" json:"counting,omitempty"`
-	// Set while it is counting, from 80 % on, and if the usage could not be read.
+	// A warning if keys are still being counted, if usage is at least 80 %, or if the usage could not be read.
 	Warning *string `protobuf:"bytes,9,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -9625,9 +9673,10 @@ type QuotaSetRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// The most keys that it may have. Unset: unlimited. 0 allows none.
+	// The maximum number of keys in the namespace. 0 allows no keys. Default: no limit.
 	Keys *uint64 `protobuf:"varint,2,opt,name=keys,proto3,oneof" json:"keys,omitempty"`
-	// The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed.
+	// The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is
+	// required.
 	Bytes *uint64 `protobuf:"varint,3,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
 }
 
@@ -9868,7 +9917,7 @@ type QuotaListResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// By namespace.
+	// The quotas, sorted by namespace.
 	Quotas []*Quota `protobuf:"bytes,1,rep,name=quotas,proto3" json:"quotas,omitempty"`
 }
 
@@ -10012,29 +10061,30 @@ type Sink struct {
 
 	Name        string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Destination string `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
-	// Empty: all namespaces.
+	// The namespace whose changes the sink delivers. Empty means all namespaces.
 	OnlyNamespace string `protobuf:"bytes,3,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
 	Prefix        string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// "stop" or "resync".
+	// The action taken if changes are compacted before delivery: "stop" or "resync".
 	OnGap string `protobuf:"bytes,5,opt,name=on_gap,json=onGap,proto3" json:"on_gap,omitempty"`
-	// It carries only what this principal may read.
+	// The principal that owns the sink. The sink delivers only keys that its owner may read.
 	Owner  string  `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	Reader *string `protobuf:"bytes,7,opt,name=reader,proto3,oneof" json:"reader,omitempty"`
-	// "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost".
+	// The state of the sink: "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied"
+	// or "lost".
 	State string `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
-	// Why it does not deliver, and what to do.
+	// The reason why the sink is not delivering, and how to fix it.
 	Detail *string `protobuf:"bytes,9,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
-	// Every change up to this revision is delivered.
+	// All changes up to this revision have been delivered.
 	Cursor uint64 `protobuf:"varint,10,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Revisions after the cursor, of any key.
+	// The number of store revisions after `cursor`, including those that changed only keys outside the sink.
 	Lag uint64 `protobuf:"varint,11,opt,name=lag,proto3" json:"lag,omitempty"`
-	// The gateway that delivers it.
+	// The name of the gateway that delivers the sink's changes.
 	Gateway *string `protobuf:"bytes,12,opt,name=gateway,proto3,oneof" json:"gateway,omitempty"`
-	// When it last sent the present keys in place of changes that it had not delivered.
+	// The time of the last resync, when the sink sent a snapshot in place of undelivered changes.
 	ResyncedAt *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=resynced_at,json=resyncedAt,proto3" json:"resynced_at,omitempty"`
-	// It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise.
+	// True while the sink has an unfinished snapshot, regardless of `state`. Otherwise unset.
 	InSnapshot *bool `protobuf:"varint,14,opt,name=in_snapshot,json=inSnapshot,proto3,oneof" json:"in_snapshot,omitempty"`
-	// When a reader last asked a pull sink for changes, exact to a minute. Unset if none has.
+	// The time when a pull sink was last read, accurate to a minute. Unset if it was never read.
 	ReadAt *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
 }
 
@@ -10183,17 +10233,18 @@ type SinkAddRequest struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull".
 	Destination string `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
-	// Empty: all namespaces. With a prefix: "default".
+	// Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set.
 	OnlyNamespace string `protobuf:"bytes,3,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
-	// Only keys that begin with it. Empty: all.
+	// Selects only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Sends "reset" and the present keys first.
+	// If true, the sink first sends a "reset" event and a snapshot of the current keys. Default: false.
 	Snapshot bool `protobuf:"varint,5,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	// Begins after this cursor or revision. Empty: now.
+	// The cursor or revision after which delivery starts. Default: the current revision.
 	After string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
-	// If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop".
+	// The action to take if changes are compacted before delivery: "stop", or "resync" to send a "reset" event and a
+	// snapshot. Default: "stop".
 	OnGap string `protobuf:"bytes,7,opt,name=on_gap,json=onGap,proto3" json:"on_gap,omitempty"`
-	// Of "pull": a principal that may read it without cluster:write. Empty: none.
+	// A principal that may read this pull sink without the permission cluster:write. Default: none.
 	Reader string `protobuf:"bytes,8,opt,name=reader,proto3" json:"reader,omitempty"`
 }
 
@@ -10469,9 +10520,9 @@ type SinkListResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// By name.
+	// The sinks, sorted by name.
 	Sinks []*Sink `protobuf:"bytes,1,rep,name=sinks,proto3" json:"sinks,omitempty"`
-	// The destinations that this gateway has.
+	// The names of the sink destinations configured on this gateway.
 	Destinations []string `protobuf:"bytes,2,rep,name=destinations,proto3" json:"destinations,omitempty"`
 }
 
@@ -10621,9 +10672,9 @@ type SinkResumeRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Begins again with "reset" and the present keys.
+	// If true, the sink restarts with a "reset" event and a snapshot of the current keys. Default: false.
 	Resync bool `protobuf:"varint,2,opt,name=resync,proto3" json:"resync,omitempty"`
-	// Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor.
+	// The cursor, change id or revision to resume after. Earlier changes are skipped. Default: the sink's own cursor.
 	After string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 }
 
@@ -10826,43 +10877,47 @@ type Mirror struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "primary", "demoted", "standby" or "edge". Only a primary takes writes.
+	// The role of this store: "primary", "demoted", "standby" or "edge". Only a primary takes writes.
 	Role string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
-	// Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing".
+	// The replication state of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or
+	// "failing".
 	State *string `protobuf:"bytes,2,opt,name=state,proto3,oneof" json:"state,omitempty"`
-	// What an operator should know, and what to do.
+	// An explanation of the current state for operators, with the action to take.
 	Detail *string `protobuf:"bytes,3,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
-	// Revisions of the source that it has heard of and not copied.
+	// The number of known revisions of the source store that are not yet replicated.
 	Lag *uint64 `protobuf:"varint,4,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
-	// Milliseconds since it last had all writes of its source. Absent: it never had.
+	// The time since the mirror was last fully caught up with its source, in milliseconds. Unset if it never was.
 	AgeMs *uint64 `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3,oneof" json:"age_ms,omitempty"`
-	// A copy of all keys is under way: it has no state that its source had.
+	// True during a full copy of the keys, when the mirror's data is not a consistent state of its source.
 	IsIncomplete *bool `protobuf:"varint,6,opt,name=is_incomplete,json=isIncomplete,proto3,oneof" json:"is_incomplete,omitempty"`
-	// The cluster that it follows, or followed until its promotion.
+	// The cluster that this store follows, or followed until its promotion.
 	Source *string `protobuf:"bytes,7,opt,name=source,proto3,oneof" json:"source,omitempty"`
-	// Every revision of the source up to this one is copied.
+	// All revisions of the source store up to this one have been replicated.
 	Cursor *uint64 `protobuf:"varint,8,opt,name=cursor,proto3,oneof" json:"cursor,omitempty"`
-	// After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied.
+	// The first revision of the former primary that may not have been replicated. Set after a forced promotion, and on a
+	// demoted store.
 	LostFrom *uint64 `protobuf:"varint,9,opt,name=lost_from,json=lostFrom,proto3,oneof" json:"lost_from,omitempty"`
-	// The range of an edge.
+	// The namespace that an edge replicates.
 	OnlyNamespace *string `protobuf:"bytes,10,opt,name=only_namespace,json=onlyNamespace,proto3,oneof" json:"only_namespace,omitempty"`
-	Prefix        *string `protobuf:"bytes,11,opt,name=prefix,proto3,oneof" json:"prefix,omitempty"`
-	// The gateway that copies.
+	// The key prefix that an edge replicates.
+	Prefix *string `protobuf:"bytes,11,opt,name=prefix,proto3,oneof" json:"prefix,omitempty"`
+	// The name of the gateway that runs the replication.
 	Gateway *string `protobuf:"bytes,12,opt,name=gateway,proto3,oneof" json:"gateway,omitempty"`
-	// When it took its role.
+	// The time when this store took its current role.
 	ChangedAt *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
 	// The first 13 digits of this cluster's id.
 	Cluster string `protobuf:"bytes,14,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// Rises when this store starts over, as by a restore.
+	// A number that increases whenever this store's history starts over, such as after a restore.
 	Lineage       uint64  `protobuf:"varint,15,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	SourceLineage *uint64 `protobuf:"varint,16,opt,name=source_lineage,json=sourceLineage,proto3,oneof" json:"source_lineage,omitempty"`
-	// Rises with every change of the role, and of the gateway that copies.
+	// A counter that increases whenever the store's role or the replicating gateway changes.
 	Turn uint64 `protobuf:"varint,17,opt,name=turn,proto3" json:"turn,omitempty"`
-	// Its own revision when it took its role.
+	// The revision of this store when it took its current role.
 	ChangedRevision *uint64 `protobuf:"varint,18,opt,name=changed_revision,json=changedRevision,proto3,oneof" json:"changed_revision,omitempty"`
-	// What it last learned of the other region while it was no primary. Two primaries decide by this which one yields.
+	// The last known state of the other region, recorded while this store was not the primary. If both regions are
+	// primaries, it decides which one steps down.
 	KnownPeer *KnownPeer `protobuf:"bytes,19,opt,name=known_peer,json=knownPeer,proto3,oneof" json:"known_peer,omitempty"`
-	// Only in the answer to a request with `dry_run`.
+	// The predicted effects of the role change. Set only if the request had `dry_run`.
 	Plan *MirrorPlan `protobuf:"bytes,20,opt,name=plan,proto3,oneof" json:"plan,omitempty"`
 }
 
@@ -11046,7 +11101,7 @@ type KnownPeer struct {
 	Cluster string `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	Lineage uint64 `protobuf:"varint,2,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	Turn    uint64 `protobuf:"varint,3,opt,name=turn,proto3" json:"turn,omitempty"`
-	// Identifies a revision that was copied from it. Empty: none.
+	// The fingerprint of a revision replicated from the other region. Empty if there is none.
 	Fingerprint string `protobuf:"bytes,4,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 }
 
@@ -11110,7 +11165,7 @@ func (x *KnownPeer) GetFingerprint() string {
 	return ""
 }
 
-// What a change of the role would do now. Each item is a sentence.
+// The predicted effects of a role change, each as a sentence.
 type MirrorPlan struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -11256,9 +11311,11 @@ type MirrorFollowRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes.
+	// If true, replaces the keys of a demoted store or a mirror, even if that loses writes that the peer lacks. Default:
+	// false.
 	Discard bool `protobuf:"varint,1,opt,name=discard,proto3" json:"discard,omitempty"`
-	// For a demoted store: changes nothing, and answers with the users, roles and definitions that differ at the peer.
+	// If true, changes nothing, and reports the users, roles and definitions that differ between this demoted store and
+	// the peer.
 	DryRun bool `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 }
 
@@ -11360,13 +11417,15 @@ type MirrorPromoteRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Does not ask the source: for one that is lost. Its last writes may be missing.
+	// If true, promotes without contacting the source store. Use it when the source is lost; its last writes may be
+	// missing.
 	Force bool `protobuf:"varint,1,opt,name=force,proto3" json:"force,omitempty"`
-	// With force: even within a copy of all keys.
+	// If true, a forced promotion is allowed even during an unfinished full copy of the keys. Requires `force`.
 	Incomplete bool `protobuf:"varint,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	// Changes nothing, and answers with what it would wait for or lose now.
+	// If true, changes nothing, and reports what a promotion would wait for or lose now.
 	DryRun bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	// Without force: does not wait for sinks. Those with a backlog are paused here, and need a resync.
+	// If true, a promotion without `force` does not wait for sinks. Sinks with a backlog are paused on this store, and
+	// need a resync.
 	SkipSinks bool `protobuf:"varint,4,opt,name=skip_sinks,json=skipSinks,proto3" json:"skip_sinks,omitempty"`
 }
 
@@ -11482,7 +11541,7 @@ type MirrorDemoteRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Only if this is the cluster with these first 13 digits. Empty: any.
+	// Demotes the store only if these are the first 13 digits of its cluster id. Default: no check.
 	IfCluster string `protobuf:"bytes,1,opt,name=if_cluster,json=ifCluster,proto3" json:"if_cluster,omitempty"`
 }
 
@@ -11615,29 +11674,34 @@ type FailoverStatusResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// False: this gateway has no `failover.witness`, and the other fields are unset.
+	// Whether this gateway has `failover.witness` configured. If false, the other fields are unset.
 	Enabled bool `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// This gateway holds a promise that its region is the primary.
+	// Whether this gateway holds the lease (the "promise") that lets its region serve as the primary.
 	Serving *bool `protobuf:"varint,2,opt,name=serving,proto3,oneof" json:"serving,omitempty"`
-	// "ok", or what is wrong with the other region.
+	// The health of the other region: "ok", or a description of the problem.
 	Peer *string `protobuf:"bytes,3,opt,name=peer,proto3,oneof" json:"peer,omitempty"`
-	// "ok", or why the witness cannot decide a failover.
+	// The health of the witness: "ok", or the reason why it cannot decide a failover.
 	Witness *string `protobuf:"bytes,4,opt,name=witness,proto3,oneof" json:"witness,omitempty"`
-	// "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete.
+	// The role of this region: "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete.
 	Role *string `protobuf:"bytes,5,opt,name=role,proto3,oneof" json:"role,omitempty"`
-	// "new", "taking-over", "established" (it may serve) or "yielded" (it never serves again).
+	// The failover phase of this region: "new", "taking-over", "established" (it may serve) or "yielded" (it never serves
+	// again).
 	Phase *string `protobuf:"bytes,6,opt,name=phase,proto3,oneof" json:"phase,omitempty"`
-	// The first 13 digits of the id of this cluster, and of the one that it follows or has followed.
+	// The first 13 digits of this cluster's id.
 	Cluster *string `protobuf:"bytes,7,opt,name=cluster,proto3,oneof" json:"cluster,omitempty"`
-	Source  *string `protobuf:"bytes,8,opt,name=source,proto3,oneof" json:"source,omitempty"`
-	// A standby has a higher one than its source.
+	// The first 13 digits of the id of the cluster that this region follows or has followed.
+	Source *string `protobuf:"bytes,8,opt,name=source,proto3,oneof" json:"source,omitempty"`
+	// The failover generation of this region. A standby has a higher generation than its source.
 	Generation *uint64 `protobuf:"varint,9,opt,name=generation,proto3,oneof" json:"generation,omitempty"`
-	// The random name of the two regions, and the times with which they were paired.
-	Pair      *string `protobuf:"bytes,10,opt,name=pair,proto3,oneof" json:"pair,omitempty"`
+	// The random name that identifies this pair of regions.
+	Pair *string `protobuf:"bytes,10,opt,name=pair,proto3,oneof" json:"pair,omitempty"`
+	// The duration of the primary's lease when the regions were paired, in milliseconds.
 	PromiseMs *uint64 `protobuf:"varint,11,opt,name=promise_ms,json=promiseMs,proto3,oneof" json:"promise_ms,omitempty"`
-	WaitMs    *uint64 `protobuf:"varint,12,opt,name=wait_ms,json=waitMs,proto3,oneof" json:"wait_ms,omitempty"`
-	// The id of the lock that this region accepts, and how many it has accepted.
-	Lock       *string `protobuf:"bytes,13,opt,name=lock,proto3,oneof" json:"lock,omitempty"`
+	// The standby's takeover delay (`failover.wait`) when the regions were paired, in milliseconds.
+	WaitMs *uint64 `protobuf:"varint,12,opt,name=wait_ms,json=waitMs,proto3,oneof" json:"wait_ms,omitempty"`
+	// The id of the witness lock that this region accepts.
+	Lock *string `protobuf:"bytes,13,opt,name=lock,proto3,oneof" json:"lock,omitempty"`
+	// The number of witness locks that this region has accepted.
 	LockSerial *uint64 `protobuf:"varint,14,opt,name=lock_serial,json=lockSerial,proto3,oneof" json:"lock_serial,omitempty"`
 }
 
@@ -11776,25 +11840,30 @@ type MirrorReadRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The first 13 digits of the id of the cluster that asks.
+	// The first 13 digits of the id of the requesting cluster.
 	Mirror string `protobuf:"bytes,1,opt,name=mirror,proto3" json:"mirror,omitempty"`
-	// The source that it expects. Empty: the answer only says who this is.
+	// The source cluster that the mirror expects to read from. If empty, the response only identifies this store.
 	Source  string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
 	Lineage uint64 `protobuf:"varint,3,opt,name=lineage,proto3" json:"lineage,omitempty"`
-	// The range of an edge. Both empty: a standby, which also gets users and definitions.
+	// The namespace that an edge replicates. A standby leaves this and `prefix` empty, and also receives users and
+	// definitions.
 	OnlyNamespace string `protobuf:"bytes,4,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
-	Prefix        string `protobuf:"bytes,5,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// `next` of the page before. Empty: a copy of all keys begins.
+	// The key prefix that an edge replicates. Empty for a standby.
+	Prefix string `protobuf:"bytes,5,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// The `next` of the previous page. If empty, a full copy of the keys starts.
 	Position string `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
-	// History is held from here on, and settings are compared. Absent: neither.
-	// Without `source` it asks for the settings and rules, and holds nothing.
+	// The revision from which the source retains history for the mirror. Setting it also makes the source compare
+	// settings; if unset, neither happens. Without `source`, it only requests the settings and access rules, and retains
+	// no history.
 	Acknowledged *uint64 `protobuf:"varint,7,opt,name=acknowledged,proto3,oneof" json:"acknowledged,omitempty"`
-	// Of the last answers that had them.
+	// The revision of the access rules that the mirror last received.
 	Access uint64 `protobuf:"varint,8,opt,name=access,proto3" json:"access,omitempty"`
+	// The digest of the settings that the mirror last received.
 	Digest string `protobuf:"bytes,9,opt,name=digest,proto3" json:"digest,omitempty"`
 	// The feature level of the mirror.
 	Level uint32 `protobuf:"varint,10,opt,name=level,proto3" json:"level,omitempty"`
-	// Of the last page that had one. CONDITION_FAILED if the history of the source has no such revision.
+	// The last `fingerprint` that the mirror received. The call fails with CONDITION_FAILED if the source's history has
+	// no matching revision.
 	Fingerprint string `protobuf:"bytes,11,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 }
 
@@ -11915,26 +11984,29 @@ type MirrorReadResponse struct {
 	Source   string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	Lineage  uint64 `protobuf:"varint,2,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Items of keys and changes, in base64. Each part fits one command.
+	// The replicated keys and changes, in base64. Each part fits into one command of the mirror's log.
 	Parts []string `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
 	Next  string   `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"`
-	// The page ends before `revision`.
+	// Whether more pages are needed to reach `revision`.
 	More bool `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`
-	// The access rules in base64, and their revision, if the mirror has others.
+	// The revision of the source's access rules. Set only if the mirror's rules differ.
 	Access *uint64 `protobuf:"varint,7,opt,name=access,proto3,oneof" json:"access,omitempty"`
-	Rules  *string `protobuf:"bytes,8,opt,name=rules,proto3,oneof" json:"rules,omitempty"`
-	// Items of the definitions and the retention in base64, and their digest, if the mirror has others.
-	Digest   *string `protobuf:"bytes,9,opt,name=digest,proto3,oneof" json:"digest,omitempty"`
+	// The source's access rules, in base64. Set only if the mirror's rules differ.
+	Rules *string `protobuf:"bytes,8,opt,name=rules,proto3,oneof" json:"rules,omitempty"`
+	// The digest of `settings`. Set only if the mirror's settings differ.
+	Digest *string `protobuf:"bytes,9,opt,name=digest,proto3,oneof" json:"digest,omitempty"`
+	// The source's definitions and retention policy, in base64. Set only if the mirror's settings differ.
 	Settings *string `protobuf:"bytes,10,opt,name=settings,proto3,oneof" json:"settings,omitempty"`
-	// The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0.
+	// The `turn` at which the source was demoted, if this page completes the mirror's copy. Otherwise 0.
 	Drained uint64 `protobuf:"varint,11,opt,name=drained,proto3" json:"drained,omitempty"`
-	// The source asks for credentials although it has no users.
+	// Whether the source requires credentials although it has no users.
 	NeedsProtection bool `protobuf:"varint,12,opt,name=needs_protection,json=needsProtection,proto3" json:"needs_protection,omitempty"`
-	// As in the status of the source.
+	// The source's counter of role and gateway changes, as in `turn` of MirrorStatus.
 	Turn *uint64 `protobuf:"varint,13,opt,name=turn,proto3,oneof" json:"turn,omitempty"`
 	// Identifies the last revision of this page.
 	Fingerprint *string `protobuf:"bytes,14,opt,name=fingerprint,proto3,oneof" json:"fingerprint,omitempty"`
-	// Only without `source`, from a primary: "<cluster>/<lineage>" of the store that it has replaced.
+	// The store that this primary has replaced, as `<cluster>/<lineage>`. Set only by a primary, and only if the request
+	// had no `source`.
 	Predecessor *string `protobuf:"bytes,15,opt,name=predecessor,proto3,oneof" json:"predecessor,omitempty"`
 }
 
@@ -12081,19 +12153,20 @@ type ActiveNamespace struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped".
+	// The replication state of the namespace: "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped".
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
-	// What an operator should know, and what to do.
+	// An explanation of the current state for operators, with the action to take.
 	Detail *string `protobuf:"bytes,3,opt,name=detail,proto3,oneof" json:"detail,omitempty"`
-	// Milliseconds since this region last had all writes of the other one. Absent: it never had.
+	// The time since this region last had all writes of the other region, in milliseconds. Unset if it never had them.
 	AgeMs *uint64 `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3,oneof" json:"age_ms,omitempty"`
-	// Keys whose last write the other region has not acknowledged.
+	// The number of keys whose last write the other region has not acknowledged.
 	Backlog uint64 `protobuf:"varint,5,opt,name=backlog,proto3" json:"backlog,omitempty"`
-	// Writes of the other region that met such a key. One of the two writes was discarded.
+	// The number of writes from the other region that conflicted with an unacknowledged local write. Each conflict
+	// discarded one of the two writes.
 	Conflicts uint64 `protobuf:"varint,6,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
 	// The cluster of the other region.
 	Peer string `protobuf:"bytes,7,opt,name=peer,proto3" json:"peer,omitempty"`
-	// The gateway that pulls its writes.
+	// The name of the gateway that pulls the other region's writes.
 	Gateway *string `protobuf:"bytes,8,opt,name=gateway,proto3,oneof" json:"gateway,omitempty"`
 }
 
@@ -12322,7 +12395,7 @@ type ActiveListResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// By name.
+	// The active-active namespaces, sorted by name.
 	Namespaces []*ActiveNamespace `protobuf:"bytes,1,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
 }
 
@@ -12464,13 +12537,13 @@ type ActiveReadRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Empty: "default".
+	// The active-active namespace to read. Default: "default".
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// The first 13 digits of the id of the cluster that asks.
+	// The first 13 digits of the id of the requesting cluster.
 	Cluster string `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// `next` of the last page. Empty: it only asks whether the namespace has keys.
+	// The `next` of the previous page. If empty, the call only reports whether the namespace has keys.
 	Position string `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	// CONDITION_FAILED unless this cluster answers. Empty: any.
+	// The cluster that is expected to respond. Any other fails the call with CONDITION_FAILED. Default: no check.
 	IfCluster string `protobuf:"bytes,4,opt,name=if_cluster,json=ifCluster,proto3" json:"if_cluster,omitempty"`
 }
 
@@ -12539,16 +12612,16 @@ type ActiveReadResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The cluster that answers.
+	// The id of the responding cluster.
 	Cluster string `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// Only in the answer to a request without a position.
+	// Whether the namespace has keys. Set only if the request had no `position`.
 	HasKeys bool `protobuf:"varint,2,opt,name=has_keys,json=hasKeys,proto3" json:"has_keys,omitempty"`
-	// In base64. Each is one command of the store that asks.
+	// The replicated writes, in base64. Each part is one command for the requesting store.
 	Parts []string `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
 	Next  string   `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
-	// There are writes after these.
+	// Whether more writes follow this page.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
-	// Unix time in milliseconds, by the clock of the gateway that answers.
+	// The current time of the responding gateway, as Unix time in milliseconds.
 	TimeMs *uint64 `protobuf:"varint,6,opt,name=time_ms,json=timeMs,proto3,oneof" json:"time_ms,omitempty"`
 }
 
@@ -12664,7 +12737,7 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_kvstore_proto_rawDescGZIP(), []int{161}
 }
 
-// What a node did not report is unset.
+// The status of the cluster. A field is unset if no node reported it.
 type StatusResponse struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -12677,34 +12750,35 @@ type StatusResponse struct {
 	Gateways    []*GatewayStatus `protobuf:"bytes,5,rep,name=gateways,proto3" json:"gateways,omitempty"`
 	FeaturesOff []string         `protobuf:"bytes,6,rep,name=features_off,json=featuresOff,proto3" json:"features_off,omitempty"`
 	Version     string           `protobuf:"bytes,7,opt,name=version,proto3" json:"version,omitempty"`
-	// Unset without a nats-server.
+	// The status of the NATS server, or unset if the cluster runs without one.
 	Nats *NatsStatus `protobuf:"bytes,8,opt,name=nats,proto3" json:"nats,omitempty"`
-	// What the data may hold. It rises by itself once every process of the cluster is new enough; the version
-	// before can read it no more then.
+	// The feature level, which determines the data formats that the cluster may use. It rises automatically once every
+	// process is new enough; the previous version can then no longer read the data.
 	FeatureLevel *uint32 `protobuf:"varint,9,opt,name=feature_level,json=featureLevel,proto3,oneof" json:"feature_level,omitempty"`
-	// Processes that are too old for it to rise, or may be, by name.
+	// The names of the processes that are, or may be, too old for the feature level to rise.
 	UpgradePending []string `protobuf:"bytes,10,rep,name=upgrade_pending,json=upgradePending,proto3" json:"upgrade_pending,omitempty"`
-	// How much history there is, and by which rule it is dropped.
+	// The oldest readable revision and the history retention policy.
 	History *HistoryStatus `protobuf:"bytes,11,opt,name=history,proto3" json:"history,omitempty"`
-	// Of each node that answers: its disk, and its requests.
+	// The disk capacity and request capacity of each node that responded.
 	Capacity []*Capacity `protobuf:"bytes,12,rep,name=capacity,proto3" json:"capacity,omitempty"`
-	// Gateways that serve anyone while others of the cluster ask for credentials, by name.
+	// The names of the gateways that require no credentials although other gateways of the cluster do.
 	OpenGateways []string `protobuf:"bytes,13,rep,name=open_gateways,json=openGateways,proto3" json:"open_gateways,omitempty"`
 	// Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own.
 	Backups *BackupStatus `protobuf:"bytes,14,opt,name=backups,proto3,oneof" json:"backups,omitempty"`
-	// What this gateway and the members send beyond their machine without encryption, one sentence each.
+	// The unencrypted traffic that this gateway and the members send to other machines, one sentence for each kind.
 	PlainTraffic []string `protobuf:"bytes,15,rep,name=plain_traffic,json=plainTraffic,proto3" json:"plain_traffic,omitempty"`
-	// The 20 quotas of which most is used, the fullest first.
+	// The 20 quotas with the highest usage, fullest first.
 	Quotas []*Quota `protobuf:"bytes,16,rep,name=quotas,proto3" json:"quotas,omitempty"`
 	// Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports.
 	Warnings []string `protobuf:"bytes,30,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Unset unless the gateway has `mirror.peer` or `follow`.
+	// The role and replication lag of this store. Unset unless the gateway has `mirror.peer` or `follow`.
 	Mirror *Mirror `protobuf:"bytes,20,opt,name=mirror,proto3" json:"mirror,omitempty"`
-	// Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`.
+	// A summary of automated failover: whether this gateway serves, and the health of the other region and the witness.
+	// Unset without `failover.witness`.
 	Failover *string `protobuf:"bytes,21,opt,name=failover,proto3,oneof" json:"failover,omitempty"`
-	// Empty unless the gateway has `mirror.peer`.
+	// The active-active namespaces. Empty unless the gateway has `mirror.peer`.
 	Active []*ActiveNamespace `protobuf:"bytes,22,rep,name=active,proto3" json:"active,omitempty"`
-	// Of each node that answers and has `tuning: auto`.
+	// The memory allocation of each responding node that has `tuning: auto`.
 	Tuning []*Tuning `protobuf:"bytes,23,rep,name=tuning,proto3" json:"tuning,omitempty"`
 }
 
@@ -12887,18 +12961,18 @@ func (x *StatusResponse) GetTuning() []*Tuning {
 	return nil
 }
 
-// How a storage divides its memory at present.
+// The current memory allocation of a storage replica.
 type Tuning struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// What memtables and the block cache share.
+	// The memory shared by memtables and the block cache, in bytes.
 	PoolBytes uint64 `protobuf:"varint,2,opt,name=pool_bytes,json=poolBytes,proto3" json:"pool_bytes,omitempty"`
-	// What the block cache may hold.
+	// The current size limit of the block cache, in bytes.
 	BlockCacheBytes uint64 `protobuf:"varint,3,opt,name=block_cache_bytes,json=blockCacheBytes,proto3" json:"block_cache_bytes,omitempty"`
-	// The rest: memtables, and the buffers of a flush or a merge.
+	// The memory left for memtables and for flush and merge buffers, in bytes.
 	WriteBytes uint64 `protobuf:"varint,4,opt,name=write_bytes,json=writeBytes,proto3" json:"write_bytes,omitempty"`
 }
 
@@ -12970,9 +13044,10 @@ type BackupStatus struct {
 	// Whether a backup service runs.
 	Running bool    `protobuf:"varint,1,opt,name=running,proto3" json:"running,omitempty"`
 	Node    *string `protobuf:"bytes,2,opt,name=node,proto3,oneof" json:"node,omitempty"`
-	// Nodes that take over when it is removed or lost.
+	// The nodes that can take over backups if the current backup node is removed or lost.
 	Standby []string `protobuf:"bytes,3,rep,name=standby,proto3" json:"standby,omitempty"`
-	// The nodes that have trouble with a backup destination. One that could not make backups is not in `standby`.
+	// The errors that nodes have with a backup destination. A node that could not make backups is not listed in
+	// `standby`.
 	Troubles []*BackupNodeTrouble `protobuf:"bytes,4,rep,name=troubles,proto3" json:"troubles,omitempty"`
 }
 
@@ -13044,7 +13119,7 @@ type BackupNodeTrouble struct {
 	Node    string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Code    string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// What to do.
+	// The recommended action to fix the error.
 	Remedy string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
 }
 
@@ -13108,30 +13183,33 @@ func (x *BackupNodeTrouble) GetRemedy() string {
 	return ""
 }
 
-// One resource of a node: how much of it is used, and how much will be.
+// The current and projected usage of one resource of a node.
 type Capacity struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// "storage", in bytes of its disk, or "requests", in a second.
+	// The measured resource: `storage` (bytes of disk space) or `requests` (requests per second).
 	Resource string `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
-	// "ok", "warning" or "critical": the highest threshold that is reached.
-	Level           string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
-	Used            uint64 `protobuf:"varint,4,opt,name=used,proto3" json:"used,omitempty"`
+	// The highest alert level that the usage has reached: `ok`, `warning` or `critical`.
+	Level string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
+	// The current usage: bytes for `storage`, requests per second for `requests`.
+	Used uint64 `protobuf:"varint,4,opt,name=used,proto3" json:"used,omitempty"`
+	// The capacity of the node: bytes for `storage`, requests per second for `requests`.
 	Limit           uint64 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	UsedPercent     uint32 `protobuf:"varint,6,opt,name=used_percent,json=usedPercent,proto3" json:"used_percent,omitempty"`
 	WarningPercent  uint32 `protobuf:"varint,7,opt,name=warning_percent,json=warningPercent,proto3" json:"warning_percent,omitempty"`
 	CriticalPercent uint32 `protobuf:"varint,8,opt,name=critical_percent,json=criticalPercent,proto3" json:"critical_percent,omitempty"`
-	// As "10GB/month" or "15%/quarter"; unset while it is not known.
+	// The growth rate of the usage, such as 10GB/month or 15%/quarter. Unset if unknown.
 	Growth *string `protobuf:"bytes,9,opt,name=growth,proto3,oneof" json:"growth,omitempty"`
-	// How far the projection goes.
+	// The number of days that the usage projection looks ahead.
 	HorizonDays uint32 `protobuf:"varint,10,opt,name=horizon_days,json=horizonDays,proto3" json:"horizon_days,omitempty"`
-	// What is used then; unset while growth is not known.
+	// The projected usage after `horizon_days`, in the unit of `used`. Unset if the growth rate is unknown.
 	Projected *uint64 `protobuf:"varint,11,opt,name=projected,proto3,oneof" json:"projected,omitempty"`
-	// Unset if that is not known, or after the horizon.
-	WarningInDays  *uint32 `protobuf:"varint,12,opt,name=warning_in_days,json=warningInDays,proto3,oneof" json:"warning_in_days,omitempty"`
+	// The projected number of days until usage reaches the warning threshold. Unset if unknown or beyond `horizon_days`.
+	WarningInDays *uint32 `protobuf:"varint,12,opt,name=warning_in_days,json=warningInDays,proto3,oneof" json:"warning_in_days,omitempty"`
+	// The projected number of days until usage reaches the critical threshold. Unset if unknown or beyond `horizon_days`.
 	CriticalInDays *uint32 `protobuf:"varint,13,opt,name=critical_in_days,json=criticalInDays,proto3,oneof" json:"critical_in_days,omitempty"`
 }
 
@@ -13412,12 +13490,14 @@ type MemberStatus struct {
 	Healthy    bool           `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Log        *LogStatus     `protobuf:"bytes,6,opt,name=log,proto3" json:"log,omitempty"`
 	Storage    *StorageStatus `protobuf:"bytes,7,opt,name=storage,proto3" json:"storage,omitempty"`
-	// As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it.
+	// The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node.
+	// The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.
 	Address *string `protobuf:"bytes,8,opt,name=address,proto3,oneof" json:"address,omitempty"`
-	// Why the consensus is not healthy, if that is known: "disk-stalled", "disk-failing", "disk-full", "directory-missing",
-	// "directory-replaced", or "stuck" (it answers, but makes no progress).
+	// The reason why the member's consensus service is unhealthy, if known: "disk-stalled", "disk-failing", "disk-full",
+	// "directory-missing", "directory-replaced", or "stuck" (it answers, but makes no progress).
 	Fault *string `protobuf:"bytes,9,opt,name=fault,proto3,oneof" json:"fault,omitempty"`
-	// Host name of the machine of the consensus, as last reported to this gateway. Unset for versions before 0.4.0.
+	// The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
+	// versions before 0.4.0.
 	Host *string `protobuf:"bytes,10,opt,name=host,proto3,oneof" json:"host,omitempty"`
 }
 
@@ -13596,11 +13676,12 @@ type StorageStatus struct {
 	Healthy      bool   `protobuf:"varint,3,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Keys         uint64 `protobuf:"varint,4,opt,name=keys,proto3" json:"keys,omitempty"`
 	Bytes        uint64 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// Chain of the log up to applied_index: equal wherever the index is.
+	// A checksum of the log up to `applied_index`. Replicas at the same index have the same checksum.
 	Chain uint64 `protobuf:"varint,6,opt,name=chain,proto3" json:"chain,omitempty"`
-	// Why the storage is not healthy, if that is known. The codes are those of MemberStatus.
+	// The reason why the storage replica is unhealthy, if known, such as "disk-stalled". The codes are those of
+	// `MemberStatus.fault`.
 	Fault *string `protobuf:"bytes,7,opt,name=fault,proto3,oneof" json:"fault,omitempty"`
-	// Host name of the machine of the storage.
+	// The host name of the machine that runs the storage replica.
 	Host *string `protobuf:"bytes,8,opt,name=host,proto3,oneof" json:"host,omitempty"`
 }
 
@@ -13790,9 +13871,10 @@ type AdviceResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The most urgent first.
+	// The recommendations, most urgent first.
 	Findings []*Finding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
-	// Services that did not answer or are too old for some rules, one sentence each.
+	// The services that were not fully checked because they did not respond or are too old for some rules, one sentence
+	// each.
 	Unchecked []string `protobuf:"bytes,2,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
 }
 
@@ -13847,17 +13929,18 @@ type Finding struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread", "cache-misses", "history-size" or "hot-key".
+	// The rule that produced this finding: "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread",
+	// "cache-misses", "history-size" or "hot-key".
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
-	// Unset if it is about the whole cluster.
+	// The affected node. Unset if the finding concerns the whole cluster.
 	Node *string `protobuf:"bytes,2,opt,name=node,proto3,oneof" json:"node,omitempty"`
-	// What was measured.
+	// The measurements that support the finding.
 	Evidence string `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
-	// What to change: mostly an option of the configuration.
+	// The setting to change, usually a configuration option.
 	Option string `protobuf:"bytes,4,opt,name=option,proto3" json:"option,omitempty"`
-	// What to change it to.
+	// The recommended value for `option`.
 	Value string `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
-	// How to do that.
+	// Instructions for making the recommended change.
 	Remedy string `protobuf:"bytes,6,opt,name=remedy,proto3" json:"remedy,omitempty"`
 }
 
@@ -13978,18 +14061,19 @@ type MetricsResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The gateway whose requests these are.
+	// The name of the gateway whose requests were measured.
 	Gateway string `protobuf:"bytes,1,opt,name=gateway,proto3" json:"gateway,omitempty"`
-	// The end of the minute.
+	// The end of the one-minute measurement window.
 	At *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
-	// All of them, but for administrative ones and those that wait for other clients.
+	// The totals of all requests, except administrative requests and those that wait for other clients.
 	Requests *RequestFigures `protobuf:"bytes,3,opt,name=requests,proto3" json:"requests,omitempty"`
-	// Each operation that was asked for.
+	// The request metrics of each operation that was called.
 	Operations []*OperationFigures `protobuf:"bytes,4,rep,name=operations,proto3" json:"operations,omitempty"`
-	// The same as requests for each of the last 60 whole seconds, the oldest first.
+	// The request metrics for each of the last 60 whole seconds, oldest first. They cover the same requests as
+	// `requests`.
 	Seconds []*SecondFigures `protobuf:"bytes,5,rep,name=seconds,proto3" json:"seconds,omitempty"`
 	Nodes   []*NodeFigures   `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// The whole cluster in each of the last 60 whole minutes, the oldest first.
+	// The cluster-wide metrics for each of the last 60 whole minutes, oldest first.
 	Minutes []*MinuteFigures `protobuf:"bytes,7,rep,name=minutes,proto3" json:"minutes,omitempty"`
 }
 
@@ -14074,21 +14158,23 @@ func (x *MetricsResponse) GetMinutes() []*MinuteFigures {
 	return nil
 }
 
-// Of the nodes that answer now. A figure is absent if none of them has measured it since its start.
+// The metrics of one minute, from the nodes that currently respond. A metric is unset if none of these nodes has
+// measured it since starting.
 type MinuteFigures struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Its beginning.
+	// The start of the minute.
 	At *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
-	// Reads that the storages have answered.
+	// The number of reads served by the storage replicas.
 	Reads *uint64 `protobuf:"varint,2,opt,name=reads,proto3,oneof" json:"reads,omitempty"`
-	// Commands that were applied.
+	// The number of write commands applied.
 	Writes *uint64 `protobuf:"varint,3,opt,name=writes,proto3,oneof" json:"writes,omitempty"`
-	// From the arrival of writes at the leader until a majority had them on disk.
+	// The 99th percentile of commit latency, in microseconds: from a write's arrival at the leader until a majority has
+	// it on disk.
 	CommitP99Us *uint64 `protobuf:"varint,4,opt,name=commit_p99_us,json=commitP99Us,proto3,oneof" json:"commit_p99_us,omitempty"`
-	// What the slowest disk took to make the log durable.
+	// The 99th percentile of log fsync latency on the slowest disk, in microseconds.
 	FsyncP99Us *uint64 `protobuf:"varint,5,opt,name=fsync_p99_us,json=fsyncP99Us,proto3,oneof" json:"fsync_p99_us,omitempty"`
 }
 
@@ -14159,14 +14245,14 @@ func (x *MinuteFigures) GetFsyncP99Us() uint64 {
 	return 0
 }
 
-// Durations are in microseconds, within a tenth, and unset without requests.
+// Request counts and latencies. Latencies are in microseconds, accurate to 10 %, and unset if there were no requests.
 type RequestFigures struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Count uint64 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
-	// Those that failed by a fault of the store, or because it was overloaded.
+	// The number of requests that failed because of a server fault or overload.
 	Errors uint64  `protobuf:"varint,2,opt,name=errors,proto3" json:"errors,omitempty"`
 	P50Us  *uint64 `protobuf:"varint,3,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
 	P95Us  *uint64 `protobuf:"varint,4,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
@@ -14248,13 +14334,13 @@ func (x *RequestFigures) GetMaxUs() uint64 {
 	return 0
 }
 
-// See RequestFigures.
+// The request counts and latencies of one operation. The fields are those of RequestFigures.
 type OperationFigures struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// As in the metric kvstore_request_duration_seconds.
+	// The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds.
 	Op     string  `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
 	Count  uint64  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	Errors uint64  `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
@@ -14345,13 +14431,13 @@ func (x *OperationFigures) GetMaxUs() uint64 {
 	return 0
 }
 
-// See RequestFigures.
+// The request counts and latencies of one second. The fields are those of RequestFigures.
 type SecondFigures struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Its beginning.
+	// The start of the second.
 	At     *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
 	Count  uint64                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	Errors uint64                 `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
@@ -14442,33 +14528,34 @@ func (x *SecondFigures) GetMaxUs() uint64 {
 	return 0
 }
 
-// What a node did not report, or had nothing to measure of, is unset.
+// The metrics of one node. A metric is unset if the node did not report it, or had nothing to measure.
 type NodeFigures struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// That it has won.
+	// The number of leader elections that the node has won.
 	Elections *uint64 `protobuf:"varint,2,opt,name=elections,proto3,oneof" json:"elections,omitempty"`
-	// Committed entries that its log lacks now.
+	// The number of committed entries currently missing from the node's log.
 	LogLag *uint64 `protobuf:"varint,3,opt,name=log_lag,json=logLag,proto3,oneof" json:"log_lag,omitempty"`
-	// While it led: from the arrival of writes until a majority had them on disk.
+	// The 99th percentile of commit latency while the node was leader, in microseconds: from a write's arrival until a
+	// majority has it on disk.
 	CommitP99Us *uint64 `protobuf:"varint,4,opt,name=commit_p99_us,json=commitP99Us,proto3,oneof" json:"commit_p99_us,omitempty"`
-	// What its disk took to make the log durable.
+	// The 99th percentile of log fsync latency on the node's disk, in microseconds.
 	FsyncP99Us *uint64 `protobuf:"varint,5,opt,name=fsync_p99_us,json=fsyncP99Us,proto3,oneof" json:"fsync_p99_us,omitempty"`
-	// Committed entries that its storage has not applied now.
+	// The number of committed entries that the node's storage replica has not yet applied.
 	ApplyLag *uint64 `protobuf:"varint,6,opt,name=apply_lag,json=applyLag,proto3,oneof" json:"apply_lag,omitempty"`
-	// Commands that its storage has applied.
+	// The number of write commands applied by the node's storage replica.
 	Writes *uint64 `protobuf:"varint,7,opt,name=writes,proto3,oneof" json:"writes,omitempty"`
-	// Reads that its storage has answered.
+	// The number of reads served by the node's storage replica.
 	Reads *uint64 `protobuf:"varint,8,opt,name=reads,proto3,oneof" json:"reads,omitempty"`
-	// Of the cache of blocks.
+	// The hit rate of the block cache, in percent.
 	CacheHitPercent *uint32 `protobuf:"varint,9,opt,name=cache_hit_percent,json=cacheHitPercent,proto3,oneof" json:"cache_hit_percent,omitempty"`
 	Compactions     *uint64 `protobuf:"varint,10,opt,name=compactions,proto3,oneof" json:"compactions,omitempty"`
-	// Of its consensus and storage; 100 is one core.
+	// The CPU usage of the node's consensus and storage services, in percent of one core.
 	CpuPercent *uint32 `protobuf:"varint,11,opt,name=cpu_percent,json=cpuPercent,proto3,oneof" json:"cpu_percent,omitempty"`
-	// Of these processes, now.
+	// The current memory usage of the node's consensus and storage processes, in bytes.
 	MemoryBytes *uint64 `protobuf:"varint,12,opt,name=memory_bytes,json=memoryBytes,proto3,oneof" json:"memory_bytes,omitempty"`
 }
 
@@ -14595,10 +14682,10 @@ type Members struct {
 
 	Term   uint64  `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	Leader *string `protobuf:"bytes,2,opt,name=leader,proto3,oneof" json:"leader,omitempty"`
-	// Of the log's entry that holds this configuration; 0: the cluster was founded with it.
+	// The index of the log entry that holds this membership configuration. 0 for the initial configuration.
 	ConfigurationIndex uint64    `protobuf:"varint,3,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
 	Members            []*Member `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
-	// Only after a removal: what the cluster has lost with the member, such as its backups.
+	// A warning about what the cluster lost with a removed member, such as its backups. Set only after a removal.
 	Warning *string `protobuf:"bytes,5,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 }
 
@@ -14675,19 +14762,21 @@ type Member struct {
 	unknownFields protoimpl.UnknownFields
 
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// "voter" or "learner".
+	// The role of the member: `voter`, or `learner` if it does not vote yet.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
-	// "joining": a learner that will vote; "leaving": a voter until the change is committed.
+	// The pending membership change: "joining" (a learner that will become a voter) or "leaving" (a voter until its
+	// removal is committed).
 	Change     *string `protobuf:"bytes,3,opt,name=change,proto3,oneof" json:"change,omitempty"`
 	Priority   uint32  `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
 	MatchIndex uint64  `protobuf:"varint,5,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`
 	Healthy    bool    `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	// Its priority is higher than the leader's, and leadership goes to it after so long if it keeps up until then.
+	// The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher
+	// than the leader's.
 	LeadsInSeconds *uint32 `protobuf:"varint,7,opt,name=leads_in_seconds,json=leadsInSeconds,proto3,oneof" json:"leads_in_seconds,omitempty"`
-	// Why it does not lead, although its priority is higher than the leader's: "silent" (it does not answer), "lags",
-	// "disk-full" (also for other faults of its disk) or "learner".
+	// The reason why the member is not the leader, although its priority is higher than the leader's: "silent" (it does
+	// not answer), "lags", "disk-full" (also for other faults of its disk) or "learner".
 	HeldBack *string `protobuf:"bytes,8,opt,name=held_back,json=heldBack,proto3,oneof" json:"held_back,omitempty"`
-	// Where it accepts links from other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone.
+	// The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node.
 	Address *string `protobuf:"bytes,9,opt,name=address,proto3,oneof" json:"address,omitempty"`
 }
 
@@ -14923,9 +15012,9 @@ type MemberCanStopResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// True if the cluster goes on serving without the node.
+	// Whether the cluster keeps serving requests without the node.
 	CanStop bool `protobuf:"varint,1,opt,name=can_stop,json=canStop,proto3" json:"can_stop,omitempty"`
-	// Why the node must not be stopped, as sentences. Empty if it may be.
+	// The reasons why the node must not be stopped, as sentences. Empty if stopping it is safe.
 	Reasons []string `protobuf:"bytes,2,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	// Consequences that do not forbid the stop, such as a pause of the backups.
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
@@ -15121,9 +15210,10 @@ type InitResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// False: a store existed already, and nothing was changed.
+	// True if this call founded the store. False if a store already existed, and nothing was changed.
 	Founded bool `protobuf:"varint,1,opt,name=founded,proto3" json:"founded,omitempty"`
-	// Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have.
+	// The number of members that the new store will have. Set only if other nodes have yet to join, for which the store
+	// restarts.
 	Members *uint32 `protobuf:"varint,2,opt,name=members,proto3,oneof" json:"members,omitempty"`
 }
 
@@ -15178,7 +15268,8 @@ type InviteRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it.
+	// The X25519 public key of the new node, as SubjectPublicKeyInfo in base64. The cluster secret is returned encrypted
+	// for this key.
 	PublicKey string `protobuf:"bytes,1,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 }
 
@@ -15226,12 +15317,13 @@ type InviteResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Nothing else has had this name.
+	// The name assigned to the new node. It has never been used before.
 	Node    string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Cluster string `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// The node that answers.
+	// The name of the node that issued the invitation.
 	Inviter string `protobuf:"bytes,3,opt,name=inviter,proto3" json:"inviter,omitempty"`
-	// Where each node accepts links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from.
+	// The link address of each node, such as node-1=10.0.0.1:4300. If the inviter's address has no host, use the host
+	// that sent this response.
 	Peers        []string `protobuf:"bytes,4,rep,name=peers,proto3" json:"peers,omitempty"`
 	SealedSecret string   `protobuf:"bytes,5,opt,name=sealed_secret,json=sealedSecret,proto3" json:"sealed_secret,omitempty"`
 }
@@ -15692,26 +15784,28 @@ type Backups struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// A folder, or "s3://bucket/prefix".
+	// The backup destination: a folder, or "s3://bucket/prefix".
 	Target string `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`
-	// The newest first.
+	// The backups, newest first.
 	Backups []*BackupEntry `protobuf:"bytes,2,rep,name=backups,proto3" json:"backups,omitempty"`
 	Running *BackupJob     `protobuf:"bytes,3,opt,name=running,proto3,oneof" json:"running,omitempty"`
-	// When the next one is due by the schedule.
+	// The time of the next scheduled backup.
 	NextAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=next_at,json=nextAt,proto3,oneof" json:"next_at,omitempty"`
-	// How long the oldest committed write waits that is not archived. Absent: nothing is archived yet.
+	// The age of the oldest committed write that is not yet archived, in milliseconds. Unset if nothing has been archived
+	// yet.
 	ArchiveLagMs *uint64 `protobuf:"varint,5,opt,name=archive_lag_ms,json=archiveLagMs,proto3,oneof" json:"archive_lag_ms,omitempty"`
 	// The last error, if the last job or the archiving failed.
 	Trouble *BackupTrouble `protobuf:"bytes,6,opt,name=trouble,proto3,oneof" json:"trouble,omitempty"`
-	// The restore that runs, or the last one.
+	// The state of the running restore, or else of the last restore.
 	Restore *RestoreState `protobuf:"bytes,7,opt,name=restore,proto3,oneof" json:"restore,omitempty"`
-	// Absent: backups are not copied to a second destination.
+	// The status of the copy at a second destination. Unset if backups are not copied.
 	Copy *BackupCopy `protobuf:"bytes,8,opt,name=copy,proto3,oneof" json:"copy,omitempty"`
-	// Absent: verification is off.
+	// The result of verifying this backup destination. Unset if verification is off.
 	Health *BackupHealth `protobuf:"bytes,9,opt,name=health,proto3,oneof" json:"health,omitempty"`
-	// BackupVerifyAll is running.
+	// Whether BackupVerifyAll is running.
 	VerifyingAll bool `protobuf:"varint,10,opt,name=verifying_all,json=verifyingAll,proto3" json:"verifying_all,omitempty"`
-	// The times that can be restored from this destination. Absent: it cannot be read now, or the backup service is older than 0.4.0.
+	// The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
+	// service is older than 0.4.0.
 	Restorable *RestorableTimes `protobuf:"bytes,11,opt,name=restorable,proto3,oneof" json:"restorable,omitempty"`
 }
 
@@ -15954,7 +16048,7 @@ type RestorableGap struct {
 
 	// The end of the range before the gap.
 	From *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	// The beginning of the next range. Absent: no backup follows the gap yet.
+	// The start of the next restorable range. Unset if no backup follows the gap yet.
 	To *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=to,proto3,oneof" json:"to,omitempty"`
 }
 
@@ -16010,17 +16104,18 @@ type BackupHealth struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "restorable": its newest backup and the log after it are proven. Otherwise "failing", or "unverified" before the first check.
+	// The health of the destination: "restorable" (its newest backup and the log after it are verified), "failing", or
+	// "unverified" (not checked yet).
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	// The newest point that is proven restorable. Absent: there is none.
+	// The latest time that is verified as restorable, if any.
 	RestorableTo *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=restorable_to,json=restorableTo,proto3,oneof" json:"restorable_to,omitempty"`
-	// The id of the backup that a restore of that point begins with.
+	// The id of the backup that a restore to `restorable_to` starts from.
 	Backup *string `protobuf:"bytes,3,opt,name=backup,proto3,oneof" json:"backup,omitempty"`
-	// When the files of the newest backup were last read.
+	// The time when the files of the newest backup were last read for verification.
 	VerifiedAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=verified_at,json=verifiedAt,proto3,oneof" json:"verified_at,omitempty"`
-	// Why it is failing.
+	// The error, if `state` is "failing".
 	Trouble *BackupTrouble `protobuf:"bytes,5,opt,name=trouble,proto3,oneof" json:"trouble,omitempty"`
-	// The last damage that was repaired. Absent: there was none.
+	// A description of the last damage that was repaired, if any.
 	Repaired   *string                `protobuf:"bytes,6,opt,name=repaired,proto3,oneof" json:"repaired,omitempty"`
 	RepairedAt *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=repaired_at,json=repairedAt,proto3,oneof" json:"repaired_at,omitempty"`
 }
@@ -16111,17 +16206,18 @@ type BackupCopy struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// A folder, or "s3://bucket/prefix".
+	// The second backup destination: a folder, or "s3://bucket/prefix".
 	Target string `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`
-	// Time since the copy last had everything that the first destination had, or since the start of the service.
+	// The milliseconds since the copy was last in sync with the first destination, or else since the backup service
+	// started.
 	LagMs uint64 `protobuf:"varint,2,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
-	// The id of its newest backup. Absent: it has none, or was not read yet.
+	// The id of the newest backup in the copy. Unset if the copy has no backup, or has not been read yet.
 	Newest *string `protobuf:"bytes,3,opt,name=newest,proto3,oneof" json:"newest,omitempty"`
 	// The error, while copying fails.
 	Trouble *BackupTrouble `protobuf:"bytes,4,opt,name=trouble,proto3,oneof" json:"trouble,omitempty"`
-	// Absent: verification is off.
+	// The result of verifying this backup destination. Unset if verification is off.
 	Health *BackupHealth `protobuf:"bytes,5,opt,name=health,proto3,oneof" json:"health,omitempty"`
-	// The times that can be restored from the copy. Absent: it cannot be read now.
+	// The times that can be restored from the copy. Unset if the copy cannot be read now.
 	Restorable *RestorableTimes `protobuf:"bytes,6,opt,name=restorable,proto3,oneof" json:"restorable,omitempty"`
 }
 
@@ -16204,18 +16300,19 @@ type BackupEntry struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Its time, and its revision.
+	// The id of the backup, made of its time and revision, such as "20261223T020000Z-1042".
 	Id       string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Time     *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
 	Revision uint64                 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Of its files, before they were compressed. Backups have most of them in common.
+	// The uncompressed size of the backup's files, in bytes. Most files are shared between backups.
 	Bytes     uint64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Encrypted bool   `protobuf:"varint,5,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
-	// When it was last verified: restored, and compared with the cluster.
+	// The time when the backup was last verified, by restoring it and comparing it with the cluster.
 	VerifiedAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=verified_at,json=verifiedAt,proto3,oneof" json:"verified_at,omitempty"`
-	// That verification checked only the files. The cluster no longer had the backup's revision to compare with.
+	// True if the last verification checked only the files, because the cluster no longer had the backup's revision to
+	// compare with.
 	VerifiedFilesOnly bool `protobuf:"varint,7,opt,name=verified_files_only,json=verifiedFilesOnly,proto3" json:"verified_files_only,omitempty"`
-	// A file of it is missing or cannot be read, or it has failed its verification.
+	// True if a file of the backup is missing or unreadable, or if the backup failed verification.
 	Damaged bool `protobuf:"varint,8,opt,name=damaged,proto3" json:"damaged,omitempty"`
 }
 
@@ -16312,7 +16409,7 @@ type BackupJob struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// "backup", "verification", "retention" or "restore".
+	// The type of the job: "backup", "verification", "retention" or "restore".
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Since *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
 }
@@ -16370,7 +16467,7 @@ type BackupTrouble struct {
 
 	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// What to do.
+	// The recommended action to fix the error.
 	Remedy string `protobuf:"bytes,3,opt,name=remedy,proto3" json:"remedy,omitempty"`
 }
 
@@ -16432,7 +16529,8 @@ type BackupListRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The ticket of a restore. With it the answer has only that restore, and REST needs no credentials. gRPC always needs them.
+	// The `ticket` returned by Restore. If set, the response contains only that restore, and REST needs no credentials.
+	// gRPC always needs them.
 	RestoreTicket string `protobuf:"bytes,1,opt,name=restore_ticket,json=restoreTicket,proto3" json:"restore_ticket,omitempty"`
 }
 
@@ -16791,19 +16889,21 @@ type RestoreRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Everything that was written up to then, such as "2026-12-23T02:00:00Z". At most one of time, revision and backup is set.
+	// The time to restore to, such as "2026-12-23T02:00:00Z". Set at most one of `time`, `revision` and `backup`.
 	Time string `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
-	// Everything up to this revision of the old cluster. 0: not set.
+	// The revision of the backed-up cluster to restore to. 0 means not set.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Id of a backup, without what was written after it.
+	// The id of a backup to restore, without the writes made after it.
 	Backup string `protobuf:"bytes,3,opt,name=backup,proto3" json:"backup,omitempty"`
-	// Empty: all namespaces. With a prefix: "default".
+	// Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set.
 	OnlyNamespace string `protobuf:"bytes,4,opt,name=only_namespace,json=onlyNamespace,proto3" json:"only_namespace,omitempty"`
-	// Only keys that begin with it. Empty: not set, so all keys.
+	// Restores only keys with this prefix. Default: all keys.
 	Prefix string `protobuf:"bytes,5,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Id or name of the cluster that the backups are of. Needed if they are of several.
+	// The id or name of the cluster whose backups are restored. Required if the destination has backups of several
+	// clusters.
 	From string `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`
-	// Removes the keys that are there, except those of live leases. Without it, there must be none.
+	// If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the
+	// range must be empty.
 	Replace bool `protobuf:"varint,7,opt,name=replace,proto3" json:"replace,omitempty"`
 }
 
@@ -16940,33 +17040,35 @@ type RestoreState struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// When it was asked for. No two restores have the same.
+	// The time when the restore was requested, which is unique to this restore.
 	Since *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=since,proto3" json:"since,omitempty"`
-	// "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done" or "failed".
+	// The phase of the restore: "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done"
+	// or "failed".
 	Phase string `protobuf:"bytes,2,opt,name=phase,proto3" json:"phase,omitempty"`
-	// How much of the phase is done: bytes, entries of the log, or keys.
+	// The progress of the current phase, in bytes, log entries or keys, depending on the phase.
 	Done uint64  `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
 	Of   *uint64 `protobuf:"varint,4,opt,name=of,proto3,oneof" json:"of,omitempty"`
-	// Where the state that is restored comes from, when it is known.
+	// The origin of the restored data, once it is known.
 	Source *RestoreSource `protobuf:"bytes,5,opt,name=source,proto3,oneof" json:"source,omitempty"`
-	// Keys that were restored.
+	// The number of restored keys.
 	Keys uint64 `protobuf:"varint,6,opt,name=keys,proto3" json:"keys,omitempty"`
-	// Keys that were left out, because their time to live had passed.
+	// The number of keys skipped because they had expired.
 	ExpiredKeys uint64 `protobuf:"varint,7,opt,name=expired_keys,json=expiredKeys,proto3" json:"expired_keys,omitempty"`
-	// Keys that were left out, because they belong to a lease of the old cluster.
+	// The number of keys skipped because they were attached to a lease of the backed-up cluster.
 	LeasedKeys uint64 `protobuf:"varint,8,opt,name=leased_keys,json=leasedKeys,proto3" json:"leased_keys,omitempty"`
 	// The current revision of the cluster after the restore.
 	NewRevision *uint64 `protobuf:"varint,9,opt,name=new_revision,json=newRevision,proto3,oneof" json:"new_revision,omitempty"`
-	// Why it failed.
+	// The error, if the restore failed.
 	Trouble *BackupTrouble `protobuf:"bytes,10,opt,name=trouble,proto3,oneof" json:"trouble,omitempty"`
-	// Keys of the cluster that replace left as they are, because they belong to live leases.
+	// The number of existing keys that `replace` kept because they are attached to live leases.
 	KeptKeys uint64 `protobuf:"varint,11,opt,name=kept_keys,json=keptKeys,proto3" json:"kept_keys,omitempty"`
-	// What became of everything but the keys, when it is known.
+	// The outcome of the restore for users, roles and other settings, once it is known.
 	Settings *RestoredSettings `protobuf:"bytes,12,opt,name=settings,proto3,oneof" json:"settings,omitempty"`
-	// What may not be as it was meant, such as protected keys in a store without users.
+	// Warnings about results that may be unintended, such as protected keys restored into a store without users.
 	Warnings []string `protobuf:"bytes,13,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Only in the answer that begins a restore without credentials. If the restore brings users back, it can still be followed with
-	// this as restore_ticket, until ten minutes after its end.
+	// A ticket for tracking the restore even if it restores users, who make credentials necessary. Pass it as
+	// `restore_ticket`, until ten minutes after the restore ends. Returned only when a restore is started without
+	// credentials.
 	Ticket *string `protobuf:"bytes,14,opt,name=ticket,proto3,oneof" json:"ticket,omitempty"`
 }
 
@@ -17100,8 +17202,9 @@ func (x *RestoreState) GetTicket() string {
 	return ""
 }
 
-// Each is "restored" (those of the backup), "merged" (of both), "kept" (the cluster's own), "skipped" (only the backup has any, and
-// they were not restored) or "none" (neither has any).
+// The outcome of a restore for each kind of setting: "restored" (from the backup), "merged" (from the backup and the
+// cluster), "kept" (the cluster's own), "skipped" (only the backup has any, and they were not restored) or "none"
+// (neither has any).
 type RestoredSettings struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -17109,15 +17212,15 @@ type RestoredSettings struct {
 
 	Users string `protobuf:"bytes,1,opt,name=users,proto3" json:"users,omitempty"`
 	Roles string `protobuf:"bytes,2,opt,name=roles,proto3" json:"roles,omitempty"`
-	// Of namespaces.
+	// The outcome of the restore for the rate limits of namespaces.
 	Limits string `protobuf:"bytes,3,opt,name=limits,proto3" json:"limits,omitempty"`
-	// How much history is kept. The default counts as none.
+	// The outcome of the restore for the history retention policy. The default policy counts as no setting.
 	Retention string `protobuf:"bytes,4,opt,name=retention,proto3" json:"retention,omitempty"`
-	// Of namespaces. Unset if the backup service is older than quotas.
+	// The outcome of the restore for quotas. Unset if the backup service is too old to support them.
 	Quotas *string `protobuf:"bytes,5,opt,name=quotas,proto3,oneof" json:"quotas,omitempty"`
-	// Unset if the backup service is older than indexes.
+	// The outcome of the restore for indexes. Unset if the backup service is too old to support them.
 	Indexes *string `protobuf:"bytes,6,opt,name=indexes,proto3,oneof" json:"indexes,omitempty"`
-	// Unset if the backup service is older than schemas.
+	// The outcome of the restore for schemas. Unset if the backup service is too old to support them.
 	Schemas *string `protobuf:"bytes,7,opt,name=schemas,proto3,oneof" json:"schemas,omitempty"`
 }
 
@@ -17207,14 +17310,14 @@ type RestoreSource struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Id of the old cluster.
+	// The id of the backed-up cluster.
 	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Cluster   string `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// Id of the backup that it begins with.
+	// The id of the backup that the restore starts from.
 	Backup string `protobuf:"bytes,3,opt,name=backup,proto3" json:"backup,omitempty"`
-	// The revision of the old cluster that is restored.
+	// The revision of the backed-up cluster that is restored.
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	// When it was the present one.
+	// The time at which the restored revision was current.
 	Time *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
 }
 
@@ -17290,14 +17393,15 @@ type Encryption struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Some member has a master key.
+	// Whether at least one member has a master key.
 	Enabled bool `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// Every member has answered, and stores nothing in plain text or under a previous master key.
+	// Whether every member has responded, and stores nothing in plain text or under a previous master key.
 	Complete  bool                 `protobuf:"varint,2,opt,name=complete,proto3" json:"complete,omitempty"`
 	Processes []*EncryptionProcess `protobuf:"bytes,3,rep,name=processes,proto3" json:"processes,omitempty"`
-	// Members that do not answer or have different keys, key services that fail, folders that may hold plain text.
+	// Warnings about members that do not respond or have different keys, failing key services, and folders that may hold
+	// plain text.
 	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// What encryption at rest does not cover.
+	// The kinds of data that encryption at rest does not cover.
 	NeverEncrypted []string `protobuf:"bytes,5,rep,name=never_encrypted,json=neverEncrypted,proto3" json:"never_encrypted,omitempty"`
 }
 
@@ -17374,16 +17478,16 @@ type EncryptionProcess struct {
 	unknownFields protoimpl.UnknownFields
 
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// "consensus", which holds the log and archives it, or "storage".
+	// The service of the node: "consensus", which holds the log and archives it, or "storage".
 	Part string `protobuf:"bytes,2,opt,name=part,proto3" json:"part,omitempty"`
-	// The name of its current master key. Absent: it has none.
+	// The name of the current master key of the process, if it has one.
 	MasterKey        *string                `protobuf:"bytes,3,opt,name=master_key,json=masterKey,proto3,oneof" json:"master_key,omitempty"`
 	DataKeyCreatedAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=data_key_created_at,json=dataKeyCreatedAt,proto3,oneof" json:"data_key_created_at,omitempty"`
-	// Absent: it has not answered.
+	// The number of bytes that the process stores unencrypted. Unset if it did not respond.
 	PlaintextBytes *uint64           `protobuf:"varint,5,opt,name=plaintext_bytes,json=plaintextBytes,proto3,oneof" json:"plaintext_bytes,omitempty"`
 	Encrypted      []*EncryptedBytes `protobuf:"bytes,6,rep,name=encrypted,proto3" json:"encrypted,omitempty"`
 	Resealing      bool              `protobuf:"varint,7,opt,name=resealing,proto3" json:"resealing,omitempty"`
-	// Why its last reseal failed.
+	// The reason why the last reseal (re-encryption) by this process failed.
 	ResealError *string `protobuf:"bytes,8,opt,name=reseal_error,json=resealError,proto3,oneof" json:"reseal_error,omitempty"`
 	// Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone.
 	PlainLeftovers []string `protobuf:"bytes,9,rep,name=plain_leftovers,json=plainLeftovers,proto3" json:"plain_leftovers,omitempty"`
@@ -17629,8 +17733,8 @@ type EncryptionResealRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Also removes old log that no backup service has archived, so that its times can never be restored. It needs backup:write.
-	// Default: the reseal waits for the service, and fails after two minutes.
+	// If true, also deletes old log entries that no backup service has archived, so their period can never be restored.
+	// Requires backup:write. Default: the reseal waits for the service, and fails after two minutes.
 	DiscardUnarchived bool `protobuf:"varint,1,opt,name=discard_unarchived,json=discardUnarchived,proto3" json:"discard_unarchived,omitempty"`
 }
 
@@ -17726,7 +17830,7 @@ type Role struct {
 	unknownFields protoimpl.UnknownFields
 
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:".
+	// The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:".
 	Permissions []string `protobuf:"bytes,2,rep,name=permissions,proto3" json:"permissions,omitempty"`
 }
 
@@ -17783,16 +17887,18 @@ type User struct {
 
 	Username string   `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
 	Roles    []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	// How it authenticates: "password" (the default), "certificate", "jwt" or "ldap".
+	// The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap".
 	AuthMethod string `protobuf:"bytes,3,opt,name=auth_method,json=authMethod,proto3" json:"auth_method,omitempty"`
-	// Its roles apply only to keys with this prefix.
+	// The key prefix that the user's roles are restricted to, if any.
 	NamespacePrefix string `protobuf:"bytes,4,opt,name=namespace_prefix,json=namespacePrefix,proto3" json:"namespace_prefix,omitempty"`
-	// Its roles apply only in these namespaces. None: in all.
+	// The namespaces in which the user's roles apply. Empty means all namespaces.
 	Namespaces []string `protobuf:"bytes,5,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
-	// Its rate limits at each gateway. 0: unlimited.
+	// The maximum number of requests per second that the user may send to each gateway. 0 means no limit.
 	RequestsPerSecond uint32 `protobuf:"varint,6,opt,name=requests_per_second,json=requestsPerSecond,proto3" json:"requests_per_second,omitempty"`
-	BytesPerSecond    uint64 `protobuf:"varint,7,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
-	Watches           uint32 `protobuf:"varint,8,opt,name=watches,proto3" json:"watches,omitempty"`
+	// The maximum bytes of values per second that the user may write through each gateway. 0 means no limit.
+	BytesPerSecond uint64 `protobuf:"varint,7,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
+	// The maximum number of watches that the user may have open at each gateway. 0 means no limit.
+	Watches uint32 `protobuf:"varint,8,opt,name=watches,proto3" json:"watches,omitempty"`
 }
 
 func (x *User) Reset() {
@@ -17926,20 +18032,22 @@ type WhoAmIResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The name of the user, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in an open store.
+	// The caller's identity: a username, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in a store without
+	// authentication.
 	Principal string   `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
 	Roles     []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	// The permissions of all its roles, with claims replaced by their values. None with everything_allowed.
+	// The permissions of the caller's roles, with claim placeholders replaced by their values. Empty if
+	// `everything_allowed` is true.
 	Permissions []string `protobuf:"bytes,3,rep,name=permissions,proto3" json:"permissions,omitempty"`
-	// It has the token of the store, or the store has no users.
+	// Whether the caller has full access, because it sent the store's token or the store requires no authentication.
 	EverythingAllowed bool `protobuf:"varint,4,opt,name=everything_allowed,json=everythingAllowed,proto3" json:"everything_allowed,omitempty"`
-	// Its roles apply only to keys with this prefix.
+	// The key prefix that the caller's roles are restricted to, if any.
 	NamespacePrefix *string `protobuf:"bytes,5,opt,name=namespace_prefix,json=namespacePrefix,proto3,oneof" json:"namespace_prefix,omitempty"`
-	// Its roles apply only in these namespaces. None: in all.
+	// The namespaces in which at least one of the caller's roles applies. Empty means all namespaces.
 	Namespaces []string `protobuf:"bytes,6,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
-	// The text that the claim sub has in permissions. Absent if the caller has no usable one.
+	// The value substituted for the `sub` (subject) claim in permissions. Unset if the caller has no usable subject.
 	Sub *string `protobuf:"bytes,7,opt,name=sub,proto3,oneof" json:"sub,omitempty"`
-	// The request has no credentials, and got the roles of guests.
+	// Whether the request has no credentials and was given the guest roles.
 	Guest bool `protobuf:"varint,8,opt,name=guest,proto3" json:"guest,omitempty"`
 	// The reasons why a permission or a group mapping grants nothing to this caller.
 	Warnings []string `protobuf:"bytes,9,rep,name=warnings,proto3" json:"warnings,omitempty"`
@@ -18093,7 +18201,7 @@ type RoleListResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Roles []*Role `protobuf:"bytes,1,rep,name=roles,proto3" json:"roles,omitempty"`
-	// Grows with each change of roles and users.
+	// The revision of the access rules, which increases with each change to roles or users.
 	AccessRevision uint64 `protobuf:"varint,2,opt,name=access_revision,json=accessRevision,proto3" json:"access_revision,omitempty"`
 }
 
@@ -18149,7 +18257,7 @@ type RoleSetRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Role string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
-	// Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:".
+	// The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:".
 	Permissions []string `protobuf:"bytes,2,rep,name=permissions,proto3" json:"permissions,omitempty"`
 }
 
@@ -18612,9 +18720,9 @@ type LimitSetRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Reads and writes of keys that each gateway carries out in a second. 0: unlimited.
+	// The maximum number of key reads and writes per second in the namespace, at each gateway. 0 means no limit.
 	RequestsPerSecond uint32 `protobuf:"varint,2,opt,name=requests_per_second,json=requestsPerSecond,proto3" json:"requests_per_second,omitempty"`
-	// Bytes of values that are written through each gateway in a second. 0: unlimited.
+	// The maximum bytes of values written to the namespace per second, at each gateway. 0 means no limit.
 	BytesPerSecond uint64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
 }
 
@@ -18725,19 +18833,19 @@ type UserSetRequest struct {
 
 	Username string   `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
 	Roles    []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	// How it authenticates: "password" (the default), "certificate", "jwt" or "ldap".
+	// The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap".
 	AuthMethod string `protobuf:"bytes,3,opt,name=auth_method,json=authMethod,proto3" json:"auth_method,omitempty"`
-	// Its roles apply only to keys with this prefix.
+	// The key prefix that the user's roles are restricted to, if any.
 	NamespacePrefix string `protobuf:"bytes,4,opt,name=namespace_prefix,json=namespacePrefix,proto3" json:"namespace_prefix,omitempty"`
-	// Its roles apply only in these namespaces. None: in all.
+	// The namespaces in which the user's roles apply. Empty means all namespaces.
 	Namespaces []string `protobuf:"bytes,5,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
-	// Requests that it may send to each gateway in a second. 0: unlimited.
+	// The maximum number of requests per second that the user may send to each gateway. 0 means no limit.
 	RequestsPerSecond uint32 `protobuf:"varint,6,opt,name=requests_per_second,json=requestsPerSecond,proto3" json:"requests_per_second,omitempty"`
-	// Bytes of values that it may write through each gateway in a second. 0: unlimited.
+	// The maximum bytes of values per second that the user may write through each gateway. 0 means no limit.
 	BytesPerSecond uint64 `protobuf:"varint,7,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
-	// Watches that it may have open at each gateway. 0: unlimited.
+	// The maximum number of watches that the user may have open at each gateway. 0 means no limit.
 	Watches uint32 `protobuf:"varint,8,opt,name=watches,proto3" json:"watches,omitempty"`
-	// 8 to 1,024 bytes.
+	// The user's password, 8 to 1,024 bytes. Default: the current password is kept.
 	Password string `protobuf:"bytes,9,opt,name=password,proto3" json:"password,omitempty"`
 }
 
@@ -19079,21 +19187,21 @@ func (x *AuditAnchorsResponse) GetAnchors() []*AuditAnchor {
 	return nil
 }
 
-// A chain has the records of one run of one gateway for one destination.
+// A checkpoint of an audit chain. A chain holds the records that one run of one gateway sent to one destination.
 type AuditAnchor struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
 	Gateway string `protobuf:"bytes,1,opt,name=gateway,proto3" json:"gateway,omitempty"`
-	// `file`, `syslog` or `webhook`, with a number from the second of a type on.
+	// The audit destination: `file`, `syslog` or `webhook`. Further destinations of the same type also have a number.
 	Destination string `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
 	Chain       string `protobuf:"bytes,3,opt,name=chain,proto3" json:"chain,omitempty"`
-	// When the chain began.
+	// The time when the audit chain started.
 	Started *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=started,proto3" json:"started,omitempty"`
-	// Number of the anchored record, from 1.
+	// The sequence number of the anchored record, starting at 1.
 	Seq uint64 `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`
-	// Its HMAC.
+	// The HMAC of the anchored record.
 	Mac string `protobuf:"bytes,6,opt,name=mac,proto3" json:"mac,omitempty"`
 }
 

@@ -20,41 +20,42 @@ type KVStoreClient interface {
 	// Writes a key. Value, content type, tags and time to live are replaced together.
 	// Example: {"key": "greeting", "value": "hello", "content_type": "text/plain"}
 	Put(ctx context.Context, in *PutRequest, opts ...grpc.CallOption) (*PutResponse, error)
-	// Reads a key. KEY_NOT_FOUND when there is none.
+	// Reads a key. Fails with KEY_NOT_FOUND if the key does not exist.
 	// Example: {"key": "greeting"}
 	Get(ctx context.Context, in *GetRequest, opts ...grpc.CallOption) (*GetResponse, error)
-	// Deletes a key. Succeeds whether or not it was there, unless strict.
+	// Deletes a key. Succeeds even if the key does not exist, unless `strict` is set.
 	// Example: {"key": "example/old"}
 	Delete(ctx context.Context, in *DeleteRequest, opts ...grpc.CallOption) (*DeleteResponse, error)
-	// Lists the keys of a namespace, or a part of them. They come in the order of their bytes, a page at a time. Every page
-	// of a listing shows the same revision.
+	// Lists the keys of a namespace, prefix or range. Keys are returned in byte order, one page at a time. All pages are
+	// read at the same revision.
 	// Example: {"prefix": "gr", "limit": 10}
 	List(ctx context.Context, in *ListRequest, opts ...grpc.CallOption) (*ListResponse, error)
-	// Lists the versions of a key. The newest comes first; removals are among them.
+	// Lists the versions of a key. The newest is first, and deletions and expirations are included.
 	// Example: {"key": "greeting"}
 	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error)
-	// Lists the namespaces that have a key, and how much is in each.
+	// Lists the non-empty namespaces, with their sizes.
 	// Example: {}
 	Namespaces(ctx context.Context, in *NamespacesRequest, opts ...grpc.CallOption) (*NamespacesResponse, error)
-	// Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
-	// or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+	// Adds an index on JSON fields or tags. The build does not block writes. The call returns when the index is ready or
+	// has failed, or after half of the timeout. Adding a failed index rebuilds it. Fails with CONDITION_FAILED if an
+	// index of this name has different settings.
 	// Example: {"name": "mail", "prefix": "users/", "fields": ["/mail"], "unique": true}
 	IndexAdd(ctx context.Context, in *IndexAddRequest, opts ...grpc.CallOption) (*IndexAddResponse, error)
-	// Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
-	// there is no such index, CONDITION_FAILED if it is not ready.
+	// Finds keys by an index. Keys are returned in index order, one page at a time, all at the same revision. Fails with
+	// KEY_NOT_FOUND if the index does not exist, and with CONDITION_FAILED if it is not ready.
 	// Example: {"name": "mail", "eq": ["ann@example.org"]}
 	IndexQuery(ctx context.Context, in *IndexQueryRequest, opts ...grpc.CallOption) (*IndexQueryResponse, error)
-	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
-	// a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. Each
+	// indexed key is an edge: the first index field holds its source node, and the `follow` field its target node.
 	// Example: {"index": "mail", "start": ["ann@example.org"], "follow": "/manager", "depth": 2}
 	Traverse(ctx context.Context, in *TraverseRequest, opts ...grpc.CallOption) (*TraverseResponse, error)
-	// Shows an index and its state. KEY_NOT_FOUND if there is none.
+	// Shows an index and its state. Fails with KEY_NOT_FOUND if the index does not exist.
 	// Example: {"name": "mail"}
 	IndexGet(ctx context.Context, in *IndexGetRequest, opts ...grpc.CallOption) (*IndexGetResponse, error)
 	// Lists the indexes of all namespaces, with their state.
 	// Example: {}
 	IndexList(ctx context.Context, in *IndexListRequest, opts ...grpc.CallOption) (*IndexListResponse, error)
-	// Removes an index, and no key. It succeeds also when there is none.
+	// Removes an index, but not its keys. Succeeds even if the index does not exist.
 	// Example: {"name": "mail"}
 	IndexRemove(ctx context.Context, in *IndexRemoveRequest, opts ...grpc.CallOption) (*IndexRemoveResponse, error)
 	// Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.
@@ -64,41 +65,44 @@ type KVStoreClient interface {
 	// that it has skipped.
 	// Example: {"prefix": "order/", "field": "/total", "group_by": "/country"}
 	Aggregate(ctx context.Context, in *AggregateRequest, opts ...grpc.CallOption) (*AggregateResponse, error)
-	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
+	// Shows the keys that were read and written most in the last minute. Only requests to the responding gateway are
+	// counted.
 	// Example: {"limit": 10}
 	HotKeys(ctx context.Context, in *HotKeysRequest, opts ...grpc.CallOption) (*HotKeysResponse, error)
-	// Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.
+	// Appends samples to a time series. An append is atomic, and takes up to 10,000 samples from up to 500 distinct
+	// hours.
 	// Example: {"name": "room/1", "samples": [{"time_ms": 1798372800000, "value": 20.5}], "retention_seconds": 86400}
 	SeriesAppend(ctx context.Context, in *SeriesAppendRequest, opts ...grpc.CallOption) (*SeriesAppendResponse, error)
-	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
-	// of the series whose value no append has written.
+	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. Fails with
+	// CONDITION_FAILED, naming the key, if a key of the series holds a value that was not written by an append.
 	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
 	SeriesGet(ctx context.Context, in *SeriesGetRequest, opts ...grpc.CallOption) (*SeriesGetResponse, error)
 	// Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
 	// COMMIT_UNKNOWN, send the request again.
 	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
 	SeriesDelete(ctx context.Context, in *SeriesDeleteRequest, opts ...grpc.CallOption) (*SeriesDeleteResponse, error)
-	// Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
-	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
-	// not reach back so far: list the keys, and watch from the revision of the listing.
+	// Watches a key, a prefix, a range, or an index query. Each change is delivered once and in order, with one message
+	// per revision. To resume, watch from the last revision received. Fails with REVISION_COMPACTED if that revision is
+	// no longer in history: list the keys, then watch from the revision of the listing.
 	// Example: {"prefix": "gr"}
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (KVStore_WatchClient, error)
-	// Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
-	// CURSOR_INVALID for a cursor of another cluster.
+	// Reads a page of the changes after a cursor, of one namespace or of all. Fails with REVISION_COMPACTED if some of
+	// the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
 	// Example: {"only_namespace": "shop", "limit": 10}
 	Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error)
-	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
+	// Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error)
-	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
-	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
+	// precision. The key keeps its content type and tags. Fails with KEY_NOT_FOUND if the key does not exist, and with
+	// CONDITION_FAILED if its value is not JSON.
 	// Example: {"key": "profile", "patch": "{}"}
 	Patch(ctx context.Context, in *PatchRequest, opts ...grpc.CallOption) (*PatchResponse, error)
-	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
-	// revision.
+	// Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
+	// in several steps, each in one revision.
 	// Example: {"prefix": "example/"}
 	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*DeleteRangeResponse, error)
-	// Writes up to 1,000 keys. Each has a result of its own.
+	// Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"entries": [
 	//
 	//	{"key": "example/ada", "json": {"born": 1815}},
@@ -106,14 +110,14 @@ type KVStoreClient interface {
 	//
 	// ]}
 	BatchPut(ctx context.Context, in *BatchPutRequest, opts ...grpc.CallOption) (*BatchPutResponse, error)
-	// Reads up to 1,000 keys. Each has a result of its own.
+	// Reads up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada", "example/alan", "example/none"]}
 	BatchGet(ctx context.Context, in *BatchGetRequest, opts ...grpc.CallOption) (*BatchGetResponse, error)
-	// Deletes up to 1,000 keys. Each has a result of its own.
+	// Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada"]}
 	BatchDelete(ctx context.Context, in *BatchDeleteRequest, opts ...grpc.CallOption) (*BatchDeleteResponse, error)
-	// Carries out several operations, all or none, in one revision. Either `operations` have conditions of their own, of
-	// which one that fails is CONDITION_FAILED; or `compare` decides between `success` and `failure`.
+	// Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
+	// transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
 	// Example: {"operations": [
 	//
 	//	{"type": "put", "key": "example/order", "value": "paid", "conditions": [{"if_exists": false}]},
@@ -131,71 +135,77 @@ type KVStoreClient interface {
 	// stops renewing it.
 	// Example: {"ttl_seconds": 30}
 	LeaseGrant(ctx context.Context, in *LeaseGrantRequest, opts ...grpc.CallOption) (*LeaseGrantResponse, error)
-	// Renews a lease for its full time to live. Renew three times within that time. LEASE_NOT_FOUND when it is gone.
+	// Renews a lease for its full time to live. Call it three times per time to live. Fails with LEASE_NOT_FOUND if the
+	// lease has expired or was revoked.
 	// Example: {"lease": 4096}
 	LeaseKeepAlive(ctx context.Context, in *LeaseKeepAliveRequest, opts ...grpc.CallOption) (*LeaseKeepAliveResponse, error)
 	// Shows a lease and the keys attached to it.
 	// Example: {"lease": 4096}
 	LeaseGet(ctx context.Context, in *LeaseGetRequest, opts ...grpc.CallOption) (*LeaseGetResponse, error)
-	// Takes a lock. It is held until it is released or its lease expires. CONDITION_FAILED when another lease holds it; its
-	// holder gets the same answer again.
+	// Takes a lock. It is held until it is released or its lease expires. Fails with CONDITION_FAILED if another lease
+	// holds it. A retry by the holder returns the same response.
 	// Example: {"name": "example/leader", "lease": 4096, "value": "node-a:8080"}
 	LockAcquire(ctx context.Context, in *LockAcquireRequest, opts ...grpc.CallOption) (*LockAcquireResponse, error)
-	// Shows who holds a lock. KEY_NOT_FOUND when it is free.
+	// Shows who holds a lock. Fails with KEY_NOT_FOUND if the lock is free.
 	// Example: {"name": "example/leader"}
 	LockGet(ctx context.Context, in *LockGetRequest, opts ...grpc.CallOption) (*LockGetResponse, error)
-	// Releases a lock. CONDITION_FAILED when another lease holds it.
+	// Releases a lock. Fails with CONDITION_FAILED if another lease holds it.
 	// Example: {"name": "example/leader", "lease": 4096}
 	LockRelease(ctx context.Context, in *LockReleaseRequest, opts ...grpc.CallOption) (*LockReleaseResponse, error)
-	// Revokes a lease. Its keys are deleted in one revision, its locks are free.
+	// Revokes a lease. Its keys are deleted in one revision, and its locks are released.
 	// Example: {"lease": 4096}
 	LeaseRevoke(ctx context.Context, in *LeaseRevokeRequest, opts ...grpc.CallOption) (*LeaseRevokeResponse, error)
 	// Shows the state of the cluster: members, leader, revision and sizes.
 	// Example: {}
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
-	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
+	// Shows the metrics of the last minute. They cover the requests to the responding gateway, and the activity of each
+	// node.
 	// Example: {}
 	Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsResponse, error)
 	// Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.
 	// Example: {}
 	Advice(ctx context.Context, in *AdviceRequest, opts ...grpc.CallOption) (*AdviceResponse, error)
-	// Shows how much history is kept, and from when on there is some.
+	// Shows how much history is kept, and the oldest readable revision.
 	// Example: {}
 	Retention(ctx context.Context, in *RetentionRequest, opts ...grpc.CallOption) (*RetentionResponse, error)
-	// Sets how much history is kept. The cluster drops by itself what the rule does not keep.
+	// Sets how much history is kept. The cluster automatically compacts history beyond these limits.
 	// Example: {"age_seconds": 86400, "revisions": 1000000}
 	SetRetention(ctx context.Context, in *SetRetentionRequest, opts ...grpc.CallOption) (*SetRetentionResponse, error)
-	// Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows.
+	// Shows the work limit. The limit bounds what one transaction, or the expiry or revocation of one lease, may write,
+	// including index rows.
 	// Example: {}
 	WorkLimitGet(ctx context.Context, in *WorkLimitGetRequest, opts ...grpc.CallOption) (*WorkLimitGetResponse, error)
 	// Sets the work limit. A member with too little memory for the limit can be killed by one write.
 	// Example: {"bytes": 67108864}
 	WorkLimitSet(ctx context.Context, in *WorkLimitSetRequest, opts ...grpc.CallOption) (*WorkLimitSetResponse, error)
-	// Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
-	// says what can still be read.
+	// Drops the history before a revision now. This affects all namespaces. The last two minutes are always kept, and
+	// `oldest` in the response is the oldest readable revision.
 	// Example: {"revision": 1}
 	Compact(ctx context.Context, in *CompactRequest, opts ...grpc.CallOption) (*CompactResponse, error)
-	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
+	// Lists the anchors of the audit log. An anchor identifies the latest record of an audit chain that a gateway has
+	// checkpointed in the store.
 	// Example: {}
 	AuditAnchors(ctx context.Context, in *AuditAnchorsRequest, opts ...grpc.CallOption) (*AuditAnchorsResponse, error)
-	// Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
-	// QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+	// Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
+	// with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
+	// nothing.
 	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
 	QuotaSet(ctx context.Context, in *QuotaSetRequest, opts ...grpc.CallOption) (*QuotaSetResponse, error)
-	// Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.
+	// Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota.
 	// Example: {"namespace": "shop"}
 	QuotaGet(ctx context.Context, in *QuotaGetRequest, opts ...grpc.CallOption) (*QuotaGetResponse, error)
 	// Lists all quotas, and their usage.
 	// Example: {}
 	QuotaList(ctx context.Context, in *QuotaListRequest, opts ...grpc.CallOption) (*QuotaListResponse, error)
-	// Removes the quota of a namespace. It succeeds also when there is none.
+	// Removes the quota of a namespace. Succeeds even if none exists.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
-	// Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
-	// stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+	// Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
+	// SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
+	// the previous version. Setting the same schema again creates no new version.
 	// Example: {"prefix": "users/", "schema": "{\"type\": \"object\", \"required\": [\"mail\"]}"}
 	SchemaSet(ctx context.Context, in *SchemaSetRequest, opts ...grpc.CallOption) (*SchemaSetResponse, error)
-	// Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none.
+	// Shows the schema of a prefix, or one of its last versions. Fails with KEY_NOT_FOUND if it does not exist.
 	// Example: {"prefix": "users/"}
 	SchemaGet(ctx context.Context, in *SchemaGetRequest, opts ...grpc.CallOption) (*SchemaGetResponse, error)
 	// Lists the schemas of a namespace.
@@ -207,60 +217,63 @@ type KVStoreClient interface {
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
 	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(ctx context.Context, in *SchemaValidateRequest, opts ...grpc.CallOption) (*SchemaValidateResponse, error)
-	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
+	// Deletes the schema of a prefix, with all its versions. Succeeds even if none exists.
 	// Example: {"prefix": "users/"}
 	SchemaDelete(ctx context.Context, in *SchemaDeleteRequest, opts ...grpc.CallOption) (*SchemaDeleteResponse, error)
-	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
-	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+	// Adds a sink, which delivers changes to a destination at least once. Its cursor delays the compaction of history by
+	// up to 24 hours or 10 million revisions. The sink delivers only keys that the caller may read. Fails with
+	// CONDITION_FAILED if a sink of this name has different settings.
 	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
 	SinkAdd(ctx context.Context, in *SinkAddRequest, opts ...grpc.CallOption) (*SinkAddResponse, error)
-	// Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.
+	// Shows a sink, its state and its lag. Fails with KEY_NOT_FOUND if it does not exist.
 	// Example: {"name": "search"}
 	SinkGet(ctx context.Context, in *SinkGetRequest, opts ...grpc.CallOption) (*SinkGetResponse, error)
 	// Lists all sinks, with their state and their lag.
 	// Example: {}
 	SinkList(ctx context.Context, in *SinkListRequest, opts ...grpc.CallOption) (*SinkListResponse, error)
-	// Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.
+	// Pauses a sink. Delivery stops within about a second, and the history after its cursor is still retained.
 	// Example: {"name": "search"}
 	SinkPause(ctx context.Context, in *SinkPauseRequest, opts ...grpc.CallOption) (*SinkPauseResponse, error)
-	// Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
-	// gone, unless it resyncs.
+	// Resumes a sink, with the permissions of the caller from then on. Fails with REVISION_COMPACTED if changes after its
+	// cursor were compacted, unless `resync` is set.
 	// Example: {"name": "search"}
 	SinkResume(ctx context.Context, in *SinkResumeRequest, opts ...grpc.CallOption) (*SinkResumeResponse, error)
-	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
+	// Removes a sink, which frees the history that it holds. Succeeds even if none exists.
 	// Example: {"name": "search"}
 	SinkRemove(ctx context.Context, in *SinkRemoveRequest, opts ...grpc.CallOption) (*SinkRemoveResponse, error)
 	// Shows the role of this store, and how far a mirror is behind its source.
 	// Example: {}
 	MirrorStatus(ctx context.Context, in *MirrorStatusRequest, opts ...grpc.CallOption) (*MirrorStatusResponse, error)
-	// Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
-	// has writes that the peer lacks, or if the peer is this store or a mirror.
+	// Makes this store a standby of `mirror.peer`. The call returns immediately, and data is copied in the background.
+	// Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
 	// Example: {}
 	MirrorFollow(ctx context.Context, in *MirrorFollowRequest, opts ...grpc.CallOption) (*MirrorFollowResponse, error)
-	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.
+	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby.
 	// Example: {}
 	MirrorDemote(ctx context.Context, in *MirrorDemoteRequest, opts ...grpc.CallOption) (*MirrorDemoteResponse, error)
-	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
-	// Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
+	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
+	// waits for index builds and sinks, and fails with CONDITION_FAILED if they take longer than half of the timeout.
 	// Example: {"force": true}
 	MirrorPromote(ctx context.Context, in *MirrorPromoteRequest, opts ...grpc.CallOption) (*MirrorPromoteResponse, error)
 	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
 	// Example: {}
 	FailoverStatus(ctx context.Context, in *FailoverStatusRequest, opts ...grpc.CallOption) (*FailoverStatusResponse, error)
-	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
+	// Reads the next page for a mirror. This method is for replication between stores; applications use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error)
-	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
-	// CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in
+	// both regions. Fails with CONDITION_FAILED if the namespace has keys in both, or if it has leases or a unique index.
 	// Example: {"namespace": "carts"}
 	ActiveAdd(ctx context.Context, in *ActiveAddRequest, opts ...grpc.CallOption) (*ActiveAddResponse, error)
 	// Lists the active-active namespaces, with their state and conflicts.
 	// Example: {}
 	ActiveList(ctx context.Context, in *ActiveListRequest, opts ...grpc.CallOption) (*ActiveListResponse, error)
-	// Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one.
+	// Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
+	// Succeeds even if the namespace is not active-active.
 	// Example: {"namespace": "carts"}
 	ActiveRemove(ctx context.Context, in *ActiveRemoveRequest, opts ...grpc.CallOption) (*ActiveRemoveResponse, error)
-	// Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.
+	// Reads the next writes of an active-active namespace. This method is for replication between stores; applications
+	// use `Changes`.
 	// Example: {"namespace": "carts", "cluster": "3f9c2a71b04de"}
 	ActiveRead(ctx context.Context, in *ActiveReadRequest, opts ...grpc.CallOption) (*ActiveReadResponse, error)
 	// Lists the members of the cluster.
@@ -270,43 +283,45 @@ type KVStoreClient interface {
 	// have caught up. The answer reserves nothing, so stop one node at a time.
 	// Example: {"node": "node-1"}
 	MemberCanStop(ctx context.Context, in *MemberCanStopRequest, opts ...grpc.CallOption) (*MemberCanStopResponse, error)
-	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
+	// Adds a member. It joins as a learner, and becomes a voter automatically once it has caught up. Its processes must
+	// already be running.
 	// Example: {"node": "node-4"}
 	MemberAdd(ctx context.Context, in *MemberAddRequest, opts ...grpc.CallOption) (*MemberAddResponse, error)
-	// Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
-	// It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+	// Founds a new store on nodes that have `wait_for_init`. Every known node must first confirm that it has no data. It
+	// is safe to repeat: if a store exists, nothing changes. Fails with UNAVAILABLE, naming the nodes, if some do not
+	// respond.
 	// Example: {}
 	Init(ctx context.Context, in *InitRequest, opts ...grpc.CallOption) (*InitResponse, error)
-	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
-	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
-	// CONDITION_FAILED: the cluster has nats-servers.
+	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A
+	// standalone node first converts itself into a cluster member: it returns UNAVAILABLE, and is unavailable for some
+	// seconds. Fails with CONDITION_FAILED if the cluster uses NATS servers.
 	// Example: {"public_key": "MCowBQYDK2VuAyEAZo7cE9ZTAbFqSdZufCS3idE6CDgzEqU3Hmv/w5RvLDg="}
 	Invite(ctx context.Context, in *InviteRequest, opts ...grpc.CallOption) (*InviteResponse, error)
-	// Removes a member. It may be the leader, or dead; its name is never reused.
+	// Removes a member. This also works for the leader and for a dead node. The member's name is never reused.
 	// Example: {"node": "node-4"}
 	MemberRemove(ctx context.Context, in *MemberRemoveRequest, opts ...grpc.CallOption) (*MemberRemoveResponse, error)
-	// Makes a learner a voter now. CONDITION_FAILED says what it lacks.
+	// Makes a learner a voter now. Fails with CONDITION_FAILED, giving the reason, if the learner is not ready.
 	// Example: {"node": "node-4"}
 	MemberPromote(ctx context.Context, in *MemberPromoteRequest, opts ...grpc.CallOption) (*MemberPromoteResponse, error)
-	// Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s:
-	// leads_in_seconds says when, held_back why not.
+	// Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s.
+	// In the response, `leads_in_seconds` is the time until the transfer, and `held_back` is what prevents it.
 	// Example: {"node": "node-1", "priority": 1}
 	MemberPriority(ctx context.Context, in *MemberPriorityRequest, opts ...grpc.CallOption) (*MemberPriorityResponse, error)
-	// Moves leadership to a voter. It answers when that voter leads. A member of higher priority gets it back:
-	// leads_in_seconds says when.
+	// Moves leadership to a voter. The call returns once that voter is the leader. A member with a higher priority takes
+	// leadership back after `leads_in_seconds`.
 	// Example: {"node": "node-1"}
 	LeaderTransfer(ctx context.Context, in *LeaderTransferRequest, opts ...grpc.CallOption) (*LeaderTransferResponse, error)
 	// Shows how much data each member stores in plain text, and under each master key.
 	// Example: {}
 	EncryptionStatus(ctx context.Context, in *EncryptionStatusRequest, opts ...grpc.CallOption) (*EncryptionStatusResponse, error)
-	// Begins to encrypt all stored data with the current master key. The status shows when it has finished.
-	// CONDITION_FAILED: the members have no key, or different ones.
+	// Begins to encrypt all stored data with the current master key. The status shows when it has finished. Fails with
+	// CONDITION_FAILED if the members have no master key, or different ones.
 	// Example: {}
 	EncryptionReseal(ctx context.Context, in *EncryptionResealRequest, opts ...grpc.CallOption) (*EncryptionResealResponse, error)
 	// Lists the backups of the cluster.
 	// Example: {}
 	BackupList(ctx context.Context, in *BackupListRequest, opts ...grpc.CallOption) (*BackupListResponse, error)
-	// Begins a backup, unless one is being made. It is there when the list has it.
+	// Starts a backup, unless one is running. The backup is complete when it appears in the list of backups.
 	// Example: {}
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupResponse, error)
 	// Restores a backup into a folder of the backup service, and compares its keys with the cluster.
@@ -316,9 +331,9 @@ type KVStoreClient interface {
 	// `health` once `verifying_all` is false.
 	// Example: {}
 	BackupVerifyAll(ctx context.Context, in *BackupVerifyAllRequest, opts ...grpc.CallOption) (*BackupVerifyAllResponse, error)
-	// Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
-	// backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
-	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
+	// Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+	// revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
+	// fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
 	// Shows the caller's identity, and what its roles allow.
@@ -330,23 +345,25 @@ type KVStoreClient interface {
 	// Creates a role, or replaces its permissions.
 	// Example: {"role": "admin", "permissions": ["kvstore:*", "cluster:*", "backup:*"]}
 	RoleSet(ctx context.Context, in *RoleSetRequest, opts ...grpc.CallOption) (*RoleSetResponse, error)
-	// Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it.
+	// Removes a role that no user has. Succeeds even if the role does not exist. Fails with CONDITION_FAILED, naming
+	// users, if the role is still assigned.
 	// Example: {"role": "unused"}
 	RoleDelete(ctx context.Context, in *RoleDeleteRequest, opts ...grpc.CallOption) (*RoleDeleteResponse, error)
 	// Lists the users, without their passwords.
 	// Example: {}
 	UserList(ctx context.Context, in *UserListRequest, opts ...grpc.CallOption) (*UserListResponse, error)
-	// Removes a user. It succeeds also when there is no such user. The user's watches are closed. The last administrator stays, unless the request has the token of the store.
+	// Removes a user. Succeeds even if the user does not exist. The user's watches are closed. The last administrator can
+	// be removed only with the token of the store.
 	// Example: {"username": "bob"}
 	UserDelete(ctx context.Context, in *UserDeleteRequest, opts ...grpc.CallOption) (*UserDeleteResponse, error)
-	// Lists the namespaces whose use is limited.
+	// Lists the namespaces that have rate limits.
 	// Example: {}
 	LimitList(ctx context.Context, in *LimitListRequest, opts ...grpc.CallOption) (*LimitListResponse, error)
-	// Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit.
+	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit.
 	// Example: {"namespace": "batch", "requests_per_second": 1000}
 	LimitSet(ctx context.Context, in *LimitSetRequest, opts ...grpc.CallOption) (*LimitSetResponse, error)
-	// Creates or replaces a user. Without a password it keeps the one that it has. From the first user on,
-	// every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+	// Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
+	// needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
 	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
 	UserSet(ctx context.Context, in *UserSetRequest, opts ...grpc.CallOption) (*UserSetResponse, error)
 }
@@ -1235,41 +1252,42 @@ type KVStoreServer interface {
 	// Writes a key. Value, content type, tags and time to live are replaced together.
 	// Example: {"key": "greeting", "value": "hello", "content_type": "text/plain"}
 	Put(context.Context, *PutRequest) (*PutResponse, error)
-	// Reads a key. KEY_NOT_FOUND when there is none.
+	// Reads a key. Fails with KEY_NOT_FOUND if the key does not exist.
 	// Example: {"key": "greeting"}
 	Get(context.Context, *GetRequest) (*GetResponse, error)
-	// Deletes a key. Succeeds whether or not it was there, unless strict.
+	// Deletes a key. Succeeds even if the key does not exist, unless `strict` is set.
 	// Example: {"key": "example/old"}
 	Delete(context.Context, *DeleteRequest) (*DeleteResponse, error)
-	// Lists the keys of a namespace, or a part of them. They come in the order of their bytes, a page at a time. Every page
-	// of a listing shows the same revision.
+	// Lists the keys of a namespace, prefix or range. Keys are returned in byte order, one page at a time. All pages are
+	// read at the same revision.
 	// Example: {"prefix": "gr", "limit": 10}
 	List(context.Context, *ListRequest) (*ListResponse, error)
-	// Lists the versions of a key. The newest comes first; removals are among them.
+	// Lists the versions of a key. The newest is first, and deletions and expirations are included.
 	// Example: {"key": "greeting"}
 	History(context.Context, *HistoryRequest) (*HistoryResponse, error)
-	// Lists the namespaces that have a key, and how much is in each.
+	// Lists the non-empty namespaces, with their sizes.
 	// Example: {}
 	Namespaces(context.Context, *NamespacesRequest) (*NamespacesResponse, error)
-	// Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
-	// or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+	// Adds an index on JSON fields or tags. The build does not block writes. The call returns when the index is ready or
+	// has failed, or after half of the timeout. Adding a failed index rebuilds it. Fails with CONDITION_FAILED if an
+	// index of this name has different settings.
 	// Example: {"name": "mail", "prefix": "users/", "fields": ["/mail"], "unique": true}
 	IndexAdd(context.Context, *IndexAddRequest) (*IndexAddResponse, error)
-	// Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
-	// there is no such index, CONDITION_FAILED if it is not ready.
+	// Finds keys by an index. Keys are returned in index order, one page at a time, all at the same revision. Fails with
+	// KEY_NOT_FOUND if the index does not exist, and with CONDITION_FAILED if it is not ready.
 	// Example: {"name": "mail", "eq": ["ann@example.org"]}
 	IndexQuery(context.Context, *IndexQueryRequest) (*IndexQueryResponse, error)
-	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
-	// a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. Each
+	// indexed key is an edge: the first index field holds its source node, and the `follow` field its target node.
 	// Example: {"index": "mail", "start": ["ann@example.org"], "follow": "/manager", "depth": 2}
 	Traverse(context.Context, *TraverseRequest) (*TraverseResponse, error)
-	// Shows an index and its state. KEY_NOT_FOUND if there is none.
+	// Shows an index and its state. Fails with KEY_NOT_FOUND if the index does not exist.
 	// Example: {"name": "mail"}
 	IndexGet(context.Context, *IndexGetRequest) (*IndexGetResponse, error)
 	// Lists the indexes of all namespaces, with their state.
 	// Example: {}
 	IndexList(context.Context, *IndexListRequest) (*IndexListResponse, error)
-	// Removes an index, and no key. It succeeds also when there is none.
+	// Removes an index, but not its keys. Succeeds even if the index does not exist.
 	// Example: {"name": "mail"}
 	IndexRemove(context.Context, *IndexRemoveRequest) (*IndexRemoveResponse, error)
 	// Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.
@@ -1279,41 +1297,44 @@ type KVStoreServer interface {
 	// that it has skipped.
 	// Example: {"prefix": "order/", "field": "/total", "group_by": "/country"}
 	Aggregate(context.Context, *AggregateRequest) (*AggregateResponse, error)
-	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
+	// Shows the keys that were read and written most in the last minute. Only requests to the responding gateway are
+	// counted.
 	// Example: {"limit": 10}
 	HotKeys(context.Context, *HotKeysRequest) (*HotKeysResponse, error)
-	// Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.
+	// Appends samples to a time series. An append is atomic, and takes up to 10,000 samples from up to 500 distinct
+	// hours.
 	// Example: {"name": "room/1", "samples": [{"time_ms": 1798372800000, "value": 20.5}], "retention_seconds": 86400}
 	SeriesAppend(context.Context, *SeriesAppendRequest) (*SeriesAppendResponse, error)
-	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
-	// of the series whose value no append has written.
+	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. Fails with
+	// CONDITION_FAILED, naming the key, if a key of the series holds a value that was not written by an append.
 	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
 	SeriesGet(context.Context, *SeriesGetRequest) (*SeriesGetResponse, error)
 	// Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
 	// COMMIT_UNKNOWN, send the request again.
 	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
 	SeriesDelete(context.Context, *SeriesDeleteRequest) (*SeriesDeleteResponse, error)
-	// Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
-	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
-	// not reach back so far: list the keys, and watch from the revision of the listing.
+	// Watches a key, a prefix, a range, or an index query. Each change is delivered once and in order, with one message
+	// per revision. To resume, watch from the last revision received. Fails with REVISION_COMPACTED if that revision is
+	// no longer in history: list the keys, then watch from the revision of the listing.
 	// Example: {"prefix": "gr"}
 	Watch(*WatchRequest, KVStore_WatchServer) error
-	// Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
-	// CURSOR_INVALID for a cursor of another cluster.
+	// Reads a page of the changes after a cursor, of one namespace or of all. Fails with REVISION_COMPACTED if some of
+	// the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
 	// Example: {"only_namespace": "shop", "limit": 10}
 	Changes(context.Context, *ChangesRequest) (*ChangesResponse, error)
-	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
+	// Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error)
-	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
-	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
+	// precision. The key keeps its content type and tags. Fails with KEY_NOT_FOUND if the key does not exist, and with
+	// CONDITION_FAILED if its value is not JSON.
 	// Example: {"key": "profile", "patch": "{}"}
 	Patch(context.Context, *PatchRequest) (*PatchResponse, error)
-	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
-	// revision.
+	// Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
+	// in several steps, each in one revision.
 	// Example: {"prefix": "example/"}
 	DeleteRange(context.Context, *DeleteRangeRequest) (*DeleteRangeResponse, error)
-	// Writes up to 1,000 keys. Each has a result of its own.
+	// Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"entries": [
 	//
 	//	{"key": "example/ada", "json": {"born": 1815}},
@@ -1321,14 +1342,14 @@ type KVStoreServer interface {
 	//
 	// ]}
 	BatchPut(context.Context, *BatchPutRequest) (*BatchPutResponse, error)
-	// Reads up to 1,000 keys. Each has a result of its own.
+	// Reads up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada", "example/alan", "example/none"]}
 	BatchGet(context.Context, *BatchGetRequest) (*BatchGetResponse, error)
-	// Deletes up to 1,000 keys. Each has a result of its own.
+	// Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada"]}
 	BatchDelete(context.Context, *BatchDeleteRequest) (*BatchDeleteResponse, error)
-	// Carries out several operations, all or none, in one revision. Either `operations` have conditions of their own, of
-	// which one that fails is CONDITION_FAILED; or `compare` decides between `success` and `failure`.
+	// Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
+	// transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
 	// Example: {"operations": [
 	//
 	//	{"type": "put", "key": "example/order", "value": "paid", "conditions": [{"if_exists": false}]},
@@ -1346,71 +1367,77 @@ type KVStoreServer interface {
 	// stops renewing it.
 	// Example: {"ttl_seconds": 30}
 	LeaseGrant(context.Context, *LeaseGrantRequest) (*LeaseGrantResponse, error)
-	// Renews a lease for its full time to live. Renew three times within that time. LEASE_NOT_FOUND when it is gone.
+	// Renews a lease for its full time to live. Call it three times per time to live. Fails with LEASE_NOT_FOUND if the
+	// lease has expired or was revoked.
 	// Example: {"lease": 4096}
 	LeaseKeepAlive(context.Context, *LeaseKeepAliveRequest) (*LeaseKeepAliveResponse, error)
 	// Shows a lease and the keys attached to it.
 	// Example: {"lease": 4096}
 	LeaseGet(context.Context, *LeaseGetRequest) (*LeaseGetResponse, error)
-	// Takes a lock. It is held until it is released or its lease expires. CONDITION_FAILED when another lease holds it; its
-	// holder gets the same answer again.
+	// Takes a lock. It is held until it is released or its lease expires. Fails with CONDITION_FAILED if another lease
+	// holds it. A retry by the holder returns the same response.
 	// Example: {"name": "example/leader", "lease": 4096, "value": "node-a:8080"}
 	LockAcquire(context.Context, *LockAcquireRequest) (*LockAcquireResponse, error)
-	// Shows who holds a lock. KEY_NOT_FOUND when it is free.
+	// Shows who holds a lock. Fails with KEY_NOT_FOUND if the lock is free.
 	// Example: {"name": "example/leader"}
 	LockGet(context.Context, *LockGetRequest) (*LockGetResponse, error)
-	// Releases a lock. CONDITION_FAILED when another lease holds it.
+	// Releases a lock. Fails with CONDITION_FAILED if another lease holds it.
 	// Example: {"name": "example/leader", "lease": 4096}
 	LockRelease(context.Context, *LockReleaseRequest) (*LockReleaseResponse, error)
-	// Revokes a lease. Its keys are deleted in one revision, its locks are free.
+	// Revokes a lease. Its keys are deleted in one revision, and its locks are released.
 	// Example: {"lease": 4096}
 	LeaseRevoke(context.Context, *LeaseRevokeRequest) (*LeaseRevokeResponse, error)
 	// Shows the state of the cluster: members, leader, revision and sizes.
 	// Example: {}
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
-	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
+	// Shows the metrics of the last minute. They cover the requests to the responding gateway, and the activity of each
+	// node.
 	// Example: {}
 	Metrics(context.Context, *MetricsRequest) (*MetricsResponse, error)
 	// Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.
 	// Example: {}
 	Advice(context.Context, *AdviceRequest) (*AdviceResponse, error)
-	// Shows how much history is kept, and from when on there is some.
+	// Shows how much history is kept, and the oldest readable revision.
 	// Example: {}
 	Retention(context.Context, *RetentionRequest) (*RetentionResponse, error)
-	// Sets how much history is kept. The cluster drops by itself what the rule does not keep.
+	// Sets how much history is kept. The cluster automatically compacts history beyond these limits.
 	// Example: {"age_seconds": 86400, "revisions": 1000000}
 	SetRetention(context.Context, *SetRetentionRequest) (*SetRetentionResponse, error)
-	// Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows.
+	// Shows the work limit. The limit bounds what one transaction, or the expiry or revocation of one lease, may write,
+	// including index rows.
 	// Example: {}
 	WorkLimitGet(context.Context, *WorkLimitGetRequest) (*WorkLimitGetResponse, error)
 	// Sets the work limit. A member with too little memory for the limit can be killed by one write.
 	// Example: {"bytes": 67108864}
 	WorkLimitSet(context.Context, *WorkLimitSetRequest) (*WorkLimitSetResponse, error)
-	// Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
-	// says what can still be read.
+	// Drops the history before a revision now. This affects all namespaces. The last two minutes are always kept, and
+	// `oldest` in the response is the oldest readable revision.
 	// Example: {"revision": 1}
 	Compact(context.Context, *CompactRequest) (*CompactResponse, error)
-	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
+	// Lists the anchors of the audit log. An anchor identifies the latest record of an audit chain that a gateway has
+	// checkpointed in the store.
 	// Example: {}
 	AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error)
-	// Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
-	// QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+	// Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
+	// with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
+	// nothing.
 	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
 	QuotaSet(context.Context, *QuotaSetRequest) (*QuotaSetResponse, error)
-	// Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.
+	// Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota.
 	// Example: {"namespace": "shop"}
 	QuotaGet(context.Context, *QuotaGetRequest) (*QuotaGetResponse, error)
 	// Lists all quotas, and their usage.
 	// Example: {}
 	QuotaList(context.Context, *QuotaListRequest) (*QuotaListResponse, error)
-	// Removes the quota of a namespace. It succeeds also when there is none.
+	// Removes the quota of a namespace. Succeeds even if none exists.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
-	// Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
-	// stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+	// Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
+	// SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
+	// the previous version. Setting the same schema again creates no new version.
 	// Example: {"prefix": "users/", "schema": "{\"type\": \"object\", \"required\": [\"mail\"]}"}
 	SchemaSet(context.Context, *SchemaSetRequest) (*SchemaSetResponse, error)
-	// Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none.
+	// Shows the schema of a prefix, or one of its last versions. Fails with KEY_NOT_FOUND if it does not exist.
 	// Example: {"prefix": "users/"}
 	SchemaGet(context.Context, *SchemaGetRequest) (*SchemaGetResponse, error)
 	// Lists the schemas of a namespace.
@@ -1422,60 +1449,63 @@ type KVStoreServer interface {
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
 	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error)
-	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
+	// Deletes the schema of a prefix, with all its versions. Succeeds even if none exists.
 	// Example: {"prefix": "users/"}
 	SchemaDelete(context.Context, *SchemaDeleteRequest) (*SchemaDeleteResponse, error)
-	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
-	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+	// Adds a sink, which delivers changes to a destination at least once. Its cursor delays the compaction of history by
+	// up to 24 hours or 10 million revisions. The sink delivers only keys that the caller may read. Fails with
+	// CONDITION_FAILED if a sink of this name has different settings.
 	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
 	SinkAdd(context.Context, *SinkAddRequest) (*SinkAddResponse, error)
-	// Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.
+	// Shows a sink, its state and its lag. Fails with KEY_NOT_FOUND if it does not exist.
 	// Example: {"name": "search"}
 	SinkGet(context.Context, *SinkGetRequest) (*SinkGetResponse, error)
 	// Lists all sinks, with their state and their lag.
 	// Example: {}
 	SinkList(context.Context, *SinkListRequest) (*SinkListResponse, error)
-	// Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.
+	// Pauses a sink. Delivery stops within about a second, and the history after its cursor is still retained.
 	// Example: {"name": "search"}
 	SinkPause(context.Context, *SinkPauseRequest) (*SinkPauseResponse, error)
-	// Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
-	// gone, unless it resyncs.
+	// Resumes a sink, with the permissions of the caller from then on. Fails with REVISION_COMPACTED if changes after its
+	// cursor were compacted, unless `resync` is set.
 	// Example: {"name": "search"}
 	SinkResume(context.Context, *SinkResumeRequest) (*SinkResumeResponse, error)
-	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
+	// Removes a sink, which frees the history that it holds. Succeeds even if none exists.
 	// Example: {"name": "search"}
 	SinkRemove(context.Context, *SinkRemoveRequest) (*SinkRemoveResponse, error)
 	// Shows the role of this store, and how far a mirror is behind its source.
 	// Example: {}
 	MirrorStatus(context.Context, *MirrorStatusRequest) (*MirrorStatusResponse, error)
-	// Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
-	// has writes that the peer lacks, or if the peer is this store or a mirror.
+	// Makes this store a standby of `mirror.peer`. The call returns immediately, and data is copied in the background.
+	// Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
 	// Example: {}
 	MirrorFollow(context.Context, *MirrorFollowRequest) (*MirrorFollowResponse, error)
-	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.
+	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby.
 	// Example: {}
 	MirrorDemote(context.Context, *MirrorDemoteRequest) (*MirrorDemoteResponse, error)
-	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
-	// Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
+	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
+	// waits for index builds and sinks, and fails with CONDITION_FAILED if they take longer than half of the timeout.
 	// Example: {"force": true}
 	MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error)
 	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
 	// Example: {}
 	FailoverStatus(context.Context, *FailoverStatusRequest) (*FailoverStatusResponse, error)
-	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
+	// Reads the next page for a mirror. This method is for replication between stores; applications use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error)
-	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
-	// CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in
+	// both regions. Fails with CONDITION_FAILED if the namespace has keys in both, or if it has leases or a unique index.
 	// Example: {"namespace": "carts"}
 	ActiveAdd(context.Context, *ActiveAddRequest) (*ActiveAddResponse, error)
 	// Lists the active-active namespaces, with their state and conflicts.
 	// Example: {}
 	ActiveList(context.Context, *ActiveListRequest) (*ActiveListResponse, error)
-	// Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one.
+	// Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
+	// Succeeds even if the namespace is not active-active.
 	// Example: {"namespace": "carts"}
 	ActiveRemove(context.Context, *ActiveRemoveRequest) (*ActiveRemoveResponse, error)
-	// Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.
+	// Reads the next writes of an active-active namespace. This method is for replication between stores; applications
+	// use `Changes`.
 	// Example: {"namespace": "carts", "cluster": "3f9c2a71b04de"}
 	ActiveRead(context.Context, *ActiveReadRequest) (*ActiveReadResponse, error)
 	// Lists the members of the cluster.
@@ -1485,43 +1515,45 @@ type KVStoreServer interface {
 	// have caught up. The answer reserves nothing, so stop one node at a time.
 	// Example: {"node": "node-1"}
 	MemberCanStop(context.Context, *MemberCanStopRequest) (*MemberCanStopResponse, error)
-	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
+	// Adds a member. It joins as a learner, and becomes a voter automatically once it has caught up. Its processes must
+	// already be running.
 	// Example: {"node": "node-4"}
 	MemberAdd(context.Context, *MemberAddRequest) (*MemberAddResponse, error)
-	// Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
-	// It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+	// Founds a new store on nodes that have `wait_for_init`. Every known node must first confirm that it has no data. It
+	// is safe to repeat: if a store exists, nothing changes. Fails with UNAVAILABLE, naming the nodes, if some do not
+	// respond.
 	// Example: {}
 	Init(context.Context, *InitRequest) (*InitResponse, error)
-	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
-	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
-	// CONDITION_FAILED: the cluster has nats-servers.
+	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A
+	// standalone node first converts itself into a cluster member: it returns UNAVAILABLE, and is unavailable for some
+	// seconds. Fails with CONDITION_FAILED if the cluster uses NATS servers.
 	// Example: {"public_key": "MCowBQYDK2VuAyEAZo7cE9ZTAbFqSdZufCS3idE6CDgzEqU3Hmv/w5RvLDg="}
 	Invite(context.Context, *InviteRequest) (*InviteResponse, error)
-	// Removes a member. It may be the leader, or dead; its name is never reused.
+	// Removes a member. This also works for the leader and for a dead node. The member's name is never reused.
 	// Example: {"node": "node-4"}
 	MemberRemove(context.Context, *MemberRemoveRequest) (*MemberRemoveResponse, error)
-	// Makes a learner a voter now. CONDITION_FAILED says what it lacks.
+	// Makes a learner a voter now. Fails with CONDITION_FAILED, giving the reason, if the learner is not ready.
 	// Example: {"node": "node-4"}
 	MemberPromote(context.Context, *MemberPromoteRequest) (*MemberPromoteResponse, error)
-	// Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s:
-	// leads_in_seconds says when, held_back why not.
+	// Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s.
+	// In the response, `leads_in_seconds` is the time until the transfer, and `held_back` is what prevents it.
 	// Example: {"node": "node-1", "priority": 1}
 	MemberPriority(context.Context, *MemberPriorityRequest) (*MemberPriorityResponse, error)
-	// Moves leadership to a voter. It answers when that voter leads. A member of higher priority gets it back:
-	// leads_in_seconds says when.
+	// Moves leadership to a voter. The call returns once that voter is the leader. A member with a higher priority takes
+	// leadership back after `leads_in_seconds`.
 	// Example: {"node": "node-1"}
 	LeaderTransfer(context.Context, *LeaderTransferRequest) (*LeaderTransferResponse, error)
 	// Shows how much data each member stores in plain text, and under each master key.
 	// Example: {}
 	EncryptionStatus(context.Context, *EncryptionStatusRequest) (*EncryptionStatusResponse, error)
-	// Begins to encrypt all stored data with the current master key. The status shows when it has finished.
-	// CONDITION_FAILED: the members have no key, or different ones.
+	// Begins to encrypt all stored data with the current master key. The status shows when it has finished. Fails with
+	// CONDITION_FAILED if the members have no master key, or different ones.
 	// Example: {}
 	EncryptionReseal(context.Context, *EncryptionResealRequest) (*EncryptionResealResponse, error)
 	// Lists the backups of the cluster.
 	// Example: {}
 	BackupList(context.Context, *BackupListRequest) (*BackupListResponse, error)
-	// Begins a backup, unless one is being made. It is there when the list has it.
+	// Starts a backup, unless one is running. The backup is complete when it appears in the list of backups.
 	// Example: {}
 	Backup(context.Context, *BackupRequest) (*BackupResponse, error)
 	// Restores a backup into a folder of the backup service, and compares its keys with the cluster.
@@ -1531,9 +1563,9 @@ type KVStoreServer interface {
 	// `health` once `verifying_all` is false.
 	// Example: {}
 	BackupVerifyAll(context.Context, *BackupVerifyAllRequest) (*BackupVerifyAllResponse, error)
-	// Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
-	// backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
-	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
+	// Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+	// revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
+	// fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
 	// Shows the caller's identity, and what its roles allow.
@@ -1545,23 +1577,25 @@ type KVStoreServer interface {
 	// Creates a role, or replaces its permissions.
 	// Example: {"role": "admin", "permissions": ["kvstore:*", "cluster:*", "backup:*"]}
 	RoleSet(context.Context, *RoleSetRequest) (*RoleSetResponse, error)
-	// Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it.
+	// Removes a role that no user has. Succeeds even if the role does not exist. Fails with CONDITION_FAILED, naming
+	// users, if the role is still assigned.
 	// Example: {"role": "unused"}
 	RoleDelete(context.Context, *RoleDeleteRequest) (*RoleDeleteResponse, error)
 	// Lists the users, without their passwords.
 	// Example: {}
 	UserList(context.Context, *UserListRequest) (*UserListResponse, error)
-	// Removes a user. It succeeds also when there is no such user. The user's watches are closed. The last administrator stays, unless the request has the token of the store.
+	// Removes a user. Succeeds even if the user does not exist. The user's watches are closed. The last administrator can
+	// be removed only with the token of the store.
 	// Example: {"username": "bob"}
 	UserDelete(context.Context, *UserDeleteRequest) (*UserDeleteResponse, error)
-	// Lists the namespaces whose use is limited.
+	// Lists the namespaces that have rate limits.
 	// Example: {}
 	LimitList(context.Context, *LimitListRequest) (*LimitListResponse, error)
-	// Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit.
+	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit.
 	// Example: {"namespace": "batch", "requests_per_second": 1000}
 	LimitSet(context.Context, *LimitSetRequest) (*LimitSetResponse, error)
-	// Creates or replaces a user. Without a password it keeps the one that it has. From the first user on,
-	// every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+	// Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
+	// needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
 	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
 	UserSet(context.Context, *UserSetRequest) (*UserSetResponse, error)
 	mustEmbedUnimplementedKVStoreServer()

@@ -8,36 +8,39 @@ export type CompareTarget = 'version' | 'create_revision' | 'mod_revision' | 'va
 
 export type CompareOp = 'equal' | 'not_equal' | 'less' | 'greater';
 
-/** What becomes of the samples in a bucket. */
+/** The function that aggregates the samples in a time bucket. */
 export type SeriesAggregate = 'avg' | 'min' | 'max' | 'sum' | 'count' | 'first' | 'last';
 
-/** All that are set must hold, or the call fails with CONDITION_FAILED. */
+/** Preconditions on a key. If one is not met, the call fails with CONDITION_FAILED. */
 export interface Conditions {
   readonly exists?: boolean;
-  /** 0: the key does not exist. */
+  /** The version that the key must have. 0 requires that the key does not exist. */
   readonly version?: number;
   readonly mod_revision_in?: readonly number[];
-  /** A missing key passes. */
+  /** The key's `mod_revision` must not be any of these revisions. A key that does not exist meets this condition. */
   readonly mod_revision_not_in?: readonly number[];
 }
 
 export interface PutRequest {
-  /** Empty: "default". */
+  /** The namespace of the key. Default: "default". */
   readonly namespace?: string;
   readonly key?: string;
   readonly value?: string;
-  /** Empty: "application/octet-stream". */
+  /** The media type to store with the value. Default: "application/octet-stream". */
   readonly content_type?: string;
-  /** 0: the key does not expire. */
+  /** The time to live of the key, in seconds. Default (0): the key does not expire. */
   readonly ttl_seconds?: number;
   readonly tags?: Readonly<Record<string, string>>;
   readonly conditions?: Conditions;
   readonly idempotency_key?: string;
-  /** "gzip", "br" or "zstd" when the value is compressed with it; empty: it is not compressed. */
+  /** The compression that the client has applied to the value: gzip, br or zstd. Default: none. */
   readonly content_encoding?: string;
-  /** The key expires with this lease, and has no time to live of its own. 0: it has no lease. */
+  /**
+   * The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+   * lease.
+   */
   readonly lease?: number;
-  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
@@ -58,9 +61,9 @@ export interface GetRequest {
   readonly namespace?: string;
   readonly key?: string;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
 }
 
@@ -73,15 +76,15 @@ export interface GetResponse {
   readonly version?: number;
   readonly create_revision?: number;
   readonly mod_revision?: number;
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
   readonly created_at?: string;
   readonly updated_at?: string;
   readonly expires_at?: string;
   readonly content_encoding?: string;
-  /** The key expires with it. */
+  /** The id of the lease that the key expires with, if any. */
   readonly lease?: number;
-  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  /** The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits. */
   readonly checksum?: string;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
@@ -90,7 +93,7 @@ export interface GetResponse {
 export interface DeleteRequest {
   readonly namespace?: string;
   readonly key?: string;
-  /** A key that is not there is KEY_NOT_FOUND. */
+  /** If true, deleting a key that does not exist fails with KEY_NOT_FOUND. Default: false. */
   readonly strict?: boolean;
   readonly conditions?: Conditions;
   readonly idempotency_key?: string;
@@ -105,11 +108,14 @@ export interface PatchRequest {
   readonly namespace?: string;
   readonly key?: string;
   /**
-   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
-   * value and the result have at most 320 KiB each.
+   * The merge patch (RFC 7396), as JSON text. Objects are merged, null removes a member, and any other value replaces
+   * the stored one. The patch, the value and the result are limited to 320 KiB each.
    */
   readonly patch: string;
-  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
+  /**
+   * The new time to live in seconds; 0 means that the key does not expire. Default: the key keeps its time to live or
+   * lease.
+   */
   readonly ttl_seconds?: number;
   readonly conditions?: Conditions;
   readonly idempotency_key?: string;
@@ -129,7 +135,7 @@ export interface PatchResponse {
 export interface SetTtlRequest {
   readonly namespace?: string;
   readonly key?: string;
-  /** From now on; 0: the key does not expire. */
+  /** The new time to live, in seconds from now. 0 means that the key does not expire. */
   readonly ttl_seconds: number;
   readonly conditions?: Conditions;
   readonly idempotency_key?: string;
@@ -146,14 +152,14 @@ export interface SetTtlResponse {
   readonly expires_at?: string;
 }
 
-/** One of prefix, start and end is needed. */
+/** The key range to delete. At least one of `prefix`, `start` and `end` is required. */
 export interface DeleteRangeRequest {
   readonly namespace?: string;
-  /** Keys that begin with it. */
+  /** Deletes only keys with this prefix. */
   readonly prefix?: string;
-  /** Of these, those from it on. */
+  /** Inclusive lower bound of the key range. Can be combined with `prefix`. */
   readonly start?: string;
-  /** Of these, those before it. */
+  /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
   readonly end?: string;
   readonly idempotency_key?: string;
 }
@@ -161,7 +167,7 @@ export interface DeleteRangeRequest {
 export interface DeleteRangeResponse {
   readonly deleted?: number;
   readonly revision?: number;
-  /** Above 1: others may have seen the keys go one part after the other. */
+  /** The number of atomic steps that the delete took. If above 1, other clients may have seen a partly deleted range. */
   readonly steps?: number;
 }
 
@@ -178,20 +184,20 @@ export interface Entry {
   readonly created_at?: string;
   readonly updated_at?: string;
   readonly expires_at?: string;
-  /** The coding that the value is stored in, as in HTTP; empty: it is not compressed. */
+  /** The compression of the stored value, as in HTTP's Content-Encoding. Empty if the value is not compressed. */
   readonly content_encoding?: string;
-  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  /** The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits. */
   readonly checksum?: string;
   /**
-   * In a history: "delete" or "expire" when the key was removed at mod_revision, at the time updated_at. Nothing else is
-   * set then.
+   * The reason for a removal in a key's history: "delete" or "expire". Such an entry has only the key, and the revision
+   * (`mod_revision`) and time (`updated_at`) of the removal.
    */
   readonly removed?: string;
-  /** The key expires with it. */
+  /** The id of the lease that the key expires with, if any. */
   readonly lease?: number;
   /**
-   * The value is larger than 320 KiB, and not in this answer: this is its size. A Get of the key has the newest one. When its
-   * mod_revision is another, a Get with the revision mod_revision of this entry has this one, as long as history has it.
+   * The size in bytes of a value that was omitted because it exceeds 320 KiB. Read the value with Get. If the key has
+   * changed since, pass this `mod_revision` as `revision`, which works until that revision is compacted.
    */
   readonly omitted_bytes?: number;
   /** Of its bytes: without it they are text. */
@@ -200,125 +206,140 @@ export interface Entry {
 
 export interface ListRequest {
   readonly namespace?: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** Of these, those from it on. */
+  /** Inclusive lower bound of the key range. Can be combined with `prefix`. */
   readonly start?: string;
-  /** Of these, those before it. */
+  /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
   readonly end?: string;
-  /** Keys and common prefixes in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /**
+   * The maximum number of keys and common prefixes in a page, up to 1,000. Default (0): 100. A page is also limited to
+   * 4 MiB.
+   */
   readonly limit?: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
-  /** From the last key to the first one. */
+  /** If true, lists keys in descending order. Default: false. */
   readonly reverse?: boolean;
-  /** Entries have no more than key, version and mod_revision. */
+  /** If true, entries contain only `key`, `version` and `mod_revision`. Default: false. */
   readonly keys_only?: boolean;
-  /** No entries: how many there are, all pages together. */
+  /** If true, returns the total number of matching keys instead of entries. Default: false. */
   readonly count_only?: boolean;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
-  /** Keys that share what comes before the next delimiter after `prefix` are answered once, in `prefixes`. */
+  /**
+   * A separator, such as /, that groups keys like folders. Keys that contain it after `prefix` are returned as common
+   * prefixes in `prefixes`, instead of as entries.
+   */
   readonly delimiter?: string;
-  /** With keys_only: only the first key and each Nth after it, which split the range into parts of N keys. 0: all keys. */
+  /**
+   * Returns only the first key and every Nth key after it, to split the range into parts of N keys. Requires
+   * `keys_only`. Default (0): all keys.
+   */
   readonly every?: number;
 }
 
 export interface ListResponse {
   readonly entries?: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
   readonly count?: number;
-  /** Common prefixes, each up to and with its delimiter. */
+  /** The distinct common prefixes of the keys grouped by `delimiter`. Each ends with the delimiter. */
   readonly prefixes?: readonly string[];
 }
 
 export interface NamespacesRequest {
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
 }
 
 export interface Namespace {
   readonly name?: string;
   readonly keys?: number;
-  /** Of keys and their values. */
+  /** The total size of the keys and their values, in bytes. */
   readonly bytes?: number;
 }
 
 export interface NamespacesResponse {
   readonly namespaces?: readonly Namespace[];
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
 }
 
 export interface HistoryRequest {
   readonly namespace?: string;
   readonly key?: string;
-  /** Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
   readonly limit?: number;
-  /** next_cursor of the page before. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
 }
 
 export interface HistoryResponse {
   readonly entries?: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /** History is kept from this revision on: of what was written before, only the version that was current then is left. */
+  /**
+   * The revision from which history is retained. Of the earlier versions, only the one that was current at this
+   * revision remains.
+   */
   readonly oldest?: number;
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
 }
 
-/** What is older than the age, or has more revisions after it than these, is not kept. */
+/**
+ * The history retention policy. History beyond the age limit or the revision limit is discarded, but the last two
+ * minutes are always kept.
+ */
 export interface HistoryStatus {
   /** The oldest revision that can be read. */
   readonly oldest?: number;
-  /** When it was written; unset while nothing was dropped. */
+  /** The time when the oldest readable revision was written. Unset if no history has been discarded yet. */
   readonly oldest_at?: string;
-  /** 0: forever. */
+  /** The time for which history stays readable, in seconds. 0 means no age limit. */
   readonly age_seconds?: number;
-  /** 0: unlimited. */
+  /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions?: number;
 }
 
 export interface RetentionRequest {}
 
 export interface RetentionResponse {
-  /** What was current within this time can be read; 0: forever. */
+  /** The time for which history stays readable, in seconds. 0 means no age limit. */
   readonly age_seconds?: number;
-  /** At most so many revisions before the present one are kept; 0: unlimited. The last two minutes always are. */
+  /** The maximum number of past revisions to keep. 0 means no limit. The last two minutes are always kept. */
   readonly revisions?: number;
   /** The oldest revision that can be read. */
   readonly oldest?: number;
-  /** When it was written; unset while nothing was dropped. */
+  /** The time when the oldest readable revision was written. Unset if no history has been discarded yet. */
   readonly oldest_at?: string;
-  /** Of the store. */
+  /** The current revision of the store. */
   readonly revision?: number;
 }
 
-/** The most work that one atomic change of several keys may cause. */
+/** The limit on the bytes that one atomic change of several keys may write. */
 export interface WorkLimit {
   /** The limit, in bytes of keys, values and index rows. */
   readonly bytes?: number;
-  /** The limit follows the memory of the smallest member. False: an operator has set it. */
+  /** True if the limit is derived from the member with the least memory, false if an operator has set it. */
   readonly automatic?: boolean;
-  /** The highest limit that is safe for the smallest member. */
+  /** The highest limit that is safe for the member with the least memory, in bytes. */
   readonly safe_bytes?: number;
   /** The member with the least memory, among those that answered. */
   readonly smallest_member?: string;
-  /** The memory limit of that member's storage. */
+  /** The memory limit of the storage replica of `smallest_member`, in bytes. */
   readonly memory_bytes?: number;
-  /** Set if the limit is above the safe one, or a member did not answer. */
+  /** A warning if the limit exceeds `safe_bytes`, or if a member did not respond. */
   readonly warning?: string;
 }
 
@@ -329,9 +350,9 @@ export interface WorkLimitGetResponse {
 }
 
 export interface WorkLimitSetRequest {
-  /** The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`. */
+  /** The new limit in bytes, from 16 MiB to 2 GiB. Give either this or `automatic`. */
   readonly bytes?: number;
-  /** Lets the limit follow the memory of the smallest member again. */
+  /** If true, the limit is again derived from the member with the least memory. */
   readonly automatic?: boolean;
 }
 
@@ -340,9 +361,9 @@ export interface WorkLimitSetResponse {
 }
 
 export interface SetRetentionRequest {
-  /** At least 120, or 0: forever. */
+  /** The time for which history stays readable, in seconds: at least 120, or 0 for no age limit. */
   readonly age_seconds: number;
-  /** 0: unlimited. */
+  /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions: number;
 }
 
@@ -355,7 +376,7 @@ export interface SetRetentionResponse {
 }
 
 export interface CompactRequest {
-  /** The oldest one that shall be left. */
+  /** The oldest revision to keep. */
   readonly revision: number;
 }
 
@@ -363,14 +384,14 @@ export interface CompactResponse {
   /** The oldest revision that can be read now. */
   readonly oldest?: number;
   readonly oldest_at?: string;
-  /** Of the store. */
+  /** The current revision of the store. */
   readonly revision?: number;
 }
 
 export interface Change {
   /**
-   * "put", "delete" or "expire". After the last two there is no value. A sink also has "reset": drop your copy of its
-   * range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.
+   * The type of the change: "put", "delete" or "expire". Only a put has a value. Sinks also send "reset": discard your
+   * copy of the keys in `namespace` with the prefix in `key`; a snapshot at `mod_revision` follows.
    */
   readonly type?: string;
   readonly namespace?: string;
@@ -379,24 +400,27 @@ export interface Change {
   readonly content_type?: string;
   readonly content_encoding?: string;
   readonly tags?: Readonly<Record<string, string>>;
-  /** Of a put: 1 when it created the key. */
+  /** The version of the key after a PUT. 1 means that the PUT created the key. */
   readonly version?: number;
   readonly create_revision?: number;
   readonly mod_revision?: number;
   readonly expires_at?: string;
-  /** The key before the change, where it was asked for and was there. */
+  /** The entry before the change. Set only if `previous` was requested and the key existed. */
   readonly previous?: Entry;
-  /** As in an entry: the size of a value that is too large for this answer. */
+  /** The size in bytes of a value that was omitted because it is too large for this response. */
   readonly omitted_bytes?: number;
-  /** Not in a watch: "<cluster>:<revision>:<n>". It is the same whenever the change is read again. */
+  /** The id of the change, `<cluster>:<revision>:<n>`, which is the same on every read. Not set in watches. */
   readonly id?: string;
-  /** Not in a watch: when it happened. */
+  /** The time of the change. Not set in watches. */
   readonly time?: string;
-  /** Not in a watch: the key expires with this lease. */
+  /** The id of the lease that the key expires with. Not set in watches. */
   readonly lease?: number;
-  /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
+  /**
+   * The key in base64, if it is not valid UTF-8, which the etcd API allows. `key` then has U+FFFD for the invalid
+   * bytes. Not set in watches.
+   */
   readonly key_base64?: string;
-  /** Set on the puts of a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  /** An opaque sort key, set on the PUT events of a live query. Sort by it, then by `key`, to get the index order. */
   readonly order?: string;
   /** True on a delete of a live query if the key still exists, but no longer matches. */
   readonly left?: boolean;
@@ -405,28 +429,37 @@ export interface Change {
 }
 
 export interface ChangesRequest {
-  /** `next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink. */
+  /**
+   * The position to read after: the previous page's `next`, a change id, or a revision. Default: the current revision,
+   * or the cursor of `sink`.
+   */
   readonly after?: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace?: string;
-  /** Only keys that begin with it. Empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** A sink with the destination "pull", which has its own namespace and prefix. `after` becomes its cursor. */
+  /**
+   * The name of a pull sink to read from. The sink's own namespace and prefix apply, and `after` is saved as its
+   * cursor.
+   */
   readonly sink?: string;
-  /** How long to wait for a change if there is none, at most 60 seconds; 0: do not wait. */
+  /** The time to wait for a change if there is none, in seconds, up to 60. Default (0): no wait. */
   readonly wait_seconds?: number;
-  /** Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow. */
+  /**
+   * The maximum number of changes in a page, up to 1,000. Default (0): 1,000. A page may be shorter even if more
+   * changes follow.
+   */
   readonly limit?: number;
-  /** Needs a limit of 1. The change has its value even if that is above 320 KiB. False: such a value is left out. */
+  /** If true, a value above 320 KiB is included instead of omitted. Requires a `limit` of 1. Default: false. */
   readonly large_value?: boolean;
 }
 
 export interface ChangesResponse {
-  /** In the order of their revisions. */
+  /** The changes, in revision order. */
   readonly changes?: readonly Change[];
-  /** `after` of the next request. It also moves past changes of other keys. */
+  /** The cursor to pass as `after` in the next request. It also advances past changes to keys that were not selected. */
   readonly next?: string;
-  /** More changes may be there already. */
+  /** Whether more changes may already be available. */
   readonly more?: boolean;
 }
 
@@ -434,15 +467,18 @@ export interface BatchPutEntry {
   readonly key: string;
   readonly value?: string;
   readonly content_type?: string;
-  /** 0: the key does not expire. */
+  /** The time to live of the key, in seconds. Default (0): the key does not expire. */
   readonly ttl_seconds?: number;
   readonly tags?: Readonly<Record<string, string>>;
-  /** 0: the key does not exist. */
+  /** Writes the key only if it has this version. 0 requires that the key does not exist. */
   readonly if_version?: number;
   readonly content_encoding?: string;
-  /** The key expires with it. 0: it has none. */
+  /**
+   * The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+   * lease.
+   */
   readonly lease?: number;
-  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
@@ -456,9 +492,9 @@ export interface BatchPutRequest {
 
 export interface BatchPutResult {
   readonly key?: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status?: string;
-  /** Of an error. */
+  /** The error code. Set only if `status` is "error". */
   readonly code?: string;
   readonly detail?: string;
   readonly version?: number;
@@ -467,7 +503,7 @@ export interface BatchPutResult {
   readonly created_at?: string;
   readonly updated_at?: string;
   readonly expires_at?: string;
-  /** With UNIQUE_VIOLATION: the name of the index. */
+  /** The name of the violated unique index. Set only if the code is UNIQUE_VIOLATION. */
   readonly index?: string;
 }
 
@@ -480,11 +516,11 @@ export interface BatchGetRequest {
   readonly namespace?: string;
   readonly keys: readonly string[];
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
 }
 
-/** What an Entry has, or an error; a key that does not exist is KEY_NOT_FOUND. */
+/** The result of one read in a batch: the fields of an Entry, or an error. A missing key has the code KEY_NOT_FOUND. */
 export interface BatchGetResult {
   readonly namespace?: string;
   readonly key?: string;
@@ -499,7 +535,7 @@ export interface BatchGetResult {
   readonly expires_at?: string;
   readonly content_encoding?: string;
   readonly checksum?: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status?: string;
   readonly code?: string;
   readonly detail?: string;
@@ -522,7 +558,7 @@ export interface BatchDeleteRequest {
 
 export interface BatchDeleteResult {
   readonly key?: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status?: string;
   readonly code?: string;
   readonly detail?: string;
@@ -534,9 +570,9 @@ export interface BatchDeleteResponse {
   readonly revision?: number;
 }
 
-/** Of the operation's key; all that are set must hold. */
+/** Preconditions on the key of an operation. All that are set must be met. */
 export interface OperationCondition {
-  /** 0: the key does not exist. */
+  /** The version that the key must have. 0 requires that the key does not exist. */
   readonly if_version_match?: number;
   readonly if_revision_match?: number;
   readonly if_exists?: boolean;
@@ -550,36 +586,42 @@ export interface TransactionOperation {
   readonly key: string;
   readonly value?: string;
   readonly content_type?: string;
-  /** 0: the key does not expire. An ADD sets it only when it creates the key. */
+  /** The time to live in seconds, for a PUT or for an ADD that creates the key. Default (0): the key does not expire. */
   readonly ttl_seconds?: number;
   readonly tags?: Readonly<Record<string, string>>;
-  /** Of `operations` only. */
+  /** Preconditions on the key. Allowed only in `operations`, not in `success` or `failure`. */
   readonly conditions?: readonly OperationCondition[];
   readonly by?: number;
   readonly content_encoding?: string;
-  /** Of a PUT: the key expires with it. 0: it has none. */
+  /** The id of a lease that a PUT attaches the key to. The key expires with the lease. Default (0): no lease. */
   readonly lease?: number;
-  /** Of a PUT: the key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, a PUT keeps the key's current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }
 
-/** Numbers of a missing key are 0; its value compares to nothing. */
+/**
+ * A comparison of one property of a key with an operand. If the key does not exist, its version and revisions are 0,
+ * and any comparison of its value is false.
+ */
 export interface Compare {
   readonly key: string;
   readonly target: CompareTarget;
-  /** Unspecified: EQUAL. */
+  /** The comparison operator. Default: EQUAL. */
   readonly op?: CompareOp;
-  /** For VALUE. */
+  /** The bytes to compare with, if the target is VALUE. */
   readonly value?: string;
-  /** For all others; for EXISTS 0 or 1. */
+  /** The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist). */
   readonly number?: number;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }
 
-/** At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most. */
+/**
+ * A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A
+ * list of operations may write each key at most once.
+ */
 export interface TransactionRequest {
   readonly namespace?: string;
   readonly operations?: readonly TransactionOperation[];
@@ -590,31 +632,31 @@ export interface TransactionRequest {
 }
 
 export interface TransactionResult {
-  /** "put", "delete", "get" or "add". */
+  /** The type of the operation: "put", "delete", "get" or "add". */
   readonly type?: string;
   readonly key?: string;
-  /** Of a put and an addition. */
+  /** The new version of the key. Set only for PUT and ADD. */
   readonly version?: number;
-  /** Of a delete. */
+  /** Whether the key existed before the operation. Set only for DELETE. */
   readonly existed?: boolean;
-  /** Of an addition. */
+  /** The value of the key after the addition. Set only for ADD. */
   readonly number?: number;
-  /** Of a get; unset: there is no such key. */
+  /** The entry that a GET read. Unset if the key does not exist, and for other operations. */
   readonly entry?: Entry;
 }
 
 export interface TransactionResponse {
-  /** With `compare`: whether it held. */
+  /** Whether all comparisons in `compare` were true, so that `success` ran instead of `failure`. */
   readonly succeeded?: boolean;
   readonly revision?: number;
-  /** Of the operations that were carried out, in their order. */
+  /** The results of the operations that ran, in request order. */
   readonly results?: readonly TransactionResult[];
 }
 
 export interface LeaseGrantRequest {
-  /** Of all its keys. */
+  /** The namespace of the lease and of all its keys. Default: "default". */
   readonly namespace?: string;
-  /** 1 second to 24 hours. */
+  /** The time to live of the lease, from 1 second to 24 hours. */
   readonly ttl_seconds: number;
   readonly idempotency_key?: string;
 }
@@ -622,7 +664,7 @@ export interface LeaseGrantRequest {
 export interface LeaseGrantResponse {
   readonly lease?: number;
   readonly ttl_seconds?: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at?: string;
 }
 
@@ -634,7 +676,7 @@ export interface LeaseKeepAliveRequest {
 export interface LeaseKeepAliveResponse {
   readonly lease?: number;
   readonly ttl_seconds?: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at?: string;
 }
 
@@ -646,11 +688,11 @@ export interface LeaseGetRequest {
 export interface LeaseGetResponse {
   readonly lease?: number;
   readonly ttl_seconds?: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at?: string;
-  /** At most 1,000. */
+  /** The keys attached to the lease. At most 1,000 are returned. */
   readonly keys?: readonly string[];
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
 }
 
@@ -661,20 +703,23 @@ export interface LeaseRevokeRequest {
 }
 
 export interface LeaseRevokeResponse {
-  /** Keys that were deleted with it. */
+  /** The number of keys deleted with the lease. */
   readonly deleted?: number;
   readonly revision?: number;
 }
 
 export interface LockAcquireRequest {
   readonly namespace?: string;
-  /** The key that is the lock. */
+  /** The name of the lock, which is also the key that stores it. */
   readonly name: string;
-  /** The lock is released when it expires. */
+  /** The id of the lease that will hold the lock. The lock is released when the lease expires. */
   readonly lease: number;
-  /** What others read of the holder, such as its address. */
+  /** A value that describes the lock holder to other clients, such as its address. */
   readonly value?: string;
-  /** Wait until the lock is free, for most of the time that the request may take. The lease needs its keep-alives meanwhile. */
+  /**
+   * If true, waits for the lock to become free, for up to three quarters of the request timeout. Keep renewing the
+   * lease meanwhile. Default: false.
+   */
   readonly wait?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
@@ -683,8 +728,8 @@ export interface LockAcquireRequest {
 export interface LockAcquireResponse {
   readonly name?: string;
   /**
-   * The fencing revision: the create_revision of the key while it is held. Compare it in the transactions that the lock
-   * guards.
+   * The fencing token. In each transaction that the lock guards, compare it with the `create_revision` of the lock's
+   * key.
    */
   readonly revision?: number;
 }
@@ -697,7 +742,7 @@ export interface LockGetRequest {
 export interface LockGetResponse {
   readonly name?: string;
   readonly value?: string;
-  /** The fencing revision of the holder. */
+  /** The holder's fencing token: the `create_revision` of the lock's key. */
   readonly revision?: number;
   readonly lease?: number;
   /** Of its bytes: without it they are text. */
@@ -712,49 +757,50 @@ export interface LockReleaseRequest {
 
 export interface LockReleaseResponse {
   readonly revision?: number;
-  /** Whether it was held. */
+  /** Whether the lock was held before this request. */
   readonly existed?: boolean;
 }
 
 export interface Index {
   readonly namespace?: string;
   readonly name?: string;
-  /** Empty: all keys of the namespace. */
+  /** The key prefix that the index covers. Empty means the whole namespace. */
   readonly prefix?: string;
   readonly fields?: readonly string[];
   readonly unique?: boolean;
-  /** "building", "ready" or "failed". */
+  /** The state of the index: "building", "ready" or "failed". */
   readonly state?: string;
-  /** How many keys it has. A key that lacks one of the fields is not among them. */
+  /** The number of indexed keys. Keys that lack an indexed field are not counted. */
   readonly keys?: number;
-  /** When ready: the first revision at which it can be read. */
+  /** The first revision at which the index can be queried. Set only if the index is ready. */
   readonly ready_revision?: number;
-  /** When failed: at which keys and why. */
+  /** The reason why the index build failed, and the keys that caused it. Set only if the index has failed. */
   readonly detail?: string;
   /**
-   * When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
-   * also if it was built below feature level 22.
+   * The number of keys under the prefix that are not indexed because a field is missing, null or an empty array. Unset
+   * if the index is not ready, or was built below feature level 22.
    */
   readonly left_out_keys?: number;
   /**
-   * Set if it leaves out all keys with its prefix, which suggests a misspelt field.
-   * IndexAdd and IndexGet also name a standby that is too old for the index.
+   * A warning if no key under the prefix is indexed, which suggests a misspelt field. IndexAdd and IndexGet also warn
+   * of a standby that is too old for the index.
    */
   readonly warning?: string;
 }
 
 export interface IndexAddRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace?: string;
   readonly name: string;
-  /** It covers the keys that begin with it; empty: all. */
+  /** The key prefix that the index covers. Empty means the whole namespace. */
   readonly prefix?: string;
   /**
-   * One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
-   * "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
+   * The fields to index, one to three. Each is a JSON pointer to a string such as "/mail", or "number:/age",
+   * "boolean:/active" or "tag:team". "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the
+   * elements of an array.
    */
   readonly fields?: readonly string[];
-  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
+  /** If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false. */
   readonly unique?: boolean;
 }
 
@@ -763,105 +809,120 @@ export interface IndexAddResponse {
 }
 
 export interface IndexQueryRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace?: string;
   readonly name: string;
-  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
+  /**
+   * The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
+   * match.
+   */
   readonly eq?: readonly string[];
-  /** Keys whose next field has at least this value; empty: no bound. */
+  /** Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly from?: string;
-  /** Keys whose next field is below this value; empty: no bound. */
+  /** Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly to?: string;
-  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
   readonly limit?: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
-  /** From the highest value to the lowest one. */
+  /** If true, returns keys in descending index order. Default: false. */
   readonly reverse?: boolean;
-  /** Entries have no more than key, version and mod_revision. */
+  /** If true, entries contain only `key`, `version` and `mod_revision`. Default: false. */
   readonly keys_only?: boolean;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
-  /** Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  /**
+   * Matches only keys with this prefix. The caller then needs permissions only for the prefix. Default: all indexed
+   * keys.
+   */
   readonly prefix?: string;
-  /** Answer with the number of all matching keys, and no entries. */
+  /** If true, returns the total number of matching keys instead of entries. Default: false. */
   readonly count_only?: boolean;
 }
 
 export interface IndexQueryResponse {
   readonly entries?: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
-  /** With count_only: how many keys match. */
+  /** The number of matching keys. Set only with `count_only`. */
   readonly count?: number;
 }
 
 export interface TraverseRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace?: string;
-  /** Its first field is the node that an edge leaves. */
+  /** The name of the index of edges. Its first field must hold the source node of each edge. */
   readonly index: string;
-  /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
+  /** The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON. */
   readonly start?: readonly string[];
   /**
-   * The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
-   * "each:/to" follows all elements of an array.
+   * The field that holds the target node of an edge: a JSON pointer to a string such as "/to", or "number:/to" or
+   * "tag:to". "each:/to" follows all elements of an array.
    */
   readonly follow: string;
-  /** The most edges between a start and a node, at most 5; 0: 5. */
+  /** The maximum number of edges to follow from a start node, up to 5. Default (0): 5. */
   readonly depth?: number;
-  /** The most nodes in the answer, at most 10,000; 0: 10,000. */
+  /** The maximum number of nodes to return, up to 10,000. Default (0): 10,000. */
   readonly limit?: number;
-  /** Only edges with these values in the further fields of the index. None: all edges. */
+  /** Follows only edges whose index fields after the first equal these values. Default: all edges. */
   readonly eq?: readonly string[];
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
-  /** Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  /**
+   * Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix. Default: all
+   * indexed keys.
+   */
   readonly prefix?: string;
 }
 
 export interface GraphNode {
   readonly id?: string;
-  /** Number of edges on a shortest path from a start. */
+  /** The number of edges on a shortest path from a start node. */
   readonly depth?: number;
-  /** The node before it on that path. Unset for a start. */
+  /** The previous node on a shortest path to this node. Unset for a start node. */
   readonly parent?: string;
-  /** The key of the edge from the parent. Unset for a start. */
+  /** The key of the edge from `parent` to this node. Unset for a start node. */
   readonly edge?: string;
 }
 
 export interface TraverseResponse {
-  /** Each once, by depth. The starts come first. */
+  /** The reached nodes, without duplicates and ordered by depth. The start nodes come first. */
   readonly nodes?: readonly GraphNode[];
-  /** More nodes can be reached, or may be. */
+  /** Whether the traversal stopped at a limit, so that more nodes may be reachable. */
   readonly truncated?: boolean;
-  /** "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated. */
+  /**
+   * The limit that stopped the traversal: "depth", "limit" (node count), "size" (of the response) or "time". Unset if
+   * it was not truncated.
+   */
   readonly truncated_by?: string;
-  /** Number of edges that were looked at. */
+  /** The number of edges examined. */
   readonly edges?: number;
-  /** Those of them that have no node in the field `follow`. */
+  /** The number of edges skipped because their `follow` field holds no target node. */
   readonly skipped_edges?: number;
-  /** Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out. */
+  /**
+   * A warning that explains why nodes may be missing. It names the first skipped edge, and the keys that the index
+   * leaves out.
+   */
   readonly warning?: string;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
   /**
-   * How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
-   * `prefix` selects a part of the index, or if that was built below feature level 22.
+   * The number of keys currently missing from the index, and so never followed, because they lack an indexed field.
+   * Unset if `prefix` selects only part of the index, or if the index was built below feature level 22.
    */
   readonly left_out_keys?: number;
 }
 
 export interface IndexGetRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace?: string;
   readonly name: string;
 }
@@ -873,12 +934,12 @@ export interface IndexGetResponse {
 export interface IndexListRequest {}
 
 export interface IndexListResponse {
-  /** By namespace and name. */
+  /** The indexes, sorted by namespace and name. */
   readonly indexes?: readonly Index[];
 }
 
 export interface IndexRemoveRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace?: string;
   readonly name: string;
 }
@@ -889,26 +950,32 @@ export interface IndexRemoveResponse {
 
 export interface UsageRequest {
   readonly namespace?: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** A folder ends with the first one after `prefix`; empty: each key is a group. */
+  /**
+   * The separator that groups keys into folders, at its first occurrence after `prefix`. Default: each key is its own
+   * group.
+   */
   readonly delimiter?: string;
-  /** Of groups, at most 1,000; 0: 100. */
+  /** The maximum number of groups to return, up to 1,000. Default (0): 100. */
   readonly limit?: number;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  /**
+   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+   * DEADLINE_EXCEEDED.
+   */
   readonly paged?: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
 }
 
-/** A folder, or a key that is in none. */
+/** The usage of one folder (keys with a common prefix), or of a single key outside any folder. */
 export interface UsageGroup {
-  /** The key, or what the keys of the folder begin with. */
+  /** The common prefix of the folder, or the key if the group is a single key. */
   readonly name?: string;
   readonly folder?: boolean;
   readonly keys?: number;
@@ -916,38 +983,50 @@ export interface UsageGroup {
 }
 
 export interface UsageResponse {
-  /** Of all groups, also those beyond the limit. */
+  /** The number of keys in all groups, including groups beyond `limit`. */
   readonly keys?: number;
-  /** Of keys and values, as a quota counts them. */
+  /** The total size of the keys and their values in bytes, as counted for quotas. */
   readonly bytes?: number;
-  /** The largest first. */
+  /** The folders and single keys under the prefix, largest first. */
   readonly groups?: readonly UsageGroup[];
   readonly revision?: number;
-  /** Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up. */
+  /**
+   * The cursor that continues a `paged` scan; unset if the scan is complete. Each group appears in only one page. Add
+   * up all pages to get the totals.
+   */
   readonly next_cursor?: string;
 }
 
 export interface AggregateRequest {
   readonly namespace?: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts. */
+  /**
+   * A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the number; with
+   * `group_by`, values are then only counted.
+   */
   readonly field?: string;
-  /** A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups. */
+  /**
+   * A JSON pointer to the string, integer or boolean to group by. At most 1,000 groups are allowed. Default: no
+   * grouping.
+   */
   readonly group_by?: string;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  /**
+   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+   * DEADLINE_EXCEEDED.
+   */
   readonly paged?: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
 }
 
 export interface AggregateGroup {
-  /** What its values have at group_by, as JSON: a string has its quotes. */
+  /** The value of the `group_by` field for this group, as JSON text, so a string includes its quotes. */
   readonly group?: string;
   readonly count?: number;
   readonly sum?: number;
@@ -956,34 +1035,37 @@ export interface AggregateGroup {
 }
 
 export interface SkippedKeys {
-  /** not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group. */
+  /**
+   * The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed, no_field,
+   * not_a_number or no_group.
+   */
   readonly reason?: string;
   readonly keys?: number;
   readonly first_key?: string;
 }
 
 export interface AggregateResponse {
-  /** The values that were counted. Without a number, sum, min and max are unset. */
+  /** The number of aggregated values. If no number was aggregated, `sum`, `min` and `max` are unset. */
   readonly count?: number;
   readonly sum?: number;
   readonly min?: number;
   readonly max?: number;
   readonly groups?: readonly AggregateGroup[];
-  /** The keys that are not in the figures. */
+  /** The keys that could not be aggregated, counted by reason. */
   readonly skipped?: readonly SkippedKeys[];
   readonly revision?: number;
-  /** Of a paged scan that is not complete. The figures are those of this page. */
+  /** The cursor that continues a `paged` scan; unset if the scan is complete. The aggregates cover only this page. */
   readonly next_cursor?: string;
 }
 
 export interface HotKeysRequest {
-  /** Empty: all namespaces. */
+  /** Reports only keys in this namespace. Default: all namespaces. */
   readonly only_namespace?: string;
-  /** At most 100; 0: 20. */
+  /** The maximum number of keys to return, up to 100. Default (0): 20. */
   readonly limit?: number;
 }
 
-/** Under load, the numbers are estimates from samples. */
+/** The access counts of one key. Under load, they are estimated by sampling. */
 export interface HotKey {
   readonly namespace?: string;
   readonly key?: string;
@@ -992,140 +1074,164 @@ export interface HotKey {
 }
 
 export interface HotKeysResponse {
-  /** The requests of other gateways are not counted. */
+  /** The name of the gateway whose requests were counted. Other gateways are not included. */
   readonly gateway?: string;
-  /** The time that the figures cover. */
+  /** The length of the measurement window, in seconds. */
   readonly seconds?: number;
-  /** The hottest first. Only keys that the caller may list. */
+  /** The most accessed keys, in descending order. Includes only keys that the caller may list. */
   readonly keys?: readonly HotKey[];
 }
 
 export interface SampleInput {
-  /** Milliseconds since 1970; 0 is refused. */
+  /** The time of the sample, as Unix time in milliseconds. 0 is rejected. */
   readonly time_ms: number;
   readonly value: number;
-  /** It is stored beside earlier samples with the same time; false: it replaces them. */
+  /** If true, earlier samples with the same time are kept instead of replaced. Default: false. */
   readonly keep_others?: boolean;
 }
 
 export interface SeriesAppendRequest {
   readonly namespace?: string;
-  /** 1 to 256 bytes. The first append creates the series. */
+  /** The name of the time series: 1 to 256 bytes. The first append creates the series. */
   readonly name?: string;
-  /** In any order. A sample replaces an earlier one with the same time. */
+  /**
+   * The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets
+   * `keep_others`.
+   */
   readonly samples?: readonly SampleInput[];
-  /** How long these samples are kept, from now on; 0: they do not expire. */
+  /** The time to keep these samples, in seconds from now. Default (0): they do not expire. */
   readonly retention_seconds?: number;
   readonly idempotency_key?: string;
 }
 
 export interface SeriesAppendResponse {
   readonly revision?: number;
-  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
+  /**
+   * True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
+   * gRPC.
+   */
   readonly kept_others?: boolean;
-  /** A warning that a time looks like seconds. The sample is stored all the same, in 1970. */
+  /**
+   * A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
+   * date in 1970.
+   */
   readonly warning?: string;
 }
 
-/** One of from and to is needed. */
+/** The time range to delete from a time series. At least one of `from` and `to` is required. */
 export interface SeriesDeleteRequest {
   readonly namespace?: string;
   readonly name?: string;
-  /** Milliseconds since 1970 (13 digits, or 0), or a time with its zone in ISO 8601; unset: from the first sample. */
+  /**
+   * Inclusive start of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone.
+   * Default: no bound.
+   */
   readonly from?: string;
-  /** The same, and excluded; unset: up to the last sample. */
+  /**
+   * Exclusive end of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no
+   * bound.
+   */
   readonly to?: string;
 }
 
 export interface SeriesDeleteResponse {
-  /** The number of stored samples, including those that later appends had replaced. */
+  /** The number of deleted samples, including stored samples that later appends had replaced. */
   readonly deleted?: number;
   readonly revision?: number;
 }
 
 export interface SeriesGetRequest {
   readonly namespace?: string;
-  /** A series that does not exist has no samples. */
+  /** The name of the time series. A series that does not exist is treated as empty. */
   readonly name?: string;
-  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  /** Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound. */
   readonly from?: string;
-  /** The same, and excluded; empty: up to the last sample. */
+  /** Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound. */
   readonly to?: string;
-  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
+  /** The duration of each time bucket, such as 5m. Default: raw samples are returned. */
   readonly step?: string;
-  /** It needs a step. Without it: avg. */
+  /** The function that aggregates the samples in each bucket. Requires `step`. Default: avg. */
   readonly aggregate?: SeriesAggregate;
-  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
+  /** The maximum number of samples or buckets in a page, up to 10,000. Default (0): 1,000. */
   readonly limit?: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision?: number;
   readonly consistency?: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision?: number;
-  /** Newest first; false: oldest first. */
+  /** If true, returns the newest sample or bucket first. Default: false. */
   readonly reverse?: boolean;
 }
 
 export interface Sample {
-  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
+  /** The time of the sample, or the start of the bucket (a multiple of `step`), as Unix time in milliseconds. */
   readonly time_ms?: number;
   readonly value?: number;
 }
 
 export interface SeriesGetResponse {
-  /** In order of time. Buckets without a sample are left out. */
+  /** The samples or buckets, in time order. Empty buckets are omitted. */
   readonly samples?: readonly Sample[];
   readonly revision?: number;
-  /** Unset on the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
+  /**
+   * True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
+   * over gRPC.
+   */
   readonly reversed?: boolean;
-  /** A warning that from or to looks like seconds. It is read as milliseconds all the same. */
+  /** A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds. */
   readonly warning?: string;
 }
 
-/** The limits of a namespace, and its usage. History does not count. */
+/** A version of the JSON Schema of a key prefix. */
 export interface Schema {
   readonly namespace?: string;
   readonly prefix?: string;
-  /** 1, 2, 3… */
+  /** The version number of the schema, starting at 1. */
   readonly version?: number;
-  /** The oldest version that is kept. */
+  /** The oldest version of the schema that is still stored. */
   readonly oldest_version?: number;
-  /** "backward", "forward", "full" or "none". */
+  /** The compatibility rule for changes to the schema: `backward`, `forward`, `full` or `none`. */
   readonly compatibility?: string;
-  /** JSON Schema, as JSON text. Unset in a list. */
+  /** The JSON Schema, as JSON text. Unset in the results of SchemaList. */
   readonly schema?: string;
-  /** Only in the answer to SchemaSet: what is not enforced, and what the change puts at risk. */
+  /**
+   * Warnings about parts of the schema that are not enforced, and about risks of the change. Returned only by
+   * SchemaSet.
+   */
   readonly warnings?: readonly string[];
 }
 
 /** The first reason why a value does not match a schema. */
 export interface SchemaViolation {
   readonly key?: string;
-  /** Of the schema. */
+  /** The key prefix of the violated schema. */
   readonly prefix?: string;
-  /** Of the schema. 0: a proposed one. */
+  /** The version of the violated schema, or 0 for a proposed schema. */
   readonly version?: number;
-  /** JSON pointer into the value. Empty: the whole value. */
+  /** A JSON pointer to the invalid part of the value. Empty means the whole value. */
   readonly pointer?: string;
   readonly detail?: string;
 }
 
 export interface SchemaSetRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace?: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix?: string;
-  /** JSON Schema 2020-12 or draft 7, as JSON text. */
+  /** The JSON Schema (2020-12 or draft 7), as JSON text. */
   readonly schema: string;
-  /** The rule for this change and later ones: "backward", "forward", "full" or "none". Empty: as before, at first "backward". */
+  /**
+   * The compatibility rule for this and later changes: `backward`, `forward`, `full` or `none`. Default: the current
+   * rule, or `backward` for a new schema.
+   */
   readonly compatibility?: string;
-  /** The version that the schema must have now. 0: there must be none. Unset: any. */
+  /** Sets the schema only if this is its current version. 0 requires that no schema exists. Default: no check. */
   readonly if_version?: number;
-  /** Skips the comparison with the previous version, for this change only. False: the rule applies. */
+  /** If true, skips the compatibility check against the previous version, for this change only. Default: false. */
   readonly force?: boolean;
 }
 
@@ -1134,11 +1240,11 @@ export interface SchemaSetResponse {
 }
 
 export interface SchemaGetRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace?: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix?: string;
-  /** 0: the newest. */
+  /** The schema version to read. Default (0): the latest. */
   readonly version?: number;
 }
 
@@ -1147,41 +1253,41 @@ export interface SchemaGetResponse {
 }
 
 export interface SchemaListRequest {
-  /** Empty: "default". */
+  /** The namespace whose schemas are listed. Default: "default". */
   readonly namespace?: string;
 }
 
 export interface SchemaListResponse {
-  /** By prefix. */
+  /** The schemas, sorted by key prefix. */
   readonly schemas?: readonly Schema[];
 }
 
 export interface SchemaCheckRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace?: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix?: string;
-  /** A proposed JSON Schema, as JSON text. Empty: the schema of the prefix. */
+  /** A proposed JSON Schema to check against, as JSON text. Default: the current schema of the prefix. */
   readonly schema?: string;
-  /** next_cursor of the previous page. Empty: the first page. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
 }
 
 export interface SchemaCheckResponse {
-  /** Number of values in this page. */
+  /** The number of values checked for this page. */
   readonly checked?: number;
-  /** By key, at most 1,000. */
+  /** The schema violations in this page, sorted by key. At most 1,000. */
   readonly violations?: readonly SchemaViolation[];
-  /** Unset: this is the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /** The revision that this page has read. */
+  /** The store revision at which the data was read. */
   readonly revision?: number;
-  /** What is not enforced of a proposed schema. */
+  /** Warnings about parts of the proposed schema that would not be enforced. */
   readonly warnings?: readonly string[];
 }
 
 export interface SchemaValidateRequest {
-  /** Empty: "default". */
+  /** The namespace of the key. Default: "default". */
   readonly namespace?: string;
   readonly key: string;
   readonly value: string;
@@ -1192,14 +1298,14 @@ export interface SchemaValidateRequest {
 export interface SchemaValidateResponse {
   /** Whether a schema applies to the key. */
   readonly has_schema?: boolean;
-  /** Unset: the value matches. */
+  /** The first schema violation, or unset if the value is valid. */
   readonly violation?: SchemaViolation;
 }
 
 export interface SchemaDeleteRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace?: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix?: string;
 }
 
@@ -1207,29 +1313,39 @@ export interface SchemaDeleteResponse {
   readonly existed?: boolean;
 }
 
+/** The limits of a namespace, and its usage. History does not count. */
 export interface Quota {
   readonly namespace?: string;
-  /** Unset: unlimited. */
+  /** The maximum number of keys in the namespace. Unset means no limit. */
   readonly keys?: number;
-  /** Of keys and values. Unset: unlimited. */
+  /** The maximum total size of keys and values, in bytes. Unset means no limit. */
   readonly bytes?: number;
   readonly used_keys?: number;
   readonly used_bytes?: number;
-  /** What large values that are still arriving will add. It counts against `bytes`, too. */
+  /** The bytes that unfinished uploads of large values will add. They also count against `bytes`. */
   readonly upload_bytes?: number;
-  /** Of the tighter limit. Above 100 if the quota is below the usage. */
+  /**
+   * The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds
+   * the quota.
+   */
   readonly used_percent?: number;
-  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
+  /**
+   * True while the keys that existed before the quota are being counted. The quota is not enforced until the count
+   * completes.
+   */
   readonly counting?: boolean;
-  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  /** A warning if keys are still being counted, if usage is at least 80 %, or if the usage could not be read. */
   readonly warning?: string;
 }
 
 export interface QuotaSetRequest {
   readonly namespace: string;
-  /** The most keys that it may have. Unset: unlimited. 0 allows none. */
+  /** The maximum number of keys in the namespace. 0 allows no keys. Default: no limit. */
   readonly keys?: number;
-  /** The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed. */
+  /**
+   * The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is
+   * required.
+   */
   readonly bytes?: number;
 }
 
@@ -1248,7 +1364,7 @@ export interface QuotaGetResponse {
 export interface QuotaListRequest {}
 
 export interface QuotaListResponse {
-  /** By namespace. */
+  /** The quotas, sorted by namespace. */
   readonly quotas?: readonly Quota[];
 }
 
@@ -1263,29 +1379,32 @@ export interface QuotaDeleteResponse {
 export interface Sink {
   readonly name?: string;
   readonly destination?: string;
-  /** Empty: all namespaces. */
+  /** The namespace whose changes the sink delivers. Empty means all namespaces. */
   readonly only_namespace?: string;
   readonly prefix?: string;
-  /** "stop" or "resync". */
+  /** The action taken if changes are compacted before delivery: "stop" or "resync". */
   readonly on_gap?: string;
-  /** It carries only what this principal may read. */
+  /** The principal that owns the sink. The sink delivers only keys that its owner may read. */
   readonly owner?: string;
   readonly reader?: string;
-  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+  /**
+   * The state of the sink: "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied"
+   * or "lost".
+   */
   readonly state?: string;
-  /** Why it does not deliver, and what to do. */
+  /** The reason why the sink is not delivering, and how to fix it. */
   readonly detail?: string;
-  /** Every change up to this revision is delivered. */
+  /** All changes up to this revision have been delivered. */
   readonly cursor?: number;
-  /** Revisions after the cursor, of any key. */
+  /** The number of store revisions after `cursor`, including those that changed only keys outside the sink. */
   readonly lag?: number;
-  /** The gateway that delivers it. */
+  /** The name of the gateway that delivers the sink's changes. */
   readonly gateway?: string;
-  /** When it last sent the present keys in place of changes that it had not delivered. */
+  /** The time of the last resync, when the sink sent a snapshot in place of undelivered changes. */
   readonly resynced_at?: string;
-  /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
+  /** True while the sink has an unfinished snapshot, regardless of `state`. Otherwise unset. */
   readonly in_snapshot?: boolean;
-  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
+  /** The time when a pull sink was last read, accurate to a minute. Unset if it was never read. */
   readonly read_at?: string;
 }
 
@@ -1293,17 +1412,20 @@ export interface SinkAddRequest {
   readonly name: string;
   /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
   readonly destination: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace?: string;
-  /** Only keys that begin with it. Empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** Sends "reset" and the present keys first. */
+  /** If true, the sink first sends a "reset" event and a snapshot of the current keys. Default: false. */
   readonly snapshot?: boolean;
-  /** Begins after this cursor or revision. Empty: now. */
+  /** The cursor or revision after which delivery starts. Default: the current revision. */
   readonly after?: string;
-  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
+  /**
+   * The action to take if changes are compacted before delivery: "stop", or "resync" to send a "reset" event and a
+   * snapshot. Default: "stop".
+   */
   readonly on_gap?: string;
-  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
+  /** A principal that may read this pull sink without the permission cluster:write. Default: none. */
   readonly reader?: string;
 }
 
@@ -1322,9 +1444,9 @@ export interface SinkGetResponse {
 export interface SinkListRequest {}
 
 export interface SinkListResponse {
-  /** By name. */
+  /** The sinks, sorted by name. */
   readonly sinks?: readonly Sink[];
-  /** The destinations that this gateway has. */
+  /** The names of the sink destinations configured on this gateway. */
   readonly destinations?: readonly string[];
 }
 
@@ -1338,9 +1460,9 @@ export interface SinkPauseResponse {
 
 export interface SinkResumeRequest {
   readonly name: string;
-  /** Begins again with "reset" and the present keys. */
+  /** If true, the sink restarts with a "reset" event and a snapshot of the current keys. Default: false. */
   readonly resync?: boolean;
-  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
+  /** The cursor, change id or revision to resume after. Earlier changes are skipped. Default: the sink's own cursor. */
   readonly after?: string;
 }
 
@@ -1360,54 +1482,64 @@ export interface KnownPeer {
   readonly cluster?: string;
   readonly lineage?: number;
   readonly turn?: number;
-  /** Identifies a revision that was copied from it. Empty: none. */
+  /** The fingerprint of a revision replicated from the other region. Empty if there is none. */
   readonly fingerprint?: string;
 }
 
-/** What a change of the role would do now. Each item is a sentence. */
+/** The predicted effects of a role change, each as a sentence. */
 export interface MirrorPlan {
   readonly waits_for?: readonly string[];
   readonly would_lose?: readonly string[];
 }
 
 export interface Mirror {
-  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
+  /** The role of this store: "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
   readonly role?: string;
-  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
+  /**
+   * The replication state of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or
+   * "failing".
+   */
   readonly state?: string;
-  /** What an operator should know, and what to do. */
+  /** An explanation of the current state for operators, with the action to take. */
   readonly detail?: string;
-  /** Revisions of the source that it has heard of and not copied. */
+  /** The number of known revisions of the source store that are not yet replicated. */
   readonly lag?: number;
-  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
+  /** The time since the mirror was last fully caught up with its source, in milliseconds. Unset if it never was. */
   readonly age_ms?: number;
-  /** A copy of all keys is under way: it has no state that its source had. */
+  /** True during a full copy of the keys, when the mirror's data is not a consistent state of its source. */
   readonly is_incomplete?: boolean;
-  /** The cluster that it follows, or followed until its promotion. */
+  /** The cluster that this store follows, or followed until its promotion. */
   readonly source?: string;
-  /** Every revision of the source up to this one is copied. */
+  /** All revisions of the source store up to this one have been replicated. */
   readonly cursor?: number;
-  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
+  /**
+   * The first revision of the former primary that may not have been replicated. Set after a forced promotion, and on a
+   * demoted store.
+   */
   readonly lost_from?: number;
-  /** The range of an edge. */
+  /** The namespace that an edge replicates. */
   readonly only_namespace?: string;
+  /** The key prefix that an edge replicates. */
   readonly prefix?: string;
-  /** The gateway that copies. */
+  /** The name of the gateway that runs the replication. */
   readonly gateway?: string;
-  /** When it took its role. */
+  /** The time when this store took its current role. */
   readonly changed_at?: string;
   /** The first 13 digits of this cluster's id. */
   readonly cluster?: string;
-  /** Rises when this store starts over, as by a restore. */
+  /** A number that increases whenever this store's history starts over, such as after a restore. */
   readonly lineage?: number;
   readonly source_lineage?: number;
-  /** Rises with every change of the role, and of the gateway that copies. */
+  /** A counter that increases whenever the store's role or the replicating gateway changes. */
   readonly turn?: number;
-  /** Its own revision when it took its role. */
+  /** The revision of this store when it took its current role. */
   readonly changed_revision?: number;
-  /** What it last learned of the other region while it was no primary. Two primaries decide by this which one yields. */
+  /**
+   * The last known state of the other region, recorded while this store was not the primary. If both regions are
+   * primaries, it decides which one steps down.
+   */
   readonly known_peer?: KnownPeer;
-  /** Only in the answer to a request with `dry_run`. */
+  /** The predicted effects of the role change. Set only if the request had `dry_run`. */
   readonly plan?: MirrorPlan;
 }
 
@@ -1418,9 +1550,15 @@ export interface MirrorStatusResponse {
 }
 
 export interface MirrorFollowRequest {
-  /** Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes. */
+  /**
+   * If true, replaces the keys of a demoted store or a mirror, even if that loses writes that the peer lacks. Default:
+   * false.
+   */
   readonly discard?: boolean;
-  /** For a demoted store: changes nothing, and answers with the users, roles and definitions that differ at the peer. */
+  /**
+   * If true, changes nothing, and reports the users, roles and definitions that differ between this demoted store and
+   * the peer.
+   */
   readonly dry_run?: boolean;
 }
 
@@ -1429,13 +1567,19 @@ export interface MirrorFollowResponse {
 }
 
 export interface MirrorPromoteRequest {
-  /** Does not ask the source: for one that is lost. Its last writes may be missing. */
+  /**
+   * If true, promotes without contacting the source store. Use it when the source is lost; its last writes may be
+   * missing.
+   */
   readonly force?: boolean;
-  /** With force: even within a copy of all keys. */
+  /** If true, a forced promotion is allowed even during an unfinished full copy of the keys. Requires `force`. */
   readonly incomplete?: boolean;
-  /** Changes nothing, and answers with what it would wait for or lose now. */
+  /** If true, changes nothing, and reports what a promotion would wait for or lose now. */
   readonly dry_run?: boolean;
-  /** Without force: does not wait for sinks. Those with a backlog are paused here, and need a resync. */
+  /**
+   * If true, a promotion without `force` does not wait for sinks. Sinks with a backlog are paused on this store, and
+   * need a resync.
+   */
   readonly skip_sinks?: boolean;
 }
 
@@ -1444,7 +1588,7 @@ export interface MirrorPromoteResponse {
 }
 
 export interface MirrorDemoteRequest {
-  /** Only if this is the cluster with these first 13 digits. Empty: any. */
+  /** Demotes the store only if these are the first 13 digits of its cluster id. Default: no check. */
   readonly if_cluster?: string;
 }
 
@@ -1455,54 +1599,70 @@ export interface MirrorDemoteResponse {
 export interface FailoverStatusRequest {}
 
 export interface FailoverStatusResponse {
-  /** False: this gateway has no `failover.witness`, and the other fields are unset. */
+  /** Whether this gateway has `failover.witness` configured. If false, the other fields are unset. */
   readonly enabled?: boolean;
-  /** This gateway holds a promise that its region is the primary. */
+  /** Whether this gateway holds the lease (the "promise") that lets its region serve as the primary. */
   readonly serving?: boolean;
-  /** "ok", or what is wrong with the other region. */
+  /** The health of the other region: "ok", or a description of the problem. */
   readonly peer?: string;
-  /** "ok", or why the witness cannot decide a failover. */
+  /** The health of the witness: "ok", or the reason why it cannot decide a failover. */
   readonly witness?: string;
-  /** "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
+  /** The role of this region: "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
   readonly role?: string;
-  /** "new", "taking-over", "established" (it may serve) or "yielded" (it never serves again). */
+  /**
+   * The failover phase of this region: "new", "taking-over", "established" (it may serve) or "yielded" (it never serves
+   * again).
+   */
   readonly phase?: string;
-  /** The first 13 digits of the id of this cluster, and of the one that it follows or has followed. */
+  /** The first 13 digits of this cluster's id. */
   readonly cluster?: string;
+  /** The first 13 digits of the id of the cluster that this region follows or has followed. */
   readonly source?: string;
-  /** A standby has a higher one than its source. */
+  /** The failover generation of this region. A standby has a higher generation than its source. */
   readonly generation?: number;
-  /** The random name of the two regions, and the times with which they were paired. */
+  /** The random name that identifies this pair of regions. */
   readonly pair?: string;
+  /** The duration of the primary's lease when the regions were paired, in milliseconds. */
   readonly promise_ms?: number;
+  /** The standby's takeover delay (`failover.wait`) when the regions were paired, in milliseconds. */
   readonly wait_ms?: number;
-  /** The id of the lock that this region accepts, and how many it has accepted. */
+  /** The id of the witness lock that this region accepts. */
   readonly lock?: string;
+  /** The number of witness locks that this region has accepted. */
   readonly lock_serial?: number;
 }
 
 export interface MirrorReadRequest {
-  /** The first 13 digits of the id of the cluster that asks. */
+  /** The first 13 digits of the id of the requesting cluster. */
   readonly mirror: string;
-  /** The source that it expects. Empty: the answer only says who this is. */
+  /** The source cluster that the mirror expects to read from. If empty, the response only identifies this store. */
   readonly source?: string;
   readonly lineage?: number;
-  /** The range of an edge. Both empty: a standby, which also gets users and definitions. */
+  /**
+   * The namespace that an edge replicates. A standby leaves this and `prefix` empty, and also receives users and
+   * definitions.
+   */
   readonly only_namespace?: string;
+  /** The key prefix that an edge replicates. Empty for a standby. */
   readonly prefix?: string;
-  /** `next` of the page before. Empty: a copy of all keys begins. */
+  /** The `next` of the previous page. If empty, a full copy of the keys starts. */
   readonly position?: string;
   /**
-   * History is held from here on, and settings are compared. Absent: neither.
-   * Without `source` it asks for the settings and rules, and holds nothing.
+   * The revision from which the source retains history for the mirror. Setting it also makes the source compare
+   * settings; if unset, neither happens. Without `source`, it only requests the settings and access rules, and retains
+   * no history.
    */
   readonly acknowledged?: number;
-  /** Of the last answers that had them. */
+  /** The revision of the access rules that the mirror last received. */
   readonly access?: number;
+  /** The digest of the settings that the mirror last received. */
   readonly digest?: string;
   /** The feature level of the mirror. */
   readonly level?: number;
-  /** Of the last page that had one. CONDITION_FAILED if the history of the source has no such revision. */
+  /**
+   * The last `fingerprint` that the mirror received. The call fails with CONDITION_FAILED if the source's history has
+   * no matching revision.
+   */
   readonly fingerprint?: string;
 }
 
@@ -1510,44 +1670,52 @@ export interface MirrorReadResponse {
   readonly source?: string;
   readonly lineage?: number;
   readonly revision?: number;
-  /** Items of keys and changes, in base64. Each part fits one command. */
+  /** The replicated keys and changes, in base64. Each part fits into one command of the mirror's log. */
   readonly parts?: readonly string[];
   readonly next?: string;
-  /** The page ends before `revision`. */
+  /** Whether more pages are needed to reach `revision`. */
   readonly more?: boolean;
-  /** The access rules in base64, and their revision, if the mirror has others. */
+  /** The revision of the source's access rules. Set only if the mirror's rules differ. */
   readonly access?: number;
+  /** The source's access rules, in base64. Set only if the mirror's rules differ. */
   readonly rules?: string;
-  /** Items of the definitions and the retention in base64, and their digest, if the mirror has others. */
+  /** The digest of `settings`. Set only if the mirror's settings differ. */
   readonly digest?: string;
+  /** The source's definitions and retention policy, in base64. Set only if the mirror's settings differ. */
   readonly settings?: string;
-  /** The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0. */
+  /** The `turn` at which the source was demoted, if this page completes the mirror's copy. Otherwise 0. */
   readonly drained?: number;
-  /** The source asks for credentials although it has no users. */
+  /** Whether the source requires credentials although it has no users. */
   readonly needs_protection?: boolean;
-  /** As in the status of the source. */
+  /** The source's counter of role and gateway changes, as in `turn` of MirrorStatus. */
   readonly turn?: number;
   /** Identifies the last revision of this page. */
   readonly fingerprint?: string;
-  /** Only without `source`, from a primary: "<cluster>/<lineage>" of the store that it has replaced. */
+  /**
+   * The store that this primary has replaced, as `<cluster>/<lineage>`. Set only by a primary, and only if the request
+   * had no `source`.
+   */
   readonly predecessor?: string;
 }
 
 export interface ActiveNamespace {
   readonly namespace?: string;
-  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
+  /** The replication state of the namespace: "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
   readonly state?: string;
-  /** What an operator should know, and what to do. */
+  /** An explanation of the current state for operators, with the action to take. */
   readonly detail?: string;
-  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
+  /** The time since this region last had all writes of the other region, in milliseconds. Unset if it never had them. */
   readonly age_ms?: number;
-  /** Keys whose last write the other region has not acknowledged. */
+  /** The number of keys whose last write the other region has not acknowledged. */
   readonly backlog?: number;
-  /** Writes of the other region that met such a key. One of the two writes was discarded. */
+  /**
+   * The number of writes from the other region that conflicted with an unacknowledged local write. Each conflict
+   * discarded one of the two writes.
+   */
   readonly conflicts?: number;
   /** The cluster of the other region. */
   readonly peer?: string;
-  /** The gateway that pulls its writes. */
+  /** The name of the gateway that pulls the other region's writes. */
   readonly gateway?: string;
 }
 
@@ -1562,7 +1730,7 @@ export interface ActiveAddResponse {
 export interface ActiveListRequest {}
 
 export interface ActiveListResponse {
-  /** By name. */
+  /** The active-active namespaces, sorted by name. */
   readonly namespaces?: readonly ActiveNamespace[];
 }
 
@@ -1575,27 +1743,27 @@ export interface ActiveRemoveResponse {
 }
 
 export interface ActiveReadRequest {
-  /** Empty: "default". */
+  /** The active-active namespace to read. Default: "default". */
   readonly namespace?: string;
-  /** The first 13 digits of the id of the cluster that asks. */
+  /** The first 13 digits of the id of the requesting cluster. */
   readonly cluster: string;
-  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
+  /** The `next` of the previous page. If empty, the call only reports whether the namespace has keys. */
   readonly position?: string;
-  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
+  /** The cluster that is expected to respond. Any other fails the call with CONDITION_FAILED. Default: no check. */
   readonly if_cluster?: string;
 }
 
 export interface ActiveReadResponse {
-  /** The cluster that answers. */
+  /** The id of the responding cluster. */
   readonly cluster?: string;
-  /** Only in the answer to a request without a position. */
+  /** Whether the namespace has keys. Set only if the request had no `position`. */
   readonly has_keys?: boolean;
-  /** In base64. Each is one command of the store that asks. */
+  /** The replicated writes, in base64. Each part is one command for the requesting store. */
   readonly parts?: readonly string[];
   readonly next?: string;
-  /** There are writes after these. */
+  /** Whether more writes follow this page. */
   readonly more?: boolean;
-  /** Unix time in milliseconds, by the clock of the gateway that answers. */
+  /** The current time of the responding gateway, as Unix time in milliseconds. */
   readonly time_ms?: number;
 }
 
@@ -1613,11 +1781,14 @@ export interface StorageStatus {
   readonly healthy?: boolean;
   readonly keys?: number;
   readonly bytes?: number;
-  /** Chain of the log up to applied_index: equal wherever the index is. */
+  /** A checksum of the log up to `applied_index`. Replicas at the same index have the same checksum. */
   readonly chain?: number;
-  /** Why the storage is not healthy, if that is known. The codes are those of MemberStatus. */
+  /**
+   * The reason why the storage replica is unhealthy, if known, such as "disk-stalled". The codes are those of
+   * `MemberStatus.fault`.
+   */
   readonly fault?: string;
-  /** Host name of the machine of the storage. */
+  /** The host name of the machine that runs the storage replica. */
   readonly host?: string;
 }
 
@@ -1629,14 +1800,20 @@ export interface MemberStatus {
   readonly healthy?: boolean;
   readonly log?: LogStatus;
   readonly storage?: StorageStatus;
-  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
+  /**
+   * The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node.
+   * The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.
+   */
   readonly address?: string;
   /**
-   * Why the consensus is not healthy, if that is known: "disk-stalled", "disk-failing", "disk-full", "directory-missing",
-   * "directory-replaced", or "stuck" (it answers, but makes no progress).
+   * The reason why the member's consensus service is unhealthy, if known: "disk-stalled", "disk-failing", "disk-full",
+   * "directory-missing", "directory-replaced", or "stuck" (it answers, but makes no progress).
    */
   readonly fault?: string;
-  /** Host name of the machine of the consensus, as last reported to this gateway. Unset for versions before 0.4.0. */
+  /**
+   * The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
+   * versions before 0.4.0.
+   */
   readonly host?: string;
 }
 
@@ -1659,26 +1836,29 @@ export interface NatsStatus {
   readonly connected?: boolean;
 }
 
-/** One resource of a node: how much of it is used, and how much will be. */
+/** The current and projected usage of one resource of a node. */
 export interface Capacity {
   readonly node?: string;
-  /** "storage", in bytes of its disk, or "requests", in a second. */
+  /** The measured resource: `storage` (bytes of disk space) or `requests` (requests per second). */
   readonly resource?: string;
-  /** "ok", "warning" or "critical": the highest threshold that is reached. */
+  /** The highest alert level that the usage has reached: `ok`, `warning` or `critical`. */
   readonly level?: string;
+  /** The current usage: bytes for `storage`, requests per second for `requests`. */
   readonly used?: number;
+  /** The capacity of the node: bytes for `storage`, requests per second for `requests`. */
   readonly limit?: number;
   readonly used_percent?: number;
   readonly warning_percent?: number;
   readonly critical_percent?: number;
-  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
+  /** The growth rate of the usage, such as 10GB/month or 15%/quarter. Unset if unknown. */
   readonly growth?: string;
-  /** How far the projection goes. */
+  /** The number of days that the usage projection looks ahead. */
   readonly horizon_days?: number;
-  /** What is used then; unset while growth is not known. */
+  /** The projected usage after `horizon_days`, in the unit of `used`. Unset if the growth rate is unknown. */
   readonly projected?: number;
-  /** Unset if that is not known, or after the horizon. */
+  /** The projected number of days until usage reaches the warning threshold. Unset if unknown or beyond `horizon_days`. */
   readonly warning_in_days?: number;
+  /** The projected number of days until usage reaches the critical threshold. Unset if unknown or beyond `horizon_days`. */
   readonly critical_in_days?: number;
 }
 
@@ -1686,7 +1866,7 @@ export interface BackupNodeTrouble {
   readonly node?: string;
   readonly code?: string;
   readonly message?: string;
-  /** What to do. */
+  /** The recommended action to fix the error. */
   readonly remedy?: string;
 }
 
@@ -1694,24 +1874,27 @@ export interface BackupStatus {
   /** Whether a backup service runs. */
   readonly running?: boolean;
   readonly node?: string;
-  /** Nodes that take over when it is removed or lost. */
+  /** The nodes that can take over backups if the current backup node is removed or lost. */
   readonly standby?: readonly string[];
-  /** The nodes that have trouble with a backup destination. One that could not make backups is not in `standby`. */
+  /**
+   * The errors that nodes have with a backup destination. A node that could not make backups is not listed in
+   * `standby`.
+   */
   readonly troubles?: readonly BackupNodeTrouble[];
 }
 
-/** How a storage divides its memory at present. */
+/** The current memory allocation of a storage replica. */
 export interface Tuning {
   readonly node?: string;
-  /** What memtables and the block cache share. */
+  /** The memory shared by memtables and the block cache, in bytes. */
   readonly pool_bytes?: number;
-  /** What the block cache may hold. */
+  /** The current size limit of the block cache, in bytes. */
   readonly block_cache_bytes?: number;
-  /** The rest: memtables, and the buffers of a flush or a merge. */
+  /** The memory left for memtables and for flush and merge buffers, in bytes. */
   readonly write_bytes?: number;
 }
 
-/** What a node did not report is unset. */
+/** The status of the cluster. A field is unset if no node reported it. */
 export interface StatusResponse {
   readonly cluster_id?: string;
   readonly cluster?: string;
@@ -1720,69 +1903,78 @@ export interface StatusResponse {
   readonly gateways?: readonly GatewayStatus[];
   readonly features_off?: readonly string[];
   readonly version?: string;
-  /** Unset without a nats-server. */
+  /** The status of the NATS server, or unset if the cluster runs without one. */
   readonly nats?: NatsStatus;
   /**
-   * What the data may hold. It rises by itself once every process of the cluster is new enough; the version
-   * before can read it no more then.
+   * The feature level, which determines the data formats that the cluster may use. It rises automatically once every
+   * process is new enough; the previous version can then no longer read the data.
    */
   readonly feature_level?: number;
-  /** Processes that are too old for it to rise, or may be, by name. */
+  /** The names of the processes that are, or may be, too old for the feature level to rise. */
   readonly upgrade_pending?: readonly string[];
-  /** How much history there is, and by which rule it is dropped. */
+  /** The oldest readable revision and the history retention policy. */
   readonly history?: HistoryStatus;
-  /** Of each node that answers: its disk, and its requests. */
+  /** The disk capacity and request capacity of each node that responded. */
   readonly capacity?: readonly Capacity[];
-  /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
+  /** The names of the gateways that require no credentials although other gateways of the cluster do. */
   readonly open_gateways?: readonly string[];
   /** Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own. */
   readonly backups?: BackupStatus;
-  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
+  /** The unencrypted traffic that this gateway and the members send to other machines, one sentence for each kind. */
   readonly plain_traffic?: readonly string[];
-  /** The 20 quotas of which most is used, the fullest first. */
+  /** The 20 quotas with the highest usage, fullest first. */
   readonly quotas?: readonly Quota[];
   /** Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
   readonly warnings?: readonly string[];
-  /** Unset unless the gateway has `mirror.peer` or `follow`. */
+  /** The role and replication lag of this store. Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror?: Mirror;
-  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
+  /**
+   * A summary of automated failover: whether this gateway serves, and the health of the other region and the witness.
+   * Unset without `failover.witness`.
+   */
   readonly failover?: string;
-  /** Empty unless the gateway has `mirror.peer`. */
+  /** The active-active namespaces. Empty unless the gateway has `mirror.peer`. */
   readonly active?: readonly ActiveNamespace[];
-  /** Of each node that answers and has `tuning: auto`. */
+  /** The memory allocation of each responding node that has `tuning: auto`. */
   readonly tuning?: readonly Tuning[];
 }
 
 export interface AdviceRequest {}
 
 export interface Finding {
-  /** "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread", "cache-misses", "history-size" or "hot-key". */
+  /**
+   * The rule that produced this finding: "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread",
+   * "cache-misses", "history-size" or "hot-key".
+   */
   readonly rule?: string;
-  /** Unset if it is about the whole cluster. */
+  /** The affected node. Unset if the finding concerns the whole cluster. */
   readonly node?: string;
-  /** What was measured. */
+  /** The measurements that support the finding. */
   readonly evidence?: string;
-  /** What to change: mostly an option of the configuration. */
+  /** The setting to change, usually a configuration option. */
   readonly option?: string;
-  /** What to change it to. */
+  /** The recommended value for `option`. */
   readonly value?: string;
-  /** How to do that. */
+  /** Instructions for making the recommended change. */
   readonly remedy?: string;
 }
 
 export interface AdviceResponse {
-  /** The most urgent first. */
+  /** The recommendations, most urgent first. */
   readonly findings?: readonly Finding[];
-  /** Services that did not answer or are too old for some rules, one sentence each. */
+  /**
+   * The services that were not fully checked because they did not respond or are too old for some rules, one sentence
+   * each.
+   */
   readonly unchecked?: readonly string[];
 }
 
 export interface MetricsRequest {}
 
-/** Durations are in microseconds, within a tenth, and unset without requests. */
+/** Request counts and latencies. Latencies are in microseconds, accurate to 10 %, and unset if there were no requests. */
 export interface RequestFigures {
   readonly count?: number;
-  /** Those that failed by a fault of the store, or because it was overloaded. */
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors?: number;
   readonly p50_us?: number;
   readonly p95_us?: number;
@@ -1790,9 +1982,9 @@ export interface RequestFigures {
   readonly max_us?: number;
 }
 
-/** See RequestFigures. */
+/** The request counts and latencies of one operation. The fields are those of RequestFigures. */
 export interface OperationFigures {
-  /** As in the metric kvstore_request_duration_seconds. */
+  /** The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds. */
   readonly op?: string;
   readonly count?: number;
   readonly errors?: number;
@@ -1802,9 +1994,9 @@ export interface OperationFigures {
   readonly max_us?: number;
 }
 
-/** See RequestFigures. */
+/** The request counts and latencies of one second. The fields are those of RequestFigures. */
 export interface SecondFigures {
-  /** Its beginning. */
+  /** The start of the second. */
   readonly at?: string;
   readonly count?: number;
   readonly errors?: number;
@@ -1814,89 +2006,107 @@ export interface SecondFigures {
   readonly max_us?: number;
 }
 
-/** What a node did not report, or had nothing to measure of, is unset. */
+/** The metrics of one node. A metric is unset if the node did not report it, or had nothing to measure. */
 export interface NodeFigures {
   readonly node?: string;
-  /** That it has won. */
+  /** The number of leader elections that the node has won. */
   readonly elections?: number;
-  /** Committed entries that its log lacks now. */
+  /** The number of committed entries currently missing from the node's log. */
   readonly log_lag?: number;
-  /** While it led: from the arrival of writes until a majority had them on disk. */
+  /**
+   * The 99th percentile of commit latency while the node was leader, in microseconds: from a write's arrival until a
+   * majority has it on disk.
+   */
   readonly commit_p99_us?: number;
-  /** What its disk took to make the log durable. */
+  /** The 99th percentile of log fsync latency on the node's disk, in microseconds. */
   readonly fsync_p99_us?: number;
-  /** Committed entries that its storage has not applied now. */
+  /** The number of committed entries that the node's storage replica has not yet applied. */
   readonly apply_lag?: number;
-  /** Commands that its storage has applied. */
+  /** The number of write commands applied by the node's storage replica. */
   readonly writes?: number;
-  /** Reads that its storage has answered. */
+  /** The number of reads served by the node's storage replica. */
   readonly reads?: number;
-  /** Of the cache of blocks. */
+  /** The hit rate of the block cache, in percent. */
   readonly cache_hit_percent?: number;
   readonly compactions?: number;
-  /** Of its consensus and storage; 100 is one core. */
+  /** The CPU usage of the node's consensus and storage services, in percent of one core. */
   readonly cpu_percent?: number;
-  /** Of these processes, now. */
+  /** The current memory usage of the node's consensus and storage processes, in bytes. */
   readonly memory_bytes?: number;
 }
 
-/** Of the nodes that answer now. A figure is absent if none of them has measured it since its start. */
+/**
+ * The metrics of one minute, from the nodes that currently respond. A metric is unset if none of these nodes has
+ * measured it since starting.
+ */
 export interface MinuteFigures {
-  /** Its beginning. */
+  /** The start of the minute. */
   readonly at?: string;
-  /** Reads that the storages have answered. */
+  /** The number of reads served by the storage replicas. */
   readonly reads?: number;
-  /** Commands that were applied. */
+  /** The number of write commands applied. */
   readonly writes?: number;
-  /** From the arrival of writes at the leader until a majority had them on disk. */
+  /**
+   * The 99th percentile of commit latency, in microseconds: from a write's arrival at the leader until a majority has
+   * it on disk.
+   */
   readonly commit_p99_us?: number;
-  /** What the slowest disk took to make the log durable. */
+  /** The 99th percentile of log fsync latency on the slowest disk, in microseconds. */
   readonly fsync_p99_us?: number;
 }
 
 export interface MetricsResponse {
-  /** The gateway whose requests these are. */
+  /** The name of the gateway whose requests were measured. */
   readonly gateway?: string;
-  /** The end of the minute. */
+  /** The end of the one-minute measurement window. */
   readonly at?: string;
-  /** All of them, but for administrative ones and those that wait for other clients. */
+  /** The totals of all requests, except administrative requests and those that wait for other clients. */
   readonly requests?: RequestFigures;
-  /** Each operation that was asked for. */
+  /** The request metrics of each operation that was called. */
   readonly operations?: readonly OperationFigures[];
-  /** The same as requests for each of the last 60 whole seconds, the oldest first. */
+  /**
+   * The request metrics for each of the last 60 whole seconds, oldest first. They cover the same requests as
+   * `requests`.
+   */
   readonly seconds?: readonly SecondFigures[];
   readonly nodes?: readonly NodeFigures[];
-  /** The whole cluster in each of the last 60 whole minutes, the oldest first. */
+  /** The cluster-wide metrics for each of the last 60 whole minutes, oldest first. */
   readonly minutes?: readonly MinuteFigures[];
 }
 
 export interface Member {
   readonly node?: string;
-  /** "voter" or "learner". */
+  /** The role of the member: `voter`, or `learner` if it does not vote yet. */
   readonly role?: string;
-  /** "joining": a learner that will vote; "leaving": a voter until the change is committed. */
+  /**
+   * The pending membership change: "joining" (a learner that will become a voter) or "leaving" (a voter until its
+   * removal is committed).
+   */
   readonly change?: string;
   readonly priority?: number;
   readonly match_index?: number;
   readonly healthy?: boolean;
-  /** Its priority is higher than the leader's, and leadership goes to it after so long if it keeps up until then. */
+  /**
+   * The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher
+   * than the leader's.
+   */
   readonly leads_in_seconds?: number;
   /**
-   * Why it does not lead, although its priority is higher than the leader's: "silent" (it does not answer), "lags",
-   * "disk-full" (also for other faults of its disk) or "learner".
+   * The reason why the member is not the leader, although its priority is higher than the leader's: "silent" (it does
+   * not answer), "lags", "disk-full" (also for other faults of its disk) or "learner".
    */
   readonly held_back?: string;
-  /** Where it accepts links from other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone. */
+  /** The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node. */
   readonly address?: string;
 }
 
 export interface Members {
   readonly term?: number;
   readonly leader?: string;
-  /** Of the log's entry that holds this configuration; 0: the cluster was founded with it. */
+  /** The index of the log entry that holds this membership configuration. 0 for the initial configuration. */
   readonly configuration_index?: number;
   readonly members?: readonly Member[];
-  /** Only after a removal: what the cluster has lost with the member, such as its backups. */
+  /** A warning about what the cluster lost with a removed member, such as its backups. Set only after a removal. */
   readonly warning?: string;
 }
 
@@ -1911,9 +2121,9 @@ export interface MemberCanStopRequest {
 }
 
 export interface MemberCanStopResponse {
-  /** True if the cluster goes on serving without the node. */
+  /** Whether the cluster keeps serving requests without the node. */
   readonly can_stop?: boolean;
-  /** Why the node must not be stopped, as sentences. Empty if it may be. */
+  /** The reasons why the node must not be stopped, as sentences. Empty if stopping it is safe. */
   readonly reasons?: readonly string[];
   /** Consequences that do not forbid the stop, such as a pause of the backups. */
   readonly warnings?: readonly string[];
@@ -1930,24 +2140,33 @@ export interface MemberAddResponse {
 export interface InitRequest {}
 
 export interface InitResponse {
-  /** False: a store existed already, and nothing was changed. */
+  /** True if this call founded the store. False if a store already existed, and nothing was changed. */
   readonly founded?: boolean;
-  /** Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have. */
+  /**
+   * The number of members that the new store will have. Set only if other nodes have yet to join, for which the store
+   * restarts.
+   */
   readonly members?: number;
 }
 
 export interface InviteRequest {
-  /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it. */
+  /**
+   * The X25519 public key of the new node, as SubjectPublicKeyInfo in base64. The cluster secret is returned encrypted
+   * for this key.
+   */
   readonly public_key: string;
 }
 
 export interface InviteResponse {
-  /** Nothing else has had this name. */
+  /** The name assigned to the new node. It has never been used before. */
   readonly node?: string;
   readonly cluster?: string;
-  /** The node that answers. */
+  /** The name of the node that issued the invitation. */
   readonly inviter?: string;
-  /** Where each node accepts links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from. */
+  /**
+   * The link address of each node, such as node-1=10.0.0.1:4300. If the inviter's address has no host, use the host
+   * that sent this response.
+   */
   readonly peers?: readonly string[];
   readonly sealed_secret?: string;
 }
@@ -1986,23 +2205,26 @@ export interface LeaderTransferResponse {
 }
 
 export interface BackupEntry {
-  /** Its time, and its revision. */
+  /** The id of the backup, made of its time and revision, such as "20261223T020000Z-1042". */
   readonly id?: string;
   readonly time?: string;
   readonly revision?: number;
-  /** Of its files, before they were compressed. Backups have most of them in common. */
+  /** The uncompressed size of the backup's files, in bytes. Most files are shared between backups. */
   readonly bytes?: number;
   readonly encrypted?: boolean;
-  /** When it was last verified: restored, and compared with the cluster. */
+  /** The time when the backup was last verified, by restoring it and comparing it with the cluster. */
   readonly verified_at?: string;
-  /** That verification checked only the files. The cluster no longer had the backup's revision to compare with. */
+  /**
+   * True if the last verification checked only the files, because the cluster no longer had the backup's revision to
+   * compare with.
+   */
   readonly verified_files_only?: boolean;
-  /** A file of it is missing or cannot be read, or it has failed its verification. */
+  /** True if a file of the backup is missing or unreadable, or if the backup failed verification. */
   readonly damaged?: boolean;
 }
 
 export interface BackupJob {
-  /** "backup", "verification", "retention" or "restore". */
+  /** The type of the job: "backup", "verification", "retention" or "restore". */
   readonly job?: string;
   readonly since?: string;
 }
@@ -2010,87 +2232,95 @@ export interface BackupJob {
 export interface BackupTrouble {
   readonly code?: string;
   readonly message?: string;
-  /** What to do. */
+  /** The recommended action to fix the error. */
   readonly remedy?: string;
 }
 
 export interface RestoreSource {
-  /** Id of the old cluster. */
+  /** The id of the backed-up cluster. */
   readonly cluster_id?: string;
   readonly cluster?: string;
-  /** Id of the backup that it begins with. */
+  /** The id of the backup that the restore starts from. */
   readonly backup?: string;
-  /** The revision of the old cluster that is restored. */
+  /** The revision of the backed-up cluster that is restored. */
   readonly revision?: number;
-  /** When it was the present one. */
+  /** The time at which the restored revision was current. */
   readonly time?: string;
 }
 
 /**
- * Each is "restored" (those of the backup), "merged" (of both), "kept" (the cluster's own), "skipped" (only the backup has any, and
- * they were not restored) or "none" (neither has any).
+ * The outcome of a restore for each kind of setting: "restored" (from the backup), "merged" (from the backup and the
+ * cluster), "kept" (the cluster's own), "skipped" (only the backup has any, and they were not restored) or "none"
+ * (neither has any).
  */
 export interface RestoredSettings {
   readonly users?: string;
   readonly roles?: string;
-  /** Of namespaces. */
+  /** The outcome of the restore for the rate limits of namespaces. */
   readonly limits?: string;
-  /** How much history is kept. The default counts as none. */
+  /** The outcome of the restore for the history retention policy. The default policy counts as no setting. */
   readonly retention?: string;
-  /** Of namespaces. Unset if the backup service is older than quotas. */
+  /** The outcome of the restore for quotas. Unset if the backup service is too old to support them. */
   readonly quotas?: string;
-  /** Unset if the backup service is older than indexes. */
+  /** The outcome of the restore for indexes. Unset if the backup service is too old to support them. */
   readonly indexes?: string;
-  /** Unset if the backup service is older than schemas. */
+  /** The outcome of the restore for schemas. Unset if the backup service is too old to support them. */
   readonly schemas?: string;
 }
 
 export interface RestoreState {
-  /** When it was asked for. No two restores have the same. */
+  /** The time when the restore was requested, which is unique to this restore. */
   readonly since?: string;
-  /** "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done" or "failed". */
+  /**
+   * The phase of the restore: "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done"
+   * or "failed".
+   */
   readonly phase?: string;
-  /** How much of the phase is done: bytes, entries of the log, or keys. */
+  /** The progress of the current phase, in bytes, log entries or keys, depending on the phase. */
   readonly done?: number;
   readonly of?: number;
-  /** Where the state that is restored comes from, when it is known. */
+  /** The origin of the restored data, once it is known. */
   readonly source?: RestoreSource;
-  /** Keys that were restored. */
+  /** The number of restored keys. */
   readonly keys?: number;
-  /** Keys that were left out, because their time to live had passed. */
+  /** The number of keys skipped because they had expired. */
   readonly expired_keys?: number;
-  /** Keys that were left out, because they belong to a lease of the old cluster. */
+  /** The number of keys skipped because they were attached to a lease of the backed-up cluster. */
   readonly leased_keys?: number;
   /** The current revision of the cluster after the restore. */
   readonly new_revision?: number;
-  /** Why it failed. */
+  /** The error, if the restore failed. */
   readonly trouble?: BackupTrouble;
-  /** Keys of the cluster that replace left as they are, because they belong to live leases. */
+  /** The number of existing keys that `replace` kept because they are attached to live leases. */
   readonly kept_keys?: number;
-  /** What became of everything but the keys, when it is known. */
+  /** The outcome of the restore for users, roles and other settings, once it is known. */
   readonly settings?: RestoredSettings;
-  /** What may not be as it was meant, such as protected keys in a store without users. */
+  /** Warnings about results that may be unintended, such as protected keys restored into a store without users. */
   readonly warnings?: readonly string[];
   /**
-   * Only in the answer that begins a restore without credentials. If the restore brings users back, it can still be followed with
-   * this as restore_ticket, until ten minutes after its end.
+   * A ticket for tracking the restore even if it restores users, who make credentials necessary. Pass it as
+   * `restore_ticket`, until ten minutes after the restore ends. Returned only when a restore is started without
+   * credentials.
    */
   readonly ticket?: string;
 }
 
 /** Whether a destination can be restored from. */
 export interface BackupHealth {
-  /** "restorable": its newest backup and the log after it are proven. Otherwise "failing", or "unverified" before the first check. */
+  /**
+   * The health of the destination: "restorable" (its newest backup and the log after it are verified), "failing", or
+   * "unverified" (not checked yet).
+   */
   readonly state?: string;
-  /** The newest point that is proven restorable. Absent: there is none. */
+  /** The latest time that is verified as restorable, if any. */
   readonly restorable_to?: string;
-  /** The id of the backup that a restore of that point begins with. */
+  /** The id of the backup that a restore to `restorable_to` starts from. */
   readonly backup?: string;
-  /** When the files of the newest backup were last read. */
+  /** The time when the files of the newest backup were last read for verification. */
   readonly verified_at?: string;
-  /** Why it is failing. */
+  /** The error, if `state` is "failing". */
   readonly trouble?: BackupTrouble;
-  /** The last damage that was repaired. Absent: there was none. */
+  /** A description of the last damage that was repaired, if any. */
   readonly repaired?: string;
   readonly repaired_at?: string;
 }
@@ -2107,7 +2337,7 @@ export interface RestorableRange {
 export interface RestorableGap {
   /** The end of the range before the gap. */
   readonly from?: string;
-  /** The beginning of the next range. Absent: no backup follows the gap yet. */
+  /** The start of the next restorable range. Unset if no backup follows the gap yet. */
   readonly to?: string;
 }
 
@@ -2119,46 +2349,58 @@ export interface RestorableTimes {
 }
 
 export interface BackupCopy {
-  /** A folder, or "s3://bucket/prefix". */
+  /** The second backup destination: a folder, or "s3://bucket/prefix". */
   readonly target?: string;
-  /** Time since the copy last had everything that the first destination had, or since the start of the service. */
+  /**
+   * The milliseconds since the copy was last in sync with the first destination, or else since the backup service
+   * started.
+   */
   readonly lag_ms?: number;
-  /** The id of its newest backup. Absent: it has none, or was not read yet. */
+  /** The id of the newest backup in the copy. Unset if the copy has no backup, or has not been read yet. */
   readonly newest?: string;
   /** The error, while copying fails. */
   readonly trouble?: BackupTrouble;
-  /** Absent: verification is off. */
+  /** The result of verifying this backup destination. Unset if verification is off. */
   readonly health?: BackupHealth;
-  /** The times that can be restored from the copy. Absent: it cannot be read now. */
+  /** The times that can be restored from the copy. Unset if the copy cannot be read now. */
   readonly restorable?: RestorableTimes;
 }
 
 export interface Backups {
-  /** A folder, or "s3://bucket/prefix". */
+  /** The backup destination: a folder, or "s3://bucket/prefix". */
   readonly target?: string;
-  /** The newest first. */
+  /** The backups, newest first. */
   readonly backups?: readonly BackupEntry[];
   readonly running?: BackupJob;
-  /** When the next one is due by the schedule. */
+  /** The time of the next scheduled backup. */
   readonly next_at?: string;
-  /** How long the oldest committed write waits that is not archived. Absent: nothing is archived yet. */
+  /**
+   * The age of the oldest committed write that is not yet archived, in milliseconds. Unset if nothing has been archived
+   * yet.
+   */
   readonly archive_lag_ms?: number;
   /** The last error, if the last job or the archiving failed. */
   readonly trouble?: BackupTrouble;
-  /** The restore that runs, or the last one. */
+  /** The state of the running restore, or else of the last restore. */
   readonly restore?: RestoreState;
-  /** Absent: backups are not copied to a second destination. */
+  /** The status of the copy at a second destination. Unset if backups are not copied. */
   readonly copy?: BackupCopy;
-  /** Absent: verification is off. */
+  /** The result of verifying this backup destination. Unset if verification is off. */
   readonly health?: BackupHealth;
-  /** BackupVerifyAll is running. */
+  /** Whether BackupVerifyAll is running. */
   readonly verifying_all?: boolean;
-  /** The times that can be restored from this destination. Absent: it cannot be read now, or the backup service is older than 0.4.0. */
+  /**
+   * The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
+   * service is older than 0.4.0.
+   */
   readonly restorable?: RestorableTimes;
 }
 
 export interface BackupListRequest {
-  /** The ticket of a restore. With it the answer has only that restore, and REST needs no credentials. gRPC always needs them. */
+  /**
+   * The `ticket` returned by Restore. If set, the response contains only that restore, and REST needs no credentials.
+   * gRPC always needs them.
+   */
   readonly restore_ticket?: string;
 }
 
@@ -2187,19 +2429,25 @@ export interface BackupVerifyAllResponse {
 }
 
 export interface RestoreRequest {
-  /** Everything that was written up to then, such as "2026-12-23T02:00:00Z". At most one of time, revision and backup is set. */
+  /** The time to restore to, such as "2026-12-23T02:00:00Z". Set at most one of `time`, `revision` and `backup`. */
   readonly time?: string;
-  /** Everything up to this revision of the old cluster. 0: not set. */
+  /** The revision of the backed-up cluster to restore to. 0 means not set. */
   readonly revision?: number;
-  /** Id of a backup, without what was written after it. */
+  /** The id of a backup to restore, without the writes made after it. */
   readonly backup?: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace?: string;
-  /** Only keys that begin with it. Empty: not set, so all keys. */
+  /** Restores only keys with this prefix. Default: all keys. */
   readonly prefix?: string;
-  /** Id or name of the cluster that the backups are of. Needed if they are of several. */
+  /**
+   * The id or name of the cluster whose backups are restored. Required if the destination has backups of several
+   * clusters.
+   */
   readonly from?: string;
-  /** Removes the keys that are there, except those of live leases. Without it, there must be none. */
+  /**
+   * If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the
+   * range must be empty.
+   */
   readonly replace?: boolean;
 }
 
@@ -2214,30 +2462,33 @@ export interface EncryptedBytes {
 
 export interface EncryptionProcess {
   readonly node?: string;
-  /** "consensus", which holds the log and archives it, or "storage". */
+  /** The service of the node: "consensus", which holds the log and archives it, or "storage". */
   readonly part?: string;
-  /** The name of its current master key. Absent: it has none. */
+  /** The name of the current master key of the process, if it has one. */
   readonly master_key?: string;
   readonly data_key_created_at?: string;
-  /** Absent: it has not answered. */
+  /** The number of bytes that the process stores unencrypted. Unset if it did not respond. */
   readonly plaintext_bytes?: number;
   readonly encrypted?: readonly EncryptedBytes[];
   readonly resealing?: boolean;
-  /** Why its last reseal failed. */
+  /** The reason why the last reseal (re-encryption) by this process failed. */
   readonly reseal_error?: string;
   /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
   readonly plain_leftovers?: readonly string[];
 }
 
 export interface Encryption {
-  /** Some member has a master key. */
+  /** Whether at least one member has a master key. */
   readonly enabled?: boolean;
-  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
+  /** Whether every member has responded, and stores nothing in plain text or under a previous master key. */
   readonly complete?: boolean;
   readonly processes?: readonly EncryptionProcess[];
-  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
+  /**
+   * Warnings about members that do not respond or have different keys, failing key services, and folders that may hold
+   * plain text.
+   */
   readonly warnings?: readonly string[];
-  /** What encryption at rest does not cover. */
+  /** The kinds of data that encryption at rest does not cover. */
   readonly never_encrypted?: readonly string[];
 }
 
@@ -2249,8 +2500,8 @@ export interface EncryptionStatusResponse {
 
 export interface EncryptionResealRequest {
   /**
-   * Also removes old log that no backup service has archived, so that its times can never be restored. It needs backup:write.
-   * Default: the reseal waits for the service, and fails after two minutes.
+   * If true, also deletes old log entries that no backup service has archived, so their period can never be restored.
+   * Requires backup:write. Default: the reseal waits for the service, and fails after two minutes.
    */
   readonly discard_unarchived?: boolean;
 }
@@ -2261,42 +2512,50 @@ export interface EncryptionResealResponse {
 
 export interface Role {
   readonly name?: string;
-  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions?: readonly string[];
 }
 
 export interface User {
   readonly username?: string;
   readonly roles?: readonly string[];
-  /** How it authenticates: "password" (the default), "certificate", "jwt" or "ldap". */
+  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
   readonly auth_method?: string;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the user's roles are restricted to, if any. */
   readonly namespace_prefix?: string;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
   readonly namespaces?: readonly string[];
-  /** Its rate limits at each gateway. 0: unlimited. */
+  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
   readonly requests_per_second?: number;
+  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
   readonly bytes_per_second?: number;
+  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
   readonly watches?: number;
 }
 
 export interface WhoAmIRequest {}
 
 export interface WhoAmIResponse {
-  /** The name of the user, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in an open store. */
+  /**
+   * The caller's identity: a username, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in a store without
+   * authentication.
+   */
   readonly principal?: string;
   readonly roles?: readonly string[];
-  /** The permissions of all its roles, with claims replaced by their values. None with everything_allowed. */
+  /**
+   * The permissions of the caller's roles, with claim placeholders replaced by their values. Empty if
+   * `everything_allowed` is true.
+   */
   readonly permissions?: readonly string[];
-  /** It has the token of the store, or the store has no users. */
+  /** Whether the caller has full access, because it sent the store's token or the store requires no authentication. */
   readonly everything_allowed?: boolean;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the caller's roles are restricted to, if any. */
   readonly namespace_prefix?: string;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which at least one of the caller's roles applies. Empty means all namespaces. */
   readonly namespaces?: readonly string[];
-  /** The text that the claim sub has in permissions. Absent if the caller has no usable one. */
+  /** The value substituted for the `sub` (subject) claim in permissions. Unset if the caller has no usable subject. */
   readonly sub?: string;
-  /** The request has no credentials, and got the roles of guests. */
+  /** Whether the request has no credentials and was given the guest roles. */
   readonly guest?: boolean;
   /** The reasons why a permission or a group mapping grants nothing to this caller. */
   readonly warnings?: readonly string[];
@@ -2308,13 +2567,13 @@ export interface RoleListRequest {}
 
 export interface RoleListResponse {
   readonly roles?: readonly Role[];
-  /** Grows with each change of roles and users. */
+  /** The revision of the access rules, which increases with each change to roles or users. */
   readonly access_revision?: number;
 }
 
 export interface RoleSetRequest {
   readonly role: string;
-  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions: readonly string[];
 }
 
@@ -2355,9 +2614,9 @@ export interface LimitListResponse {
 
 export interface LimitSetRequest {
   readonly namespace: string;
-  /** Reads and writes of keys that each gateway carries out in a second. 0: unlimited. */
+  /** The maximum number of key reads and writes per second in the namespace, at each gateway. 0 means no limit. */
   readonly requests_per_second?: number;
-  /** Bytes of values that are written through each gateway in a second. 0: unlimited. */
+  /** The maximum bytes of values written to the namespace per second, at each gateway. 0 means no limit. */
   readonly bytes_per_second?: number;
 }
 
@@ -2368,19 +2627,19 @@ export interface LimitSetResponse {
 export interface UserSetRequest {
   readonly username: string;
   readonly roles?: readonly string[];
-  /** How it authenticates: "password" (the default), "certificate", "jwt" or "ldap". */
+  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
   readonly auth_method?: string;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the user's roles are restricted to, if any. */
   readonly namespace_prefix?: string;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
   readonly namespaces?: readonly string[];
-  /** Requests that it may send to each gateway in a second. 0: unlimited. */
+  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
   readonly requests_per_second?: number;
-  /** Bytes of values that it may write through each gateway in a second. 0: unlimited. */
+  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
   readonly bytes_per_second?: number;
-  /** Watches that it may have open at each gateway. 0: unlimited. */
+  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
   readonly watches?: number;
-  /** 8 to 1,024 bytes. */
+  /** The user's password, 8 to 1,024 bytes. Default: the current password is kept. */
   readonly password?: string;
 }
 
@@ -2401,17 +2660,17 @@ export interface UserDeleteResponse {
 
 export interface AuditAnchorsRequest {}
 
-/** A chain has the records of one run of one gateway for one destination. */
+/** A checkpoint of an audit chain. A chain holds the records that one run of one gateway sent to one destination. */
 export interface AuditAnchor {
   readonly gateway?: string;
-  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
+  /** The audit destination: `file`, `syslog` or `webhook`. Further destinations of the same type also have a number. */
   readonly destination?: string;
   readonly chain?: string;
-  /** When the chain began. */
+  /** The time when the audit chain started. */
   readonly started?: string;
-  /** Number of the anchored record, from 1. */
+  /** The sequence number of the anchored record, starting at 1. */
   readonly seq?: number;
-  /** Its HMAC. */
+  /** The HMAC of the anchored record. */
   readonly mac?: string;
 }
 
@@ -2423,39 +2682,40 @@ export interface AuditAnchorsResponse {
 export interface Operations {
   /** Writes a key. Value, content type, tags and time to live are replaced together. */
   readonly Put: { readonly request: PutRequest; readonly reply: PutResponse };
-  /** Reads a key. KEY_NOT_FOUND when there is none. */
+  /** Reads a key. Fails with KEY_NOT_FOUND if the key does not exist. */
   readonly Get: { readonly request: GetRequest; readonly reply: GetResponse };
-  /** Deletes a key. Succeeds whether or not it was there, unless strict. */
+  /** Deletes a key. Succeeds even if the key does not exist, unless `strict` is set. */
   readonly Delete: { readonly request: DeleteRequest; readonly reply: DeleteResponse };
   /**
-   * Lists the keys of a namespace, or a part of them. They come in the order of their bytes, a page at a time. Every page
-   * of a listing shows the same revision.
+   * Lists the keys of a namespace, prefix or range. Keys are returned in byte order, one page at a time. All pages are
+   * read at the same revision.
    */
   readonly List: { readonly request: ListRequest; readonly reply: ListResponse };
-  /** Lists the versions of a key. The newest comes first; removals are among them. */
+  /** Lists the versions of a key. The newest is first, and deletions and expirations are included. */
   readonly History: { readonly request: HistoryRequest; readonly reply: HistoryResponse };
-  /** Lists the namespaces that have a key, and how much is in each. */
+  /** Lists the non-empty namespaces, with their sizes. */
   readonly Namespaces: { readonly request: NamespacesRequest; readonly reply: NamespacesResponse };
   /**
-   * Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
-   * or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+   * Adds an index on JSON fields or tags. The build does not block writes. The call returns when the index is ready or
+   * has failed, or after half of the timeout. Adding a failed index rebuilds it. Fails with CONDITION_FAILED if an
+   * index of this name has different settings.
    */
   readonly IndexAdd: { readonly request: IndexAddRequest; readonly reply: IndexAddResponse };
   /**
-   * Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
-   * there is no such index, CONDITION_FAILED if it is not ready.
+   * Finds keys by an index. Keys are returned in index order, one page at a time, all at the same revision. Fails with
+   * KEY_NOT_FOUND if the index does not exist, and with CONDITION_FAILED if it is not ready.
    */
   readonly IndexQuery: { readonly request: IndexQueryRequest; readonly reply: IndexQueryResponse };
   /**
-   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
-   * a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. Each
+   * indexed key is an edge: the first index field holds its source node, and the `follow` field its target node.
    */
   readonly Traverse: { readonly request: TraverseRequest; readonly reply: TraverseResponse };
-  /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
+  /** Shows an index and its state. Fails with KEY_NOT_FOUND if the index does not exist. */
   readonly IndexGet: { readonly request: IndexGetRequest; readonly reply: IndexGetResponse };
   /** Lists the indexes of all namespaces, with their state. */
   readonly IndexList: { readonly request: IndexListRequest; readonly reply: IndexListResponse };
-  /** Removes an index, and no key. It succeeds also when there is none. */
+  /** Removes an index, but not its keys. Succeeds even if the index does not exist. */
   readonly IndexRemove: { readonly request: IndexRemoveRequest; readonly reply: IndexRemoveResponse };
   /** Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision. */
   readonly Usage: { readonly request: UsageRequest; readonly reply: UsageResponse };
@@ -2464,13 +2724,19 @@ export interface Operations {
    * that it has skipped.
    */
   readonly Aggregate: { readonly request: AggregateRequest; readonly reply: AggregateResponse };
-  /** Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers. */
+  /**
+   * Shows the keys that were read and written most in the last minute. Only requests to the responding gateway are
+   * counted.
+   */
   readonly HotKeys: { readonly request: HotKeysRequest; readonly reply: HotKeysResponse };
-  /** Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none. */
+  /**
+   * Appends samples to a time series. An append is atomic, and takes up to 10,000 samples from up to 500 distinct
+   * hours.
+   */
   readonly SeriesAppend: { readonly request: SeriesAppendRequest; readonly reply: SeriesAppendResponse };
   /**
-   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
-   * of the series whose value no append has written.
+   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. Fails with
+   * CONDITION_FAILED, naming the key, if a key of the series holds a value that was not written by an append.
    */
   readonly SeriesGet: { readonly request: SeriesGetRequest; readonly reply: SeriesGetResponse };
   /**
@@ -2479,31 +2745,32 @@ export interface Operations {
    */
   readonly SeriesDelete: { readonly request: SeriesDeleteRequest; readonly reply: SeriesDeleteResponse };
   /**
-   * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
-   * CURSOR_INVALID for a cursor of another cluster.
+   * Reads a page of the changes after a cursor, of one namespace or of all. Fails with REVISION_COMPACTED if some of
+   * the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
    */
   readonly Changes: { readonly request: ChangesRequest; readonly reply: ChangesResponse };
-  /** Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key. */
+  /** Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist. */
   readonly SetTtl: { readonly request: SetTtlRequest; readonly reply: SetTtlResponse };
   /**
-   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
-   * keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
+   * precision. The key keeps its content type and tags. Fails with KEY_NOT_FOUND if the key does not exist, and with
+   * CONDITION_FAILED if its value is not JSON.
    */
   readonly Patch: { readonly request: PatchRequest; readonly reply: PatchResponse };
   /**
-   * Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
-   * revision.
+   * Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
+   * in several steps, each in one revision.
    */
   readonly DeleteRange: { readonly request: DeleteRangeRequest; readonly reply: DeleteRangeResponse };
-  /** Writes up to 1,000 keys. Each has a result of its own. */
+  /** Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   readonly BatchPut: { readonly request: BatchPutRequest; readonly reply: BatchPutResponse };
-  /** Reads up to 1,000 keys. Each has a result of its own. */
+  /** Reads up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   readonly BatchGet: { readonly request: BatchGetRequest; readonly reply: BatchGetResponse };
-  /** Deletes up to 1,000 keys. Each has a result of its own. */
+  /** Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   readonly BatchDelete: { readonly request: BatchDeleteRequest; readonly reply: BatchDeleteResponse };
   /**
-   * Carries out several operations, all or none, in one revision. Either `operations` have conditions of their own, of
-   * which one that fails is CONDITION_FAILED; or `compare` decides between `success` and `failure`.
+   * Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
+   * transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
    */
   readonly Transaction: { readonly request: TransactionRequest; readonly reply: TransactionResponse };
   /**
@@ -2511,59 +2778,73 @@ export interface Operations {
    * stops renewing it.
    */
   readonly LeaseGrant: { readonly request: LeaseGrantRequest; readonly reply: LeaseGrantResponse };
-  /** Renews a lease for its full time to live. Renew three times within that time. LEASE_NOT_FOUND when it is gone. */
+  /**
+   * Renews a lease for its full time to live. Call it three times per time to live. Fails with LEASE_NOT_FOUND if the
+   * lease has expired or was revoked.
+   */
   readonly LeaseKeepAlive: { readonly request: LeaseKeepAliveRequest; readonly reply: LeaseKeepAliveResponse };
   /** Shows a lease and the keys attached to it. */
   readonly LeaseGet: { readonly request: LeaseGetRequest; readonly reply: LeaseGetResponse };
   /**
-   * Takes a lock. It is held until it is released or its lease expires. CONDITION_FAILED when another lease holds it; its
-   * holder gets the same answer again.
+   * Takes a lock. It is held until it is released or its lease expires. Fails with CONDITION_FAILED if another lease
+   * holds it. A retry by the holder returns the same response.
    */
   readonly LockAcquire: { readonly request: LockAcquireRequest; readonly reply: LockAcquireResponse };
-  /** Shows who holds a lock. KEY_NOT_FOUND when it is free. */
+  /** Shows who holds a lock. Fails with KEY_NOT_FOUND if the lock is free. */
   readonly LockGet: { readonly request: LockGetRequest; readonly reply: LockGetResponse };
-  /** Releases a lock. CONDITION_FAILED when another lease holds it. */
+  /** Releases a lock. Fails with CONDITION_FAILED if another lease holds it. */
   readonly LockRelease: { readonly request: LockReleaseRequest; readonly reply: LockReleaseResponse };
-  /** Revokes a lease. Its keys are deleted in one revision, its locks are free. */
+  /** Revokes a lease. Its keys are deleted in one revision, and its locks are released. */
   readonly LeaseRevoke: { readonly request: LeaseRevokeRequest; readonly reply: LeaseRevokeResponse };
   /** Shows the state of the cluster: members, leader, revision and sizes. */
   readonly Status: { readonly request: StatusRequest; readonly reply: StatusResponse };
-  /** Shows the last minute: the requests of the gateway that answers, and what each node has done. */
+  /**
+   * Shows the metrics of the last minute. They cover the requests to the responding gateway, and the activity of each
+   * node.
+   */
   readonly Metrics: { readonly request: MetricsRequest; readonly reply: MetricsResponse };
   /** Recommends changes of the configuration, each with its evidence. Most rules look at the last minute. */
   readonly Advice: { readonly request: AdviceRequest; readonly reply: AdviceResponse };
-  /** Shows how much history is kept, and from when on there is some. */
+  /** Shows how much history is kept, and the oldest readable revision. */
   readonly Retention: { readonly request: RetentionRequest; readonly reply: RetentionResponse };
-  /** Sets how much history is kept. The cluster drops by itself what the rule does not keep. */
+  /** Sets how much history is kept. The cluster automatically compacts history beyond these limits. */
   readonly SetRetention: { readonly request: SetRetentionRequest; readonly reply: SetRetentionResponse };
-  /** Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows. */
+  /**
+   * Shows the work limit. The limit bounds what one transaction, or the expiry or revocation of one lease, may write,
+   * including index rows.
+   */
   readonly WorkLimitGet: { readonly request: WorkLimitGetRequest; readonly reply: WorkLimitGetResponse };
   /** Sets the work limit. A member with too little memory for the limit can be killed by one write. */
   readonly WorkLimitSet: { readonly request: WorkLimitSetRequest; readonly reply: WorkLimitSetResponse };
   /**
-   * Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
-   * says what can still be read.
+   * Drops the history before a revision now. This affects all namespaces. The last two minutes are always kept, and
+   * `oldest` in the response is the oldest readable revision.
    */
   readonly Compact: { readonly request: CompactRequest; readonly reply: CompactResponse };
-  /** Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store. */
+  /**
+   * Lists the anchors of the audit log. An anchor identifies the latest record of an audit chain that a gateway has
+   * checkpointed in the store.
+   */
   readonly AuditAnchors: { readonly request: AuditAnchorsRequest; readonly reply: AuditAnchorsResponse };
   /**
-   * Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
-   * QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+   * Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
+   * with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
+   * nothing.
    */
   readonly QuotaSet: { readonly request: QuotaSetRequest; readonly reply: QuotaSetResponse };
-  /** Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none. */
+  /** Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota. */
   readonly QuotaGet: { readonly request: QuotaGetRequest; readonly reply: QuotaGetResponse };
   /** Lists all quotas, and their usage. */
   readonly QuotaList: { readonly request: QuotaListRequest; readonly reply: QuotaListResponse };
-  /** Removes the quota of a namespace. It succeeds also when there is none. */
+  /** Removes the quota of a namespace. Succeeds even if none exists. */
   readonly QuotaDelete: { readonly request: QuotaDeleteRequest; readonly reply: QuotaDeleteResponse };
   /**
-   * Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
-   * stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+   * Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
+   * SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
+   * the previous version. Setting the same schema again creates no new version.
    */
   readonly SchemaSet: { readonly request: SchemaSetRequest; readonly reply: SchemaSetResponse };
-  /** Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none. */
+  /** Shows the schema of a prefix, or one of its last versions. Fails with KEY_NOT_FOUND if it does not exist. */
   readonly SchemaGet: { readonly request: SchemaGetRequest; readonly reply: SchemaGetResponse };
   /** Lists the schemas of a namespace. */
   readonly SchemaList: { readonly request: SchemaListRequest; readonly reply: SchemaListResponse };
@@ -2571,54 +2852,61 @@ export interface Operations {
   readonly SchemaCheck: { readonly request: SchemaCheckRequest; readonly reply: SchemaCheckResponse };
   /** Validates a value against the schemas of a key, without writing it. It needs the permission to write the key. */
   readonly SchemaValidate: { readonly request: SchemaValidateRequest; readonly reply: SchemaValidateResponse };
-  /** Deletes the schema of a prefix, with all its versions. It succeeds also when there is none. */
+  /** Deletes the schema of a prefix, with all its versions. Succeeds even if none exists. */
   readonly SchemaDelete: { readonly request: SchemaDeleteRequest; readonly reply: SchemaDeleteResponse };
   /**
-   * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
-   * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+   * Adds a sink, which delivers changes to a destination at least once. Its cursor delays the compaction of history by
+   * up to 24 hours or 10 million revisions. The sink delivers only keys that the caller may read. Fails with
+   * CONDITION_FAILED if a sink of this name has different settings.
    */
   readonly SinkAdd: { readonly request: SinkAddRequest; readonly reply: SinkAddResponse };
-  /** Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none. */
+  /** Shows a sink, its state and its lag. Fails with KEY_NOT_FOUND if it does not exist. */
   readonly SinkGet: { readonly request: SinkGetRequest; readonly reply: SinkGetResponse };
   /** Lists all sinks, with their state and their lag. */
   readonly SinkList: { readonly request: SinkListRequest; readonly reply: SinkListResponse };
-  /** Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history. */
+  /** Pauses a sink. Delivery stops within about a second, and the history after its cursor is still retained. */
   readonly SinkPause: { readonly request: SinkPauseRequest; readonly reply: SinkPauseResponse };
   /**
-   * Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
-   * gone, unless it resyncs.
+   * Resumes a sink, with the permissions of the caller from then on. Fails with REVISION_COMPACTED if changes after its
+   * cursor were compacted, unless `resync` is set.
    */
   readonly SinkResume: { readonly request: SinkResumeRequest; readonly reply: SinkResumeResponse };
-  /** Removes a sink, which frees the history that it holds. It succeeds also when there is none. */
+  /** Removes a sink, which frees the history that it holds. Succeeds even if none exists. */
   readonly SinkRemove: { readonly request: SinkRemoveRequest; readonly reply: SinkRemoveResponse };
   /** Shows the role of this store, and how far a mirror is behind its source. */
   readonly MirrorStatus: { readonly request: MirrorStatusRequest; readonly reply: MirrorStatusResponse };
   /**
-   * Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
-   * has writes that the peer lacks, or if the peer is this store or a mirror.
+   * Makes this store a standby of `mirror.peer`. The call returns immediately, and data is copied in the background.
+   * Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
    */
   readonly MirrorFollow: { readonly request: MirrorFollowRequest; readonly reply: MirrorFollowResponse };
-  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby. */
+  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby. */
   readonly MirrorDemote: { readonly request: MirrorDemoteRequest; readonly reply: MirrorDemoteResponse };
   /**
-   * Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
-   * Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
+   * Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
+   * waits for index builds and sinks, and fails with CONDITION_FAILED if they take longer than half of the timeout.
    */
   readonly MirrorPromote: { readonly request: MirrorPromoteRequest; readonly reply: MirrorPromoteResponse };
   /** Shows whether this gateway serves as the primary, and whether the other region and the witness answer. */
   readonly FailoverStatus: { readonly request: FailoverStatusRequest; readonly reply: FailoverStatusResponse };
-  /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
+  /** Reads the next page for a mirror. This method is for replication between stores; applications use `Changes`. */
   readonly MirrorRead: { readonly request: MirrorReadRequest; readonly reply: MirrorReadResponse };
   /**
-   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
-   * CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in
+   * both regions. Fails with CONDITION_FAILED if the namespace has keys in both, or if it has leases or a unique index.
    */
   readonly ActiveAdd: { readonly request: ActiveAddRequest; readonly reply: ActiveAddResponse };
   /** Lists the active-active namespaces, with their state and conflicts. */
   readonly ActiveList: { readonly request: ActiveListRequest; readonly reply: ActiveListResponse };
-  /** Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one. */
+  /**
+   * Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
+   * Succeeds even if the namespace is not active-active.
+   */
   readonly ActiveRemove: { readonly request: ActiveRemoveRequest; readonly reply: ActiveRemoveResponse };
-  /** Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`. */
+  /**
+   * Reads the next writes of an active-active namespace. This method is for replication between stores; applications
+   * use `Changes`.
+   */
   readonly ActiveRead: { readonly request: ActiveReadRequest; readonly reply: ActiveReadResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
@@ -2627,43 +2915,47 @@ export interface Operations {
    * have caught up. The answer reserves nothing, so stop one node at a time.
    */
   readonly MemberCanStop: { readonly request: MemberCanStopRequest; readonly reply: MemberCanStopResponse };
-  /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
+  /**
+   * Adds a member. It joins as a learner, and becomes a voter automatically once it has caught up. Its processes must
+   * already be running.
+   */
   readonly MemberAdd: { readonly request: MemberAddRequest; readonly reply: MemberAddResponse };
   /**
-   * Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
-   * It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+   * Founds a new store on nodes that have `wait_for_init`. Every known node must first confirm that it has no data. It
+   * is safe to repeat: if a store exists, nothing changes. Fails with UNAVAILABLE, naming the nodes, if some do not
+   * respond.
    */
   readonly Init: { readonly request: InitRequest; readonly reply: InitResponse };
   /**
-   * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
-   * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
-   * CONDITION_FAILED: the cluster has nats-servers.
+   * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A
+   * standalone node first converts itself into a cluster member: it returns UNAVAILABLE, and is unavailable for some
+   * seconds. Fails with CONDITION_FAILED if the cluster uses NATS servers.
    */
   readonly Invite: { readonly request: InviteRequest; readonly reply: InviteResponse };
-  /** Removes a member. It may be the leader, or dead; its name is never reused. */
+  /** Removes a member. This also works for the leader and for a dead node. The member's name is never reused. */
   readonly MemberRemove: { readonly request: MemberRemoveRequest; readonly reply: MemberRemoveResponse };
-  /** Makes a learner a voter now. CONDITION_FAILED says what it lacks. */
+  /** Makes a learner a voter now. Fails with CONDITION_FAILED, giving the reason, if the learner is not ready. */
   readonly MemberPromote: { readonly request: MemberPromoteRequest; readonly reply: MemberPromoteResponse };
   /**
-   * Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s:
-   * leads_in_seconds says when, held_back why not.
+   * Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s.
+   * In the response, `leads_in_seconds` is the time until the transfer, and `held_back` is what prevents it.
    */
   readonly MemberPriority: { readonly request: MemberPriorityRequest; readonly reply: MemberPriorityResponse };
   /**
-   * Moves leadership to a voter. It answers when that voter leads. A member of higher priority gets it back:
-   * leads_in_seconds says when.
+   * Moves leadership to a voter. The call returns once that voter is the leader. A member with a higher priority takes
+   * leadership back after `leads_in_seconds`.
    */
   readonly LeaderTransfer: { readonly request: LeaderTransferRequest; readonly reply: LeaderTransferResponse };
   /** Shows how much data each member stores in plain text, and under each master key. */
   readonly EncryptionStatus: { readonly request: EncryptionStatusRequest; readonly reply: EncryptionStatusResponse };
   /**
-   * Begins to encrypt all stored data with the current master key. The status shows when it has finished.
-   * CONDITION_FAILED: the members have no key, or different ones.
+   * Begins to encrypt all stored data with the current master key. The status shows when it has finished. Fails with
+   * CONDITION_FAILED if the members have no master key, or different ones.
    */
   readonly EncryptionReseal: { readonly request: EncryptionResealRequest; readonly reply: EncryptionResealResponse };
   /** Lists the backups of the cluster. */
   readonly BackupList: { readonly request: BackupListRequest; readonly reply: BackupListResponse };
-  /** Begins a backup, unless one is being made. It is there when the list has it. */
+  /** Starts a backup, unless one is running. The backup is complete when it appears in the list of backups. */
   readonly Backup: { readonly request: BackupRequest; readonly reply: BackupResponse };
   /** Restores a backup into a folder of the backup service, and compares its keys with the cluster. */
   readonly BackupVerify: { readonly request: BackupVerifyRequest; readonly reply: BackupVerifyResponse };
@@ -2673,9 +2965,9 @@ export interface Operations {
    */
   readonly BackupVerifyAll: { readonly request: BackupVerifyAllRequest; readonly reply: BackupVerifyAllResponse };
   /**
-   * Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
-   * backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
-   * INVALID_ARGUMENT say why it cannot be; nothing was changed then.
+   * Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+   * revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
+   * fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
    */
   readonly Restore: { readonly request: RestoreRequest; readonly reply: RestoreResponse };
   /** Shows the caller's identity, and what its roles allow. */
@@ -2684,19 +2976,25 @@ export interface Operations {
   readonly RoleList: { readonly request: RoleListRequest; readonly reply: RoleListResponse };
   /** Creates a role, or replaces its permissions. */
   readonly RoleSet: { readonly request: RoleSetRequest; readonly reply: RoleSetResponse };
-  /** Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it. */
+  /**
+   * Removes a role that no user has. Succeeds even if the role does not exist. Fails with CONDITION_FAILED, naming
+   * users, if the role is still assigned.
+   */
   readonly RoleDelete: { readonly request: RoleDeleteRequest; readonly reply: RoleDeleteResponse };
   /** Lists the users, without their passwords. */
   readonly UserList: { readonly request: UserListRequest; readonly reply: UserListResponse };
-  /** Removes a user. It succeeds also when there is no such user. The user's watches are closed. The last administrator stays, unless the request has the token of the store. */
+  /**
+   * Removes a user. Succeeds even if the user does not exist. The user's watches are closed. The last administrator can
+   * be removed only with the token of the store.
+   */
   readonly UserDelete: { readonly request: UserDeleteRequest; readonly reply: UserDeleteResponse };
-  /** Lists the namespaces whose use is limited. */
+  /** Lists the namespaces that have rate limits. */
   readonly LimitList: { readonly request: LimitListRequest; readonly reply: LimitListResponse };
-  /** Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit. */
+  /** Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit. */
   readonly LimitSet: { readonly request: LimitSetRequest; readonly reply: LimitSetResponse };
   /**
-   * Creates or replaces a user. Without a password it keeps the one that it has. From the first user on,
-   * every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+   * Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
+   * needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
    */
   readonly UserSet: { readonly request: UserSetRequest; readonly reply: UserSetResponse };
 }

@@ -8,36 +8,39 @@ export type CompareTarget = 'COMPARE_TARGET_UNSPECIFIED' | 'VERSION' | 'CREATE_R
 
 export type CompareOp = 'COMPARE_OP_UNSPECIFIED' | 'EQUAL' | 'NOT_EQUAL' | 'LESS' | 'GREATER';
 
-/** What becomes of the samples in a bucket. */
+/** The function that aggregates the samples in a time bucket. */
 export type SeriesAggregate = 'SERIES_AGGREGATE_UNSPECIFIED' | 'AVG' | 'MIN' | 'MAX' | 'SUM' | 'COUNT' | 'FIRST' | 'LAST';
 
-/** All that are set must hold, or the call fails with CONDITION_FAILED. */
+/** Preconditions on a key. If one is not met, the call fails with CONDITION_FAILED. */
 export interface Conditions {
   readonly exists: boolean | undefined;
-  /** 0: the key does not exist. */
+  /** The version that the key must have. 0 requires that the key does not exist. */
   readonly version: number | undefined;
   readonly mod_revision_in: readonly number[];
-  /** A missing key passes. */
+  /** The key's `mod_revision` must not be any of these revisions. A key that does not exist meets this condition. */
   readonly mod_revision_not_in: readonly number[];
 }
 
 export interface PutRequest {
-  /** Empty: "default". */
+  /** The namespace of the key. Default: "default". */
   readonly namespace: string;
   readonly key: string;
   readonly value: Uint8Array;
-  /** Empty: "application/octet-stream". */
+  /** The media type to store with the value. Default: "application/octet-stream". */
   readonly content_type: string;
-  /** 0: the key does not expire. */
+  /** The time to live of the key, in seconds. Default (0): the key does not expire. */
   readonly ttl_seconds: number;
   readonly tags: Readonly<Record<string, string>>;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
-  /** "gzip", "br" or "zstd" when the value is compressed with it; empty: it is not compressed. */
+  /** The compression that the client has applied to the value: gzip, br or zstd. Default: none. */
   readonly content_encoding: string;
-  /** The key expires with this lease, and has no time to live of its own. 0: it has no lease. */
+  /**
+   * The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+   * lease.
+   */
   readonly lease: number;
-  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl: boolean;
 }
 
@@ -56,9 +59,9 @@ export interface GetRequest {
   readonly namespace: string;
   readonly key: string;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
 }
 
@@ -71,22 +74,22 @@ export interface GetResponse {
   readonly version: number;
   readonly create_revision: number;
   readonly mod_revision: number;
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
   readonly created_at: number | undefined;
   readonly updated_at: number | undefined;
   readonly expires_at: number | undefined;
   readonly content_encoding: string;
-  /** The key expires with it. */
+  /** The id of the lease that the key expires with, if any. */
   readonly lease: number | undefined;
-  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  /** The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits. */
   readonly checksum: string;
 }
 
 export interface DeleteRequest {
   readonly namespace: string;
   readonly key: string;
-  /** A key that is not there is KEY_NOT_FOUND. */
+  /** If true, deleting a key that does not exist fails with KEY_NOT_FOUND. Default: false. */
   readonly strict: boolean;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
@@ -101,11 +104,14 @@ export interface PatchRequest {
   readonly namespace: string;
   readonly key: string;
   /**
-   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
-   * value and the result have at most 320 KiB each.
+   * The merge patch (RFC 7396), as JSON text. Objects are merged, null removes a member, and any other value replaces
+   * the stored one. The patch, the value and the result are limited to 320 KiB each.
    */
   readonly patch: string;
-  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
+  /**
+   * The new time to live in seconds; 0 means that the key does not expire. Default: the key keeps its time to live or
+   * lease.
+   */
   readonly ttl_seconds: number | undefined;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
@@ -125,7 +131,7 @@ export interface PatchResponse {
 export interface SetTtlRequest {
   readonly namespace: string;
   readonly key: string;
-  /** From now on; 0: the key does not expire. */
+  /** The new time to live, in seconds from now. 0 means that the key does not expire. */
   readonly ttl_seconds: number;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
@@ -142,14 +148,14 @@ export interface SetTtlResponse {
   readonly expires_at: number | undefined;
 }
 
-/** One of prefix, start and end is needed. */
+/** The key range to delete. At least one of `prefix`, `start` and `end` is required. */
 export interface DeleteRangeRequest {
   readonly namespace: string;
-  /** Keys that begin with it. */
+  /** Deletes only keys with this prefix. */
   readonly prefix: string;
-  /** Of these, those from it on. */
+  /** Inclusive lower bound of the key range. Can be combined with `prefix`. */
   readonly start: string;
-  /** Of these, those before it. */
+  /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
   readonly end: string;
   readonly idempotency_key: string;
 }
@@ -157,7 +163,7 @@ export interface DeleteRangeRequest {
 export interface DeleteRangeResponse {
   readonly deleted: number;
   readonly revision: number;
-  /** Above 1: others may have seen the keys go one part after the other. */
+  /** The number of atomic steps that the delete took. If above 1, other clients may have seen a partly deleted range. */
   readonly steps: number;
 }
 
@@ -174,145 +180,160 @@ export interface Entry {
   readonly created_at: number | undefined;
   readonly updated_at: number | undefined;
   readonly expires_at: number | undefined;
-  /** The coding that the value is stored in, as in HTTP; empty: it is not compressed. */
+  /** The compression of the stored value, as in HTTP's Content-Encoding. Empty if the value is not compressed. */
   readonly content_encoding: string;
-  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  /** The CRC-32C checksum of the value: `crc32c:` followed by 8 hexadecimal digits. */
   readonly checksum: string;
   /**
-   * In a history: "delete" or "expire" when the key was removed at mod_revision, at the time updated_at. Nothing else is
-   * set then.
+   * The reason for a removal in a key's history: "delete" or "expire". Such an entry has only the key, and the revision
+   * (`mod_revision`) and time (`updated_at`) of the removal.
    */
   readonly removed: string | undefined;
-  /** The key expires with it. */
+  /** The id of the lease that the key expires with, if any. */
   readonly lease: number | undefined;
   /**
-   * The value is larger than 320 KiB, and not in this answer: this is its size. A Get of the key has the newest one. When its
-   * mod_revision is another, a Get with the revision mod_revision of this entry has this one, as long as history has it.
+   * The size in bytes of a value that was omitted because it exceeds 320 KiB. Read the value with Get. If the key has
+   * changed since, pass this `mod_revision` as `revision`, which works until that revision is compacted.
    */
   readonly omitted_bytes: number | undefined;
 }
 
 export interface ListRequest {
   readonly namespace: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** Of these, those from it on. */
+  /** Inclusive lower bound of the key range. Can be combined with `prefix`. */
   readonly start: string;
-  /** Of these, those before it. */
+  /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
   readonly end: string;
-  /** Keys and common prefixes in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /**
+   * The maximum number of keys and common prefixes in a page, up to 1,000. Default (0): 100. A page is also limited to
+   * 4 MiB.
+   */
   readonly limit: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
-  /** From the last key to the first one. */
+  /** If true, lists keys in descending order. Default: false. */
   readonly reverse: boolean;
-  /** Entries have no more than key, version and mod_revision. */
+  /** If true, entries contain only `key`, `version` and `mod_revision`. Default: false. */
   readonly keys_only: boolean;
-  /** No entries: how many there are, all pages together. */
+  /** If true, returns the total number of matching keys instead of entries. Default: false. */
   readonly count_only: boolean;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
-  /** Keys that share what comes before the next delimiter after `prefix` are answered once, in `prefixes`. */
+  /**
+   * A separator, such as /, that groups keys like folders. Keys that contain it after `prefix` are returned as common
+   * prefixes in `prefixes`, instead of as entries.
+   */
   readonly delimiter: string;
-  /** With keys_only: only the first key and each Nth after it, which split the range into parts of N keys. 0: all keys. */
+  /**
+   * Returns only the first key and every Nth key after it, to split the range into parts of N keys. Requires
+   * `keys_only`. Default (0): all keys.
+   */
   readonly every: number;
 }
 
 export interface ListResponse {
   readonly entries: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
   readonly count: number | undefined;
-  /** Common prefixes, each up to and with its delimiter. */
+  /** The distinct common prefixes of the keys grouped by `delimiter`. Each ends with the delimiter. */
   readonly prefixes: readonly string[];
 }
 
 export interface NamespacesRequest {
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
 }
 
 export interface Namespace {
   readonly name: string;
   readonly keys: number;
-  /** Of keys and their values. */
+  /** The total size of the keys and their values, in bytes. */
   readonly bytes: number;
 }
 
 export interface NamespacesResponse {
   readonly namespaces: readonly Namespace[];
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
 }
 
 export interface HistoryRequest {
   readonly namespace: string;
   readonly key: string;
-  /** Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
   readonly limit: number;
-  /** next_cursor of the page before. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
 }
 
 export interface HistoryResponse {
   readonly entries: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /** History is kept from this revision on: of what was written before, only the version that was current then is left. */
+  /**
+   * The revision from which history is retained. Of the earlier versions, only the one that was current at this
+   * revision remains.
+   */
   readonly oldest: number;
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
 }
 
-/** What is older than the age, or has more revisions after it than these, is not kept. */
+/**
+ * The history retention policy. History beyond the age limit or the revision limit is discarded, but the last two
+ * minutes are always kept.
+ */
 export interface HistoryStatus {
   /** The oldest revision that can be read. */
   readonly oldest: number;
-  /** When it was written; unset while nothing was dropped. */
+  /** The time when the oldest readable revision was written. Unset if no history has been discarded yet. */
   readonly oldest_at: number | undefined;
-  /** 0: forever. */
+  /** The time for which history stays readable, in seconds. 0 means no age limit. */
   readonly age_seconds: number;
-  /** 0: unlimited. */
+  /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions: number;
 }
 
 export type RetentionRequest = Readonly<Record<never, never>>;
 
 export interface RetentionResponse {
-  /** What was current within this time can be read; 0: forever. */
+  /** The time for which history stays readable, in seconds. 0 means no age limit. */
   readonly age_seconds: number;
-  /** At most so many revisions before the present one are kept; 0: unlimited. The last two minutes always are. */
+  /** The maximum number of past revisions to keep. 0 means no limit. The last two minutes are always kept. */
   readonly revisions: number;
   /** The oldest revision that can be read. */
   readonly oldest: number;
-  /** When it was written; unset while nothing was dropped. */
+  /** The time when the oldest readable revision was written. Unset if no history has been discarded yet. */
   readonly oldest_at: number | undefined;
-  /** Of the store. */
+  /** The current revision of the store. */
   readonly revision: number;
 }
 
-/** The most work that one atomic change of several keys may cause. */
+/** The limit on the bytes that one atomic change of several keys may write. */
 export interface WorkLimit {
   /** The limit, in bytes of keys, values and index rows. */
   readonly bytes: number;
-  /** The limit follows the memory of the smallest member. False: an operator has set it. */
+  /** True if the limit is derived from the member with the least memory, false if an operator has set it. */
   readonly automatic: boolean;
-  /** The highest limit that is safe for the smallest member. */
+  /** The highest limit that is safe for the member with the least memory, in bytes. */
   readonly safe_bytes: number;
   /** The member with the least memory, among those that answered. */
   readonly smallest_member: string;
-  /** The memory limit of that member's storage. */
+  /** The memory limit of the storage replica of `smallest_member`, in bytes. */
   readonly memory_bytes: number;
-  /** Set if the limit is above the safe one, or a member did not answer. */
+  /** A warning if the limit exceeds `safe_bytes`, or if a member did not respond. */
   readonly warning: string | undefined;
 }
 
@@ -323,9 +344,9 @@ export interface WorkLimitGetResponse {
 }
 
 export interface WorkLimitSetRequest {
-  /** The new limit, from 16 MiB to 2 GiB. Give either this or `automatic`. */
+  /** The new limit in bytes, from 16 MiB to 2 GiB. Give either this or `automatic`. */
   readonly bytes: number | undefined;
-  /** Lets the limit follow the memory of the smallest member again. */
+  /** If true, the limit is again derived from the member with the least memory. */
   readonly automatic: boolean;
 }
 
@@ -334,9 +355,9 @@ export interface WorkLimitSetResponse {
 }
 
 export interface SetRetentionRequest {
-  /** At least 120, or 0: forever. */
+  /** The time for which history stays readable, in seconds: at least 120, or 0 for no age limit. */
   readonly age_seconds: number;
-  /** 0: unlimited. */
+  /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions: number;
 }
 
@@ -349,7 +370,7 @@ export interface SetRetentionResponse {
 }
 
 export interface CompactRequest {
-  /** The oldest one that shall be left. */
+  /** The oldest revision to keep. */
   readonly revision: number;
 }
 
@@ -357,53 +378,65 @@ export interface CompactResponse {
   /** The oldest revision that can be read now. */
   readonly oldest: number;
   readonly oldest_at: number | undefined;
-  /** Of the store. */
+  /** The current revision of the store. */
   readonly revision: number;
 }
 
-/** One of key, prefix, and a range of start and end; none of them: every key. */
+/** A request to watch one `key`, a `prefix`, or a range from `start` to `end`. By default, all keys are watched. */
 export interface WatchRequest {
   readonly namespace: string;
-  /** Only this key. */
+  /** A single key to watch, instead of a prefix. */
   readonly key: string;
-  /** Keys that begin with it. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** Keys from it on. */
+  /** Inclusive lower bound of the key range to watch, instead of a prefix. */
   readonly start: string;
-  /** Keys before it. */
+  /** Exclusive upper bound of the key range to watch, instead of a prefix. */
   readonly end: string;
-  /** Changes above this revision; 0: from the first one on. Absent: changes from now on. */
+  /**
+   * Delivers the changes after this revision. To resume, pass the last `revision` received; 0 starts at the first
+   * change ever made. Default: only new changes.
+   */
   readonly from_revision: number | undefined;
-  /** Each change also has what was there before. */
+  /** If true, each event includes the entry as it was before the change. Default: false. */
   readonly previous: boolean;
-  /** Between two answers without changes while nothing happens; 0: 10 seconds. At least 100. */
+  /**
+   * The interval between progress messages while no key changes, in milliseconds, at least 100. Default (0): 10
+   * seconds.
+   */
   readonly progress_ms: number;
   /**
-   * Begins with a snapshot of the current keys. With a from_revision above 0 it resumes there instead. Whenever history
-   * lacks the changes that come next, a new snapshot is sent in place of REVISION_COMPACTED.
+   * If true, the watch starts with a snapshot of the current keys, unless it resumes from a `from_revision` above 0. If
+   * the next changes have been compacted, a new snapshot is sent instead of REVISION_COMPACTED. Default: false.
    */
   readonly current: boolean;
   /**
-   * Makes the watch a live query of this index. A key that enters the result or changes in it is a put, and one that leaves
-   * it is a delete. Of the selectors above, only prefix can be combined with it.
+   * Makes the watch a live query of this index. A key that enters the result or changes in it is a put, and one that
+   * leaves it is a delete. Can be combined with `prefix`, but not with `key`, `start` or `end`.
    */
   readonly index: string | undefined;
-  /** The values of the first fields of the index, as in IndexQuery. None: all keys of the index. */
+  /**
+   * The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
+   * match.
+   */
   readonly eq: readonly string[];
-  /** Inclusive lower bound of the next field. Empty: no bound. */
+  /** Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly from: string;
-  /** Exclusive upper bound of the next field. Empty: no bound. */
+  /** Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly to: string;
-  /** The gateway keeps this lease alive while the watch is open. The watch ends with LEASE_NOT_FOUND if the lease has ended. */
+  /**
+   * The id of a lease that the gateway keeps alive while the watch is open. The watch fails with LEASE_NOT_FOUND if the
+   * lease has expired or was revoked.
+   */
   readonly lease: number | undefined;
-  /** The watch has no keys, and only keeps its lease alive. */
+  /** If true, the watch covers no keys and only keeps `lease` alive. Default: false. */
   readonly lease_only: boolean;
 }
 
 export interface Change {
   /**
-   * "put", "delete" or "expire". After the last two there is no value. A sink also has "reset": drop your copy of its
-   * range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.
+   * The type of the change: "put", "delete" or "expire". Only a put has a value. Sinks also send "reset": discard your
+   * copy of the keys in `namespace` with the prefix in `key`; a snapshot at `mod_revision` follows.
    */
   readonly type: string;
   readonly namespace: string;
@@ -412,24 +445,27 @@ export interface Change {
   readonly content_type: string;
   readonly content_encoding: string;
   readonly tags: Readonly<Record<string, string>>;
-  /** Of a put: 1 when it created the key. */
+  /** The version of the key after a PUT. 1 means that the PUT created the key. */
   readonly version: number;
   readonly create_revision: number;
   readonly mod_revision: number;
   readonly expires_at: number | undefined;
-  /** The key before the change, where it was asked for and was there. */
+  /** The entry before the change. Set only if `previous` was requested and the key existed. */
   readonly previous: Entry | undefined;
-  /** As in an entry: the size of a value that is too large for this answer. */
+  /** The size in bytes of a value that was omitted because it is too large for this response. */
   readonly omitted_bytes: number | undefined;
-  /** Not in a watch: "<cluster>:<revision>:<n>". It is the same whenever the change is read again. */
+  /** The id of the change, `<cluster>:<revision>:<n>`, which is the same on every read. Not set in watches. */
   readonly id: string | undefined;
-  /** Not in a watch: when it happened. */
+  /** The time of the change. Not set in watches. */
   readonly time: number | undefined;
-  /** Not in a watch: the key expires with this lease. */
+  /** The id of the lease that the key expires with. Not set in watches. */
   readonly lease: number | undefined;
-  /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
+  /**
+   * The key in base64, if it is not valid UTF-8, which the etcd API allows. `key` then has U+FFFD for the invalid
+   * bytes. Not set in watches.
+   */
   readonly key_base64: string | undefined;
-  /** Set on the puts of a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  /** An opaque sort key, set on the PUT events of a live query. Sort by it, then by `key`, to get the index order. */
   readonly order: string | undefined;
   /** True on a delete of a live query if the key still exists, but no longer matches. */
   readonly left: boolean | undefined;
@@ -437,49 +473,64 @@ export interface Change {
 
 /** The position of a page in a snapshot. All its pages show one revision, and no change comes between them. */
 export interface SnapshotPage {
-  /** The snapshot begins: discard the keys that came before. */
+  /** Whether this is the first page of the snapshot. If so, discard the keys received earlier. */
   readonly first: boolean;
-  /** The snapshot is complete with this page. */
+  /** Whether this is the last page of the snapshot. */
   readonly last: boolean;
 }
 
 export interface WatchResponse {
   /**
-   * All changes up to it have been delivered now. The first answer says where the watch begins.
-   * With `current` it is 0 until the last page of a snapshot, so an interrupted snapshot starts again.
+   * All changes up to this revision have been delivered. In the first message, it is the starting revision. During a
+   * snapshot it is 0 until the last page, so an interrupted snapshot starts again.
    */
   readonly revision: number;
-  /** What happened in this revision, in the order of the operations. None: nothing happened since the answer before. */
+  /** The changes of this revision, in operation order. Empty if nothing has changed since the previous message. */
   readonly events: readonly Change[];
-  /** Present if the events are a page of the current keys, as puts in the order of the keys or of the index. */
+  /**
+   * The position of this page in a snapshot, or unset for ordinary changes. A snapshot delivers the current keys as PUT
+   * events, in key or index order.
+   */
   readonly snapshot: SnapshotPage | undefined;
-  /** Only in the first answer: the id of the store. If a resumed watch gets another one, its revision was not of this store. */
+  /**
+   * The id of the store, sent only in the first message. If it differs after a reconnect, the revision that the watch
+   * resumed from belongs to another store.
+   */
   readonly store: string | undefined;
 }
 
 export interface ChangesRequest {
-  /** `next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink. */
+  /**
+   * The position to read after: the previous page's `next`, a change id, or a revision. Default: the current revision,
+   * or the cursor of `sink`.
+   */
   readonly after: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace: string;
-  /** Only keys that begin with it. Empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** A sink with the destination "pull", which has its own namespace and prefix. `after` becomes its cursor. */
+  /**
+   * The name of a pull sink to read from. The sink's own namespace and prefix apply, and `after` is saved as its
+   * cursor.
+   */
   readonly sink: string;
-  /** How long to wait for a change if there is none, at most 60 seconds; 0: do not wait. */
+  /** The time to wait for a change if there is none, in seconds, up to 60. Default (0): no wait. */
   readonly wait_seconds: number;
-  /** Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow. */
+  /**
+   * The maximum number of changes in a page, up to 1,000. Default (0): 1,000. A page may be shorter even if more
+   * changes follow.
+   */
   readonly limit: number;
-  /** Needs a limit of 1. The change has its value even if that is above 320 KiB. False: such a value is left out. */
+  /** If true, a value above 320 KiB is included instead of omitted. Requires a `limit` of 1. Default: false. */
   readonly large_value: boolean;
 }
 
 export interface ChangesResponse {
-  /** In the order of their revisions. */
+  /** The changes, in revision order. */
   readonly changes: readonly Change[];
-  /** `after` of the next request. It also moves past changes of other keys. */
+  /** The cursor to pass as `after` in the next request. It also advances past changes to keys that were not selected. */
   readonly next: string;
-  /** More changes may be there already. */
+  /** Whether more changes may already be available. */
   readonly more: boolean;
 }
 
@@ -487,15 +538,18 @@ export interface BatchPutEntry {
   readonly key: string;
   readonly value: Uint8Array;
   readonly content_type: string;
-  /** 0: the key does not expire. */
+  /** The time to live of the key, in seconds. Default (0): the key does not expire. */
   readonly ttl_seconds: number;
   readonly tags: Readonly<Record<string, string>>;
-  /** 0: the key does not exist. */
+  /** Writes the key only if it has this version. 0 requires that the key does not exist. */
   readonly if_version: number | undefined;
   readonly content_encoding: string;
-  /** The key expires with it. 0: it has none. */
+  /**
+   * The id of a lease to attach the key to, instead of a time to live. The key expires with the lease. Default (0): no
+   * lease.
+   */
   readonly lease: number;
-  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl: boolean;
 }
 
@@ -507,9 +561,9 @@ export interface BatchPutRequest {
 
 export interface BatchPutResult {
   readonly key: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status: string;
-  /** Of an error. */
+  /** The error code. Set only if `status` is "error". */
   readonly code: string | undefined;
   readonly detail: string | undefined;
   readonly version: number | undefined;
@@ -518,7 +572,7 @@ export interface BatchPutResult {
   readonly created_at: number | undefined;
   readonly updated_at: number | undefined;
   readonly expires_at: number | undefined;
-  /** With UNIQUE_VIOLATION: the name of the index. */
+  /** The name of the violated unique index. Set only if the code is UNIQUE_VIOLATION. */
   readonly index: string | undefined;
 }
 
@@ -531,11 +585,11 @@ export interface BatchGetRequest {
   readonly namespace: string;
   readonly keys: readonly string[];
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
 }
 
-/** What an Entry has, or an error; a key that does not exist is KEY_NOT_FOUND. */
+/** The result of one read in a batch: the fields of an Entry, or an error. A missing key has the code KEY_NOT_FOUND. */
 export interface BatchGetResult {
   readonly namespace: string;
   readonly key: string;
@@ -550,7 +604,7 @@ export interface BatchGetResult {
   readonly expires_at: number | undefined;
   readonly content_encoding: string;
   readonly checksum: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status: string;
   readonly code: string | undefined;
   readonly detail: string | undefined;
@@ -571,7 +625,7 @@ export interface BatchDeleteRequest {
 
 export interface BatchDeleteResult {
   readonly key: string;
-  /** "ok" or "error". */
+  /** The outcome for this key: "ok" or "error". */
   readonly status: string;
   readonly code: string | undefined;
   readonly detail: string | undefined;
@@ -583,9 +637,9 @@ export interface BatchDeleteResponse {
   readonly revision: number;
 }
 
-/** Of the operation's key; all that are set must hold. */
+/** Preconditions on the key of an operation. All that are set must be met. */
 export interface OperationCondition {
-  /** 0: the key does not exist. */
+  /** The version that the key must have. 0 requires that the key does not exist. */
   readonly if_version_match: number | undefined;
   readonly if_revision_match: number | undefined;
   readonly if_exists: boolean | undefined;
@@ -597,32 +651,38 @@ export interface TransactionOperation {
   readonly key: string;
   readonly value: Uint8Array;
   readonly content_type: string;
-  /** 0: the key does not expire. An ADD sets it only when it creates the key. */
+  /** The time to live in seconds, for a PUT or for an ADD that creates the key. Default (0): the key does not expire. */
   readonly ttl_seconds: number;
   readonly tags: Readonly<Record<string, string>>;
-  /** Of `operations` only. */
+  /** Preconditions on the key. Allowed only in `operations`, not in `success` or `failure`. */
   readonly conditions: readonly OperationCondition[];
   readonly by: number;
   readonly content_encoding: string;
-  /** Of a PUT: the key expires with it. 0: it has none. */
+  /** The id of a lease that a PUT attaches the key to. The key expires with the lease. Default (0): no lease. */
   readonly lease: number;
-  /** Of a PUT: the key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  /** If true, a PUT keeps the key's current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl: boolean;
 }
 
-/** Numbers of a missing key are 0; its value compares to nothing. */
+/**
+ * A comparison of one property of a key with an operand. If the key does not exist, its version and revisions are 0,
+ * and any comparison of its value is false.
+ */
 export interface Compare {
   readonly key: string;
   readonly target: CompareTarget;
-  /** Unspecified: EQUAL. */
+  /** The comparison operator. Default: EQUAL. */
   readonly op: CompareOp;
-  /** For VALUE. */
+  /** The bytes to compare with, if the target is VALUE. */
   readonly value: Uint8Array | undefined;
-  /** For all others; for EXISTS 0 or 1. */
+  /** The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist). */
   readonly number: number | undefined;
 }
 
-/** At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most. */
+/**
+ * A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A
+ * list of operations may write each key at most once.
+ */
 export interface TransactionRequest {
   readonly namespace: string;
   readonly operations: readonly TransactionOperation[];
@@ -633,31 +693,31 @@ export interface TransactionRequest {
 }
 
 export interface TransactionResult {
-  /** "put", "delete", "get" or "add". */
+  /** The type of the operation: "put", "delete", "get" or "add". */
   readonly type: string;
   readonly key: string;
-  /** Of a put and an addition. */
+  /** The new version of the key. Set only for PUT and ADD. */
   readonly version: number | undefined;
-  /** Of a delete. */
+  /** Whether the key existed before the operation. Set only for DELETE. */
   readonly existed: boolean | undefined;
-  /** Of an addition. */
+  /** The value of the key after the addition. Set only for ADD. */
   readonly number: number | undefined;
-  /** Of a get; unset: there is no such key. */
+  /** The entry that a GET read. Unset if the key does not exist, and for other operations. */
   readonly entry: Entry | undefined;
 }
 
 export interface TransactionResponse {
-  /** With `compare`: whether it held. */
+  /** Whether all comparisons in `compare` were true, so that `success` ran instead of `failure`. */
   readonly succeeded: boolean;
   readonly revision: number;
-  /** Of the operations that were carried out, in their order. */
+  /** The results of the operations that ran, in request order. */
   readonly results: readonly TransactionResult[];
 }
 
 export interface LeaseGrantRequest {
-  /** Of all its keys. */
+  /** The namespace of the lease and of all its keys. Default: "default". */
   readonly namespace: string;
-  /** 1 second to 24 hours. */
+  /** The time to live of the lease, from 1 second to 24 hours. */
   readonly ttl_seconds: number;
   readonly idempotency_key: string;
 }
@@ -665,7 +725,7 @@ export interface LeaseGrantRequest {
 export interface LeaseGrantResponse {
   readonly lease: number;
   readonly ttl_seconds: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at: number | undefined;
 }
 
@@ -677,7 +737,7 @@ export interface LeaseKeepAliveRequest {
 export interface LeaseKeepAliveResponse {
   readonly lease: number;
   readonly ttl_seconds: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at: number | undefined;
 }
 
@@ -689,11 +749,11 @@ export interface LeaseGetRequest {
 export interface LeaseGetResponse {
   readonly lease: number;
   readonly ttl_seconds: number;
-  /** When it expires unless it is renewed. */
+  /** The time when the lease expires unless it is renewed. */
   readonly expires_at: number | undefined;
-  /** At most 1,000. */
+  /** The keys attached to the lease. At most 1,000 are returned. */
   readonly keys: readonly string[];
-  /** Of the store, when it was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
 }
 
@@ -704,28 +764,31 @@ export interface LeaseRevokeRequest {
 }
 
 export interface LeaseRevokeResponse {
-  /** Keys that were deleted with it. */
+  /** The number of keys deleted with the lease. */
   readonly deleted: number;
   readonly revision: number;
 }
 
 export interface LockAcquireRequest {
   readonly namespace: string;
-  /** The key that is the lock. */
+  /** The name of the lock, which is also the key that stores it. */
   readonly name: string;
-  /** The lock is released when it expires. */
+  /** The id of the lease that will hold the lock. The lock is released when the lease expires. */
   readonly lease: number;
-  /** What others read of the holder, such as its address. */
+  /** A value that describes the lock holder to other clients, such as its address. */
   readonly value: Uint8Array;
-  /** Wait until the lock is free, for most of the time that the request may take. The lease needs its keep-alives meanwhile. */
+  /**
+   * If true, waits for the lock to become free, for up to three quarters of the request timeout. Keep renewing the
+   * lease meanwhile. Default: false.
+   */
   readonly wait: boolean;
 }
 
 export interface LockAcquireResponse {
   readonly name: string;
   /**
-   * The fencing revision: the create_revision of the key while it is held. Compare it in the transactions that the lock
-   * guards.
+   * The fencing token. In each transaction that the lock guards, compare it with the `create_revision` of the lock's
+   * key.
    */
   readonly revision: number;
 }
@@ -738,7 +801,7 @@ export interface LockGetRequest {
 export interface LockGetResponse {
   readonly name: string;
   readonly value: Uint8Array;
-  /** The fencing revision of the holder. */
+  /** The holder's fencing token: the `create_revision` of the lock's key. */
   readonly revision: number;
   readonly lease: number;
 }
@@ -751,49 +814,50 @@ export interface LockReleaseRequest {
 
 export interface LockReleaseResponse {
   readonly revision: number;
-  /** Whether it was held. */
+  /** Whether the lock was held before this request. */
   readonly existed: boolean;
 }
 
 export interface Index {
   readonly namespace: string;
   readonly name: string;
-  /** Empty: all keys of the namespace. */
+  /** The key prefix that the index covers. Empty means the whole namespace. */
   readonly prefix: string;
   readonly fields: readonly string[];
   readonly unique: boolean;
-  /** "building", "ready" or "failed". */
+  /** The state of the index: "building", "ready" or "failed". */
   readonly state: string;
-  /** How many keys it has. A key that lacks one of the fields is not among them. */
+  /** The number of indexed keys. Keys that lack an indexed field are not counted. */
   readonly keys: number;
-  /** When ready: the first revision at which it can be read. */
+  /** The first revision at which the index can be queried. Set only if the index is ready. */
   readonly ready_revision: number | undefined;
-  /** When failed: at which keys and why. */
+  /** The reason why the index build failed, and the keys that caused it. Set only if the index has failed. */
   readonly detail: string | undefined;
   /**
-   * When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
-   * also if it was built below feature level 22.
+   * The number of keys under the prefix that are not indexed because a field is missing, null or an empty array. Unset
+   * if the index is not ready, or was built below feature level 22.
    */
   readonly left_out_keys: number | undefined;
   /**
-   * Set if it leaves out all keys with its prefix, which suggests a misspelt field.
-   * IndexAdd and IndexGet also name a standby that is too old for the index.
+   * A warning if no key under the prefix is indexed, which suggests a misspelt field. IndexAdd and IndexGet also warn
+   * of a standby that is too old for the index.
    */
   readonly warning: string | undefined;
 }
 
 export interface IndexAddRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace: string;
   readonly name: string;
-  /** It covers the keys that begin with it; empty: all. */
+  /** The key prefix that the index covers. Empty means the whole namespace. */
   readonly prefix: string;
   /**
-   * One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
-   * "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
+   * The fields to index, one to three. Each is a JSON pointer to a string such as "/mail", or "number:/age",
+   * "boolean:/active" or "tag:team". "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the
+   * elements of an array.
    */
   readonly fields: readonly string[];
-  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
+  /** If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false. */
   readonly unique: boolean;
 }
 
@@ -802,105 +866,120 @@ export interface IndexAddResponse {
 }
 
 export interface IndexQueryRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace: string;
   readonly name: string;
-  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
+  /**
+   * The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
+   * match.
+   */
   readonly eq: readonly string[];
-  /** Keys whose next field has at least this value; empty: no bound. */
+  /** Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly from: string;
-  /** Keys whose next field is below this value; empty: no bound. */
+  /** Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound. */
   readonly to: string;
-  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
   readonly limit: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
-  /** From the highest value to the lowest one. */
+  /** If true, returns keys in descending index order. Default: false. */
   readonly reverse: boolean;
-  /** Entries have no more than key, version and mod_revision. */
+  /** If true, entries contain only `key`, `version` and `mod_revision`. Default: false. */
   readonly keys_only: boolean;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
-  /** Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  /**
+   * Matches only keys with this prefix. The caller then needs permissions only for the prefix. Default: all indexed
+   * keys.
+   */
   readonly prefix: string;
-  /** Answer with the number of all matching keys, and no entries. */
+  /** If true, returns the total number of matching keys instead of entries. Default: false. */
   readonly count_only: boolean;
 }
 
 export interface IndexQueryResponse {
   readonly entries: readonly Entry[];
-  /** Unset: this was the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
-  /** With count_only: how many keys match. */
+  /** The number of matching keys. Set only with `count_only`. */
   readonly count: number | undefined;
 }
 
 export interface TraverseRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace: string;
-  /** Its first field is the node that an edge leaves. */
+  /** The name of the index of edges. Its first field must hold the source node of each edge. */
   readonly index: string;
-  /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
+  /** The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON. */
   readonly start: readonly string[];
   /**
-   * The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
-   * "each:/to" follows all elements of an array.
+   * The field that holds the target node of an edge: a JSON pointer to a string such as "/to", or "number:/to" or
+   * "tag:to". "each:/to" follows all elements of an array.
    */
   readonly follow: string;
-  /** The most edges between a start and a node, at most 5; 0: 5. */
+  /** The maximum number of edges to follow from a start node, up to 5. Default (0): 5. */
   readonly depth: number;
-  /** The most nodes in the answer, at most 10,000; 0: 10,000. */
+  /** The maximum number of nodes to return, up to 10,000. Default (0): 10,000. */
   readonly limit: number;
-  /** Only edges with these values in the further fields of the index. None: all edges. */
+  /** Follows only edges whose index fields after the first equal these values. Default: all edges. */
   readonly eq: readonly string[];
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
-  /** Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  /**
+   * Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix. Default: all
+   * indexed keys.
+   */
   readonly prefix: string;
 }
 
 export interface GraphNode {
   readonly id: string;
-  /** Number of edges on a shortest path from a start. */
+  /** The number of edges on a shortest path from a start node. */
   readonly depth: number;
-  /** The node before it on that path. Unset for a start. */
+  /** The previous node on a shortest path to this node. Unset for a start node. */
   readonly parent: string | undefined;
-  /** The key of the edge from the parent. Unset for a start. */
+  /** The key of the edge from `parent` to this node. Unset for a start node. */
   readonly edge: string | undefined;
 }
 
 export interface TraverseResponse {
-  /** Each once, by depth. The starts come first. */
+  /** The reached nodes, without duplicates and ordered by depth. The start nodes come first. */
   readonly nodes: readonly GraphNode[];
-  /** More nodes can be reached, or may be. */
+  /** Whether the traversal stopped at a limit, so that more nodes may be reachable. */
   readonly truncated: boolean;
-  /** "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated. */
+  /**
+   * The limit that stopped the traversal: "depth", "limit" (node count), "size" (of the response) or "time". Unset if
+   * it was not truncated.
+   */
   readonly truncated_by: string | undefined;
-  /** Number of edges that were looked at. */
+  /** The number of edges examined. */
   readonly edges: number;
-  /** Those of them that have no node in the field `follow`. */
+  /** The number of edges skipped because their `follow` field holds no target node. */
   readonly skipped_edges: number;
-  /** Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out. */
+  /**
+   * A warning that explains why nodes may be missing. It names the first skipped edge, and the keys that the index
+   * leaves out.
+   */
   readonly warning: string | undefined;
-  /** What was read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
   /**
-   * How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
-   * `prefix` selects a part of the index, or if that was built below feature level 22.
+   * The number of keys currently missing from the index, and so never followed, because they lack an indexed field.
+   * Unset if `prefix` selects only part of the index, or if the index was built below feature level 22.
    */
   readonly left_out_keys: number | undefined;
 }
 
 export interface IndexGetRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace: string;
   readonly name: string;
 }
@@ -912,12 +991,12 @@ export interface IndexGetResponse {
 export type IndexListRequest = Readonly<Record<never, never>>;
 
 export interface IndexListResponse {
-  /** By namespace and name. */
+  /** The indexes, sorted by namespace and name. */
   readonly indexes: readonly Index[];
 }
 
 export interface IndexRemoveRequest {
-  /** Empty: "default". */
+  /** The namespace of the index. Default: "default". */
   readonly namespace: string;
   readonly name: string;
 }
@@ -928,26 +1007,32 @@ export interface IndexRemoveResponse {
 
 export interface UsageRequest {
   readonly namespace: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** A folder ends with the first one after `prefix`; empty: each key is a group. */
+  /**
+   * The separator that groups keys into folders, at its first occurrence after `prefix`. Default: each key is its own
+   * group.
+   */
   readonly delimiter: string;
-  /** Of groups, at most 1,000; 0: 100. */
+  /** The maximum number of groups to return, up to 1,000. Default (0): 100. */
   readonly limit: number;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  /**
+   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+   * DEADLINE_EXCEEDED.
+   */
   readonly paged: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
 }
 
-/** A folder, or a key that is in none. */
+/** The usage of one folder (keys with a common prefix), or of a single key outside any folder. */
 export interface UsageGroup {
-  /** The key, or what the keys of the folder begin with. */
+  /** The common prefix of the folder, or the key if the group is a single key. */
   readonly name: string;
   readonly folder: boolean;
   readonly keys: number;
@@ -955,38 +1040,50 @@ export interface UsageGroup {
 }
 
 export interface UsageResponse {
-  /** Of all groups, also those beyond the limit. */
+  /** The number of keys in all groups, including groups beyond `limit`. */
   readonly keys: number;
-  /** Of keys and values, as a quota counts them. */
+  /** The total size of the keys and their values in bytes, as counted for quotas. */
   readonly bytes: number;
-  /** The largest first. */
+  /** The folders and single keys under the prefix, largest first. */
   readonly groups: readonly UsageGroup[];
   readonly revision: number;
-  /** Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up. */
+  /**
+   * The cursor that continues a `paged` scan; unset if the scan is complete. Each group appears in only one page. Add
+   * up all pages to get the totals.
+   */
   readonly next_cursor: string | undefined;
 }
 
 export interface AggregateRequest {
   readonly namespace: string;
-  /** Keys that begin with it; empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts. */
+  /**
+   * A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the number; with
+   * `group_by`, values are then only counted.
+   */
   readonly field: string;
-  /** A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups. */
+  /**
+   * A JSON pointer to the string, integer or boolean to group by. At most 1,000 groups are allowed. Default: no
+   * grouping.
+   */
   readonly group_by: string;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
-  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  /**
+   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
+   * DEADLINE_EXCEEDED.
+   */
   readonly paged: boolean;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
 }
 
 export interface AggregateGroup {
-  /** What its values have at group_by, as JSON: a string has its quotes. */
+  /** The value of the `group_by` field for this group, as JSON text, so a string includes its quotes. */
   readonly group: string;
   readonly count: number;
   readonly sum: number | undefined;
@@ -995,34 +1092,37 @@ export interface AggregateGroup {
 }
 
 export interface SkippedKeys {
-  /** not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group. */
+  /**
+   * The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed, no_field,
+   * not_a_number or no_group.
+   */
   readonly reason: string;
   readonly keys: number;
   readonly first_key: string;
 }
 
 export interface AggregateResponse {
-  /** The values that were counted. Without a number, sum, min and max are unset. */
+  /** The number of aggregated values. If no number was aggregated, `sum`, `min` and `max` are unset. */
   readonly count: number;
   readonly sum: number | undefined;
   readonly min: number | undefined;
   readonly max: number | undefined;
   readonly groups: readonly AggregateGroup[];
-  /** The keys that are not in the figures. */
+  /** The keys that could not be aggregated, counted by reason. */
   readonly skipped: readonly SkippedKeys[];
   readonly revision: number;
-  /** Of a paged scan that is not complete. The figures are those of this page. */
+  /** The cursor that continues a `paged` scan; unset if the scan is complete. The aggregates cover only this page. */
   readonly next_cursor: string | undefined;
 }
 
 export interface HotKeysRequest {
-  /** Empty: all namespaces. */
+  /** Reports only keys in this namespace. Default: all namespaces. */
   readonly only_namespace: string;
-  /** At most 100; 0: 20. */
+  /** The maximum number of keys to return, up to 100. Default (0): 20. */
   readonly limit: number;
 }
 
-/** Under load, the numbers are estimates from samples. */
+/** The access counts of one key. Under load, they are estimated by sampling. */
 export interface HotKey {
   readonly namespace: string;
   readonly key: string;
@@ -1031,140 +1131,164 @@ export interface HotKey {
 }
 
 export interface HotKeysResponse {
-  /** The requests of other gateways are not counted. */
+  /** The name of the gateway whose requests were counted. Other gateways are not included. */
   readonly gateway: string;
-  /** The time that the figures cover. */
+  /** The length of the measurement window, in seconds. */
   readonly seconds: number;
-  /** The hottest first. Only keys that the caller may list. */
+  /** The most accessed keys, in descending order. Includes only keys that the caller may list. */
   readonly keys: readonly HotKey[];
 }
 
 export interface SampleInput {
-  /** Milliseconds since 1970; 0 is refused. */
+  /** The time of the sample, as Unix time in milliseconds. 0 is rejected. */
   readonly time_ms: number;
   readonly value: number;
-  /** It is stored beside earlier samples with the same time; false: it replaces them. */
+  /** If true, earlier samples with the same time are kept instead of replaced. Default: false. */
   readonly keep_others: boolean;
 }
 
 export interface SeriesAppendRequest {
   readonly namespace: string;
-  /** 1 to 256 bytes. The first append creates the series. */
+  /** The name of the time series: 1 to 256 bytes. The first append creates the series. */
   readonly name: string;
-  /** In any order. A sample replaces an earlier one with the same time. */
+  /**
+   * The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets
+   * `keep_others`.
+   */
   readonly samples: readonly SampleInput[];
-  /** How long these samples are kept, from now on; 0: they do not expire. */
+  /** The time to keep these samples, in seconds from now. Default (0): they do not expire. */
   readonly retention_seconds: number;
   readonly idempotency_key: string;
 }
 
 export interface SeriesAppendResponse {
   readonly revision: number;
-  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
+  /**
+   * True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
+   * gRPC.
+   */
   readonly kept_others: boolean | undefined;
-  /** A warning that a time looks like seconds. The sample is stored all the same, in 1970. */
+  /**
+   * A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
+   * date in 1970.
+   */
   readonly warning: string | undefined;
 }
 
-/** One of from and to is needed. */
+/** The time range to delete from a time series. At least one of `from` and `to` is required. */
 export interface SeriesDeleteRequest {
   readonly namespace: string;
   readonly name: string;
-  /** Milliseconds since 1970 (13 digits, or 0), or a time with its zone in ISO 8601; unset: from the first sample. */
+  /**
+   * Inclusive start of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone.
+   * Default: no bound.
+   */
   readonly from: string | undefined;
-  /** The same, and excluded; unset: up to the last sample. */
+  /**
+   * Exclusive end of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no
+   * bound.
+   */
   readonly to: string | undefined;
 }
 
 export interface SeriesDeleteResponse {
-  /** The number of stored samples, including those that later appends had replaced. */
+  /** The number of deleted samples, including stored samples that later appends had replaced. */
   readonly deleted: number;
   readonly revision: number;
 }
 
 export interface SeriesGetRequest {
   readonly namespace: string;
-  /** A series that does not exist has no samples. */
+  /** The name of the time series. A series that does not exist is treated as empty. */
   readonly name: string;
-  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  /** Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound. */
   readonly from: string;
-  /** The same, and excluded; empty: up to the last sample. */
+  /** Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound. */
   readonly to: string;
-  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
+  /** The duration of each time bucket, such as 5m. Default: raw samples are returned. */
   readonly step: string;
-  /** It needs a step. Without it: avg. */
+  /** The function that aggregates the samples in each bucket. Requires `step`. Default: avg. */
   readonly aggregate: SeriesAggregate;
-  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
+  /** The maximum number of samples or buckets in a page, up to 10,000. Default (0): 1,000. */
   readonly limit: number;
-  /** next_cursor of the page before, with the same request otherwise. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
-  /** Read the past; 0: the present. */
+  /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   readonly consistency: Consistency;
-  /** Wait until the store has reached it; 0: do not wait. */
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
-  /** Newest first; false: oldest first. */
+  /** If true, returns the newest sample or bucket first. Default: false. */
   readonly reverse: boolean;
 }
 
 export interface Sample {
-  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
+  /** The time of the sample, or the start of the bucket (a multiple of `step`), as Unix time in milliseconds. */
   readonly time_ms: number;
   readonly value: number;
 }
 
 export interface SeriesGetResponse {
-  /** In order of time. Buckets without a sample are left out. */
+  /** The samples or buckets, in time order. Empty buckets are omitted. */
   readonly samples: readonly Sample[];
   readonly revision: number;
-  /** Unset on the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
+  /**
+   * True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
+   * over gRPC.
+   */
   readonly reversed: boolean | undefined;
-  /** A warning that from or to looks like seconds. It is read as milliseconds all the same. */
+  /** A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds. */
   readonly warning: string | undefined;
 }
 
-/** The limits of a namespace, and its usage. History does not count. */
+/** A version of the JSON Schema of a key prefix. */
 export interface Schema {
   readonly namespace: string;
   readonly prefix: string;
-  /** 1, 2, 3… */
+  /** The version number of the schema, starting at 1. */
   readonly version: number;
-  /** The oldest version that is kept. */
+  /** The oldest version of the schema that is still stored. */
   readonly oldest_version: number;
-  /** "backward", "forward", "full" or "none". */
+  /** The compatibility rule for changes to the schema: `backward`, `forward`, `full` or `none`. */
   readonly compatibility: string;
-  /** JSON Schema, as JSON text. Unset in a list. */
+  /** The JSON Schema, as JSON text. Unset in the results of SchemaList. */
   readonly schema: string | undefined;
-  /** Only in the answer to SchemaSet: what is not enforced, and what the change puts at risk. */
+  /**
+   * Warnings about parts of the schema that are not enforced, and about risks of the change. Returned only by
+   * SchemaSet.
+   */
   readonly warnings: readonly string[];
 }
 
 /** The first reason why a value does not match a schema. */
 export interface SchemaViolation {
   readonly key: string;
-  /** Of the schema. */
+  /** The key prefix of the violated schema. */
   readonly prefix: string;
-  /** Of the schema. 0: a proposed one. */
+  /** The version of the violated schema, or 0 for a proposed schema. */
   readonly version: number;
-  /** JSON pointer into the value. Empty: the whole value. */
+  /** A JSON pointer to the invalid part of the value. Empty means the whole value. */
   readonly pointer: string;
   readonly detail: string;
 }
 
 export interface SchemaSetRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix: string;
-  /** JSON Schema 2020-12 or draft 7, as JSON text. */
+  /** The JSON Schema (2020-12 or draft 7), as JSON text. */
   readonly schema: string;
-  /** The rule for this change and later ones: "backward", "forward", "full" or "none". Empty: as before, at first "backward". */
+  /**
+   * The compatibility rule for this and later changes: `backward`, `forward`, `full` or `none`. Default: the current
+   * rule, or `backward` for a new schema.
+   */
   readonly compatibility: string;
-  /** The version that the schema must have now. 0: there must be none. Unset: any. */
+  /** Sets the schema only if this is its current version. 0 requires that no schema exists. Default: no check. */
   readonly if_version: number | undefined;
-  /** Skips the comparison with the previous version, for this change only. False: the rule applies. */
+  /** If true, skips the compatibility check against the previous version, for this change only. Default: false. */
   readonly force: boolean;
 }
 
@@ -1173,11 +1297,11 @@ export interface SchemaSetResponse {
 }
 
 export interface SchemaGetRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix: string;
-  /** 0: the newest. */
+  /** The schema version to read. Default (0): the latest. */
   readonly version: number;
 }
 
@@ -1186,41 +1310,41 @@ export interface SchemaGetResponse {
 }
 
 export interface SchemaListRequest {
-  /** Empty: "default". */
+  /** The namespace whose schemas are listed. Default: "default". */
   readonly namespace: string;
 }
 
 export interface SchemaListResponse {
-  /** By prefix. */
+  /** The schemas, sorted by key prefix. */
   readonly schemas: readonly Schema[];
 }
 
 export interface SchemaCheckRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix: string;
-  /** A proposed JSON Schema, as JSON text. Empty: the schema of the prefix. */
+  /** A proposed JSON Schema to check against, as JSON text. Default: the current schema of the prefix. */
   readonly schema: string;
-  /** next_cursor of the previous page. Empty: the first page. */
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
 }
 
 export interface SchemaCheckResponse {
-  /** Number of values in this page. */
+  /** The number of values checked for this page. */
   readonly checked: number;
-  /** By key, at most 1,000. */
+  /** The schema violations in this page, sorted by key. At most 1,000. */
   readonly violations: readonly SchemaViolation[];
-  /** Unset: this is the last page. */
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /** The revision that this page has read. */
+  /** The store revision at which the data was read. */
   readonly revision: number;
-  /** What is not enforced of a proposed schema. */
+  /** Warnings about parts of the proposed schema that would not be enforced. */
   readonly warnings: readonly string[];
 }
 
 export interface SchemaValidateRequest {
-  /** Empty: "default". */
+  /** The namespace of the key. Default: "default". */
   readonly namespace: string;
   readonly key: string;
   readonly value: Uint8Array;
@@ -1229,14 +1353,14 @@ export interface SchemaValidateRequest {
 export interface SchemaValidateResponse {
   /** Whether a schema applies to the key. */
   readonly has_schema: boolean;
-  /** Unset: the value matches. */
+  /** The first schema violation, or unset if the value is valid. */
   readonly violation: SchemaViolation | undefined;
 }
 
 export interface SchemaDeleteRequest {
-  /** Empty: "default". */
+  /** The namespace of the schema. Default: "default". */
   readonly namespace: string;
-  /** Empty: the whole namespace. */
+  /** The key prefix that the schema applies to. Empty means the whole namespace. */
   readonly prefix: string;
 }
 
@@ -1244,29 +1368,39 @@ export interface SchemaDeleteResponse {
   readonly existed: boolean;
 }
 
+/** The limits of a namespace, and its usage. History does not count. */
 export interface Quota {
   readonly namespace: string;
-  /** Unset: unlimited. */
+  /** The maximum number of keys in the namespace. Unset means no limit. */
   readonly keys: number | undefined;
-  /** Of keys and values. Unset: unlimited. */
+  /** The maximum total size of keys and values, in bytes. Unset means no limit. */
   readonly bytes: number | undefined;
   readonly used_keys: number;
   readonly used_bytes: number;
-  /** What large values that are still arriving will add. It counts against `bytes`, too. */
+  /** The bytes that unfinished uploads of large values will add. They also count against `bytes`. */
   readonly upload_bytes: number;
-  /** Of the tighter limit. Above 100 if the quota is below the usage. */
+  /**
+   * The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds
+   * the quota.
+   */
   readonly used_percent: number;
-  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
+  /**
+   * True while the keys that existed before the quota are being counted. The quota is not enforced until the count
+   * completes.
+   */
   readonly counting: boolean;
-  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  /** A warning if keys are still being counted, if usage is at least 80 %, or if the usage could not be read. */
   readonly warning: string | undefined;
 }
 
 export interface QuotaSetRequest {
   readonly namespace: string;
-  /** The most keys that it may have. Unset: unlimited. 0 allows none. */
+  /** The maximum number of keys in the namespace. 0 allows no keys. Default: no limit. */
   readonly keys: number | undefined;
-  /** The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed. */
+  /**
+   * The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is
+   * required.
+   */
   readonly bytes: number | undefined;
 }
 
@@ -1285,7 +1419,7 @@ export interface QuotaGetResponse {
 export type QuotaListRequest = Readonly<Record<never, never>>;
 
 export interface QuotaListResponse {
-  /** By namespace. */
+  /** The quotas, sorted by namespace. */
   readonly quotas: readonly Quota[];
 }
 
@@ -1300,29 +1434,32 @@ export interface QuotaDeleteResponse {
 export interface Sink {
   readonly name: string;
   readonly destination: string;
-  /** Empty: all namespaces. */
+  /** The namespace whose changes the sink delivers. Empty means all namespaces. */
   readonly only_namespace: string;
   readonly prefix: string;
-  /** "stop" or "resync". */
+  /** The action taken if changes are compacted before delivery: "stop" or "resync". */
   readonly on_gap: string;
-  /** It carries only what this principal may read. */
+  /** The principal that owns the sink. The sink delivers only keys that its owner may read. */
   readonly owner: string;
   readonly reader: string | undefined;
-  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+  /**
+   * The state of the sink: "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied"
+   * or "lost".
+   */
   readonly state: string;
-  /** Why it does not deliver, and what to do. */
+  /** The reason why the sink is not delivering, and how to fix it. */
   readonly detail: string | undefined;
-  /** Every change up to this revision is delivered. */
+  /** All changes up to this revision have been delivered. */
   readonly cursor: number;
-  /** Revisions after the cursor, of any key. */
+  /** The number of store revisions after `cursor`, including those that changed only keys outside the sink. */
   readonly lag: number;
-  /** The gateway that delivers it. */
+  /** The name of the gateway that delivers the sink's changes. */
   readonly gateway: string | undefined;
-  /** When it last sent the present keys in place of changes that it had not delivered. */
+  /** The time of the last resync, when the sink sent a snapshot in place of undelivered changes. */
   readonly resynced_at: number | undefined;
-  /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
+  /** True while the sink has an unfinished snapshot, regardless of `state`. Otherwise unset. */
   readonly in_snapshot: boolean | undefined;
-  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
+  /** The time when a pull sink was last read, accurate to a minute. Unset if it was never read. */
   readonly read_at: number | undefined;
 }
 
@@ -1330,17 +1467,20 @@ export interface SinkAddRequest {
   readonly name: string;
   /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
   readonly destination: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace: string;
-  /** Only keys that begin with it. Empty: all. */
+  /** Selects only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** Sends "reset" and the present keys first. */
+  /** If true, the sink first sends a "reset" event and a snapshot of the current keys. Default: false. */
   readonly snapshot: boolean;
-  /** Begins after this cursor or revision. Empty: now. */
+  /** The cursor or revision after which delivery starts. Default: the current revision. */
   readonly after: string;
-  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
+  /**
+   * The action to take if changes are compacted before delivery: "stop", or "resync" to send a "reset" event and a
+   * snapshot. Default: "stop".
+   */
   readonly on_gap: string;
-  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
+  /** A principal that may read this pull sink without the permission cluster:write. Default: none. */
   readonly reader: string;
 }
 
@@ -1359,9 +1499,9 @@ export interface SinkGetResponse {
 export type SinkListRequest = Readonly<Record<never, never>>;
 
 export interface SinkListResponse {
-  /** By name. */
+  /** The sinks, sorted by name. */
   readonly sinks: readonly Sink[];
-  /** The destinations that this gateway has. */
+  /** The names of the sink destinations configured on this gateway. */
   readonly destinations: readonly string[];
 }
 
@@ -1375,9 +1515,9 @@ export interface SinkPauseResponse {
 
 export interface SinkResumeRequest {
   readonly name: string;
-  /** Begins again with "reset" and the present keys. */
+  /** If true, the sink restarts with a "reset" event and a snapshot of the current keys. Default: false. */
   readonly resync: boolean;
-  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
+  /** The cursor, change id or revision to resume after. Earlier changes are skipped. Default: the sink's own cursor. */
   readonly after: string;
 }
 
@@ -1397,54 +1537,64 @@ export interface KnownPeer {
   readonly cluster: string;
   readonly lineage: number;
   readonly turn: number;
-  /** Identifies a revision that was copied from it. Empty: none. */
+  /** The fingerprint of a revision replicated from the other region. Empty if there is none. */
   readonly fingerprint: string;
 }
 
-/** What a change of the role would do now. Each item is a sentence. */
+/** The predicted effects of a role change, each as a sentence. */
 export interface MirrorPlan {
   readonly waits_for: readonly string[];
   readonly would_lose: readonly string[];
 }
 
 export interface Mirror {
-  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
+  /** The role of this store: "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
   readonly role: string;
-  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
+  /**
+   * The replication state of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or
+   * "failing".
+   */
   readonly state: string | undefined;
-  /** What an operator should know, and what to do. */
+  /** An explanation of the current state for operators, with the action to take. */
   readonly detail: string | undefined;
-  /** Revisions of the source that it has heard of and not copied. */
+  /** The number of known revisions of the source store that are not yet replicated. */
   readonly lag: number | undefined;
-  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
+  /** The time since the mirror was last fully caught up with its source, in milliseconds. Unset if it never was. */
   readonly age_ms: number | undefined;
-  /** A copy of all keys is under way: it has no state that its source had. */
+  /** True during a full copy of the keys, when the mirror's data is not a consistent state of its source. */
   readonly is_incomplete: boolean | undefined;
-  /** The cluster that it follows, or followed until its promotion. */
+  /** The cluster that this store follows, or followed until its promotion. */
   readonly source: string | undefined;
-  /** Every revision of the source up to this one is copied. */
+  /** All revisions of the source store up to this one have been replicated. */
   readonly cursor: number | undefined;
-  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
+  /**
+   * The first revision of the former primary that may not have been replicated. Set after a forced promotion, and on a
+   * demoted store.
+   */
   readonly lost_from: number | undefined;
-  /** The range of an edge. */
+  /** The namespace that an edge replicates. */
   readonly only_namespace: string | undefined;
+  /** The key prefix that an edge replicates. */
   readonly prefix: string | undefined;
-  /** The gateway that copies. */
+  /** The name of the gateway that runs the replication. */
   readonly gateway: string | undefined;
-  /** When it took its role. */
+  /** The time when this store took its current role. */
   readonly changed_at: number | undefined;
   /** The first 13 digits of this cluster's id. */
   readonly cluster: string;
-  /** Rises when this store starts over, as by a restore. */
+  /** A number that increases whenever this store's history starts over, such as after a restore. */
   readonly lineage: number;
   readonly source_lineage: number | undefined;
-  /** Rises with every change of the role, and of the gateway that copies. */
+  /** A counter that increases whenever the store's role or the replicating gateway changes. */
   readonly turn: number;
-  /** Its own revision when it took its role. */
+  /** The revision of this store when it took its current role. */
   readonly changed_revision: number | undefined;
-  /** What it last learned of the other region while it was no primary. Two primaries decide by this which one yields. */
+  /**
+   * The last known state of the other region, recorded while this store was not the primary. If both regions are
+   * primaries, it decides which one steps down.
+   */
   readonly known_peer: KnownPeer | undefined;
-  /** Only in the answer to a request with `dry_run`. */
+  /** The predicted effects of the role change. Set only if the request had `dry_run`. */
   readonly plan: MirrorPlan | undefined;
 }
 
@@ -1455,9 +1605,15 @@ export interface MirrorStatusResponse {
 }
 
 export interface MirrorFollowRequest {
-  /** Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes. */
+  /**
+   * If true, replaces the keys of a demoted store or a mirror, even if that loses writes that the peer lacks. Default:
+   * false.
+   */
   readonly discard: boolean;
-  /** For a demoted store: changes nothing, and answers with the users, roles and definitions that differ at the peer. */
+  /**
+   * If true, changes nothing, and reports the users, roles and definitions that differ between this demoted store and
+   * the peer.
+   */
   readonly dry_run: boolean;
 }
 
@@ -1466,13 +1622,19 @@ export interface MirrorFollowResponse {
 }
 
 export interface MirrorPromoteRequest {
-  /** Does not ask the source: for one that is lost. Its last writes may be missing. */
+  /**
+   * If true, promotes without contacting the source store. Use it when the source is lost; its last writes may be
+   * missing.
+   */
   readonly force: boolean;
-  /** With force: even within a copy of all keys. */
+  /** If true, a forced promotion is allowed even during an unfinished full copy of the keys. Requires `force`. */
   readonly incomplete: boolean;
-  /** Changes nothing, and answers with what it would wait for or lose now. */
+  /** If true, changes nothing, and reports what a promotion would wait for or lose now. */
   readonly dry_run: boolean;
-  /** Without force: does not wait for sinks. Those with a backlog are paused here, and need a resync. */
+  /**
+   * If true, a promotion without `force` does not wait for sinks. Sinks with a backlog are paused on this store, and
+   * need a resync.
+   */
   readonly skip_sinks: boolean;
 }
 
@@ -1481,7 +1643,7 @@ export interface MirrorPromoteResponse {
 }
 
 export interface MirrorDemoteRequest {
-  /** Only if this is the cluster with these first 13 digits. Empty: any. */
+  /** Demotes the store only if these are the first 13 digits of its cluster id. Default: no check. */
   readonly if_cluster: string;
 }
 
@@ -1492,54 +1654,70 @@ export interface MirrorDemoteResponse {
 export type FailoverStatusRequest = Readonly<Record<never, never>>;
 
 export interface FailoverStatusResponse {
-  /** False: this gateway has no `failover.witness`, and the other fields are unset. */
+  /** Whether this gateway has `failover.witness` configured. If false, the other fields are unset. */
   readonly enabled: boolean;
-  /** This gateway holds a promise that its region is the primary. */
+  /** Whether this gateway holds the lease (the "promise") that lets its region serve as the primary. */
   readonly serving: boolean | undefined;
-  /** "ok", or what is wrong with the other region. */
+  /** The health of the other region: "ok", or a description of the problem. */
   readonly peer: string | undefined;
-  /** "ok", or why the witness cannot decide a failover. */
+  /** The health of the witness: "ok", or the reason why it cannot decide a failover. */
   readonly witness: string | undefined;
-  /** "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
+  /** The role of this region: "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
   readonly role: string | undefined;
-  /** "new", "taking-over", "established" (it may serve) or "yielded" (it never serves again). */
+  /**
+   * The failover phase of this region: "new", "taking-over", "established" (it may serve) or "yielded" (it never serves
+   * again).
+   */
   readonly phase: string | undefined;
-  /** The first 13 digits of the id of this cluster, and of the one that it follows or has followed. */
+  /** The first 13 digits of this cluster's id. */
   readonly cluster: string | undefined;
+  /** The first 13 digits of the id of the cluster that this region follows or has followed. */
   readonly source: string | undefined;
-  /** A standby has a higher one than its source. */
+  /** The failover generation of this region. A standby has a higher generation than its source. */
   readonly generation: number | undefined;
-  /** The random name of the two regions, and the times with which they were paired. */
+  /** The random name that identifies this pair of regions. */
   readonly pair: string | undefined;
+  /** The duration of the primary's lease when the regions were paired, in milliseconds. */
   readonly promise_ms: number | undefined;
+  /** The standby's takeover delay (`failover.wait`) when the regions were paired, in milliseconds. */
   readonly wait_ms: number | undefined;
-  /** The id of the lock that this region accepts, and how many it has accepted. */
+  /** The id of the witness lock that this region accepts. */
   readonly lock: string | undefined;
+  /** The number of witness locks that this region has accepted. */
   readonly lock_serial: number | undefined;
 }
 
 export interface MirrorReadRequest {
-  /** The first 13 digits of the id of the cluster that asks. */
+  /** The first 13 digits of the id of the requesting cluster. */
   readonly mirror: string;
-  /** The source that it expects. Empty: the answer only says who this is. */
+  /** The source cluster that the mirror expects to read from. If empty, the response only identifies this store. */
   readonly source: string;
   readonly lineage: number;
-  /** The range of an edge. Both empty: a standby, which also gets users and definitions. */
+  /**
+   * The namespace that an edge replicates. A standby leaves this and `prefix` empty, and also receives users and
+   * definitions.
+   */
   readonly only_namespace: string;
+  /** The key prefix that an edge replicates. Empty for a standby. */
   readonly prefix: string;
-  /** `next` of the page before. Empty: a copy of all keys begins. */
+  /** The `next` of the previous page. If empty, a full copy of the keys starts. */
   readonly position: string;
   /**
-   * History is held from here on, and settings are compared. Absent: neither.
-   * Without `source` it asks for the settings and rules, and holds nothing.
+   * The revision from which the source retains history for the mirror. Setting it also makes the source compare
+   * settings; if unset, neither happens. Without `source`, it only requests the settings and access rules, and retains
+   * no history.
    */
   readonly acknowledged: number | undefined;
-  /** Of the last answers that had them. */
+  /** The revision of the access rules that the mirror last received. */
   readonly access: number;
+  /** The digest of the settings that the mirror last received. */
   readonly digest: string;
   /** The feature level of the mirror. */
   readonly level: number;
-  /** Of the last page that had one. CONDITION_FAILED if the history of the source has no such revision. */
+  /**
+   * The last `fingerprint` that the mirror received. The call fails with CONDITION_FAILED if the source's history has
+   * no matching revision.
+   */
   readonly fingerprint: string;
 }
 
@@ -1547,44 +1725,52 @@ export interface MirrorReadResponse {
   readonly source: string;
   readonly lineage: number;
   readonly revision: number;
-  /** Items of keys and changes, in base64. Each part fits one command. */
+  /** The replicated keys and changes, in base64. Each part fits into one command of the mirror's log. */
   readonly parts: readonly string[];
   readonly next: string;
-  /** The page ends before `revision`. */
+  /** Whether more pages are needed to reach `revision`. */
   readonly more: boolean;
-  /** The access rules in base64, and their revision, if the mirror has others. */
+  /** The revision of the source's access rules. Set only if the mirror's rules differ. */
   readonly access: number | undefined;
+  /** The source's access rules, in base64. Set only if the mirror's rules differ. */
   readonly rules: string | undefined;
-  /** Items of the definitions and the retention in base64, and their digest, if the mirror has others. */
+  /** The digest of `settings`. Set only if the mirror's settings differ. */
   readonly digest: string | undefined;
+  /** The source's definitions and retention policy, in base64. Set only if the mirror's settings differ. */
   readonly settings: string | undefined;
-  /** The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0. */
+  /** The `turn` at which the source was demoted, if this page completes the mirror's copy. Otherwise 0. */
   readonly drained: number;
-  /** The source asks for credentials although it has no users. */
+  /** Whether the source requires credentials although it has no users. */
   readonly needs_protection: boolean;
-  /** As in the status of the source. */
+  /** The source's counter of role and gateway changes, as in `turn` of MirrorStatus. */
   readonly turn: number | undefined;
   /** Identifies the last revision of this page. */
   readonly fingerprint: string | undefined;
-  /** Only without `source`, from a primary: "<cluster>/<lineage>" of the store that it has replaced. */
+  /**
+   * The store that this primary has replaced, as `<cluster>/<lineage>`. Set only by a primary, and only if the request
+   * had no `source`.
+   */
   readonly predecessor: string | undefined;
 }
 
 export interface ActiveNamespace {
   readonly namespace: string;
-  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
+  /** The replication state of the namespace: "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
   readonly state: string;
-  /** What an operator should know, and what to do. */
+  /** An explanation of the current state for operators, with the action to take. */
   readonly detail: string | undefined;
-  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
+  /** The time since this region last had all writes of the other region, in milliseconds. Unset if it never had them. */
   readonly age_ms: number | undefined;
-  /** Keys whose last write the other region has not acknowledged. */
+  /** The number of keys whose last write the other region has not acknowledged. */
   readonly backlog: number;
-  /** Writes of the other region that met such a key. One of the two writes was discarded. */
+  /**
+   * The number of writes from the other region that conflicted with an unacknowledged local write. Each conflict
+   * discarded one of the two writes.
+   */
   readonly conflicts: number;
   /** The cluster of the other region. */
   readonly peer: string;
-  /** The gateway that pulls its writes. */
+  /** The name of the gateway that pulls the other region's writes. */
   readonly gateway: string | undefined;
 }
 
@@ -1599,7 +1785,7 @@ export interface ActiveAddResponse {
 export type ActiveListRequest = Readonly<Record<never, never>>;
 
 export interface ActiveListResponse {
-  /** By name. */
+  /** The active-active namespaces, sorted by name. */
   readonly namespaces: readonly ActiveNamespace[];
 }
 
@@ -1612,27 +1798,27 @@ export interface ActiveRemoveResponse {
 }
 
 export interface ActiveReadRequest {
-  /** Empty: "default". */
+  /** The active-active namespace to read. Default: "default". */
   readonly namespace: string;
-  /** The first 13 digits of the id of the cluster that asks. */
+  /** The first 13 digits of the id of the requesting cluster. */
   readonly cluster: string;
-  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
+  /** The `next` of the previous page. If empty, the call only reports whether the namespace has keys. */
   readonly position: string;
-  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
+  /** The cluster that is expected to respond. Any other fails the call with CONDITION_FAILED. Default: no check. */
   readonly if_cluster: string;
 }
 
 export interface ActiveReadResponse {
-  /** The cluster that answers. */
+  /** The id of the responding cluster. */
   readonly cluster: string;
-  /** Only in the answer to a request without a position. */
+  /** Whether the namespace has keys. Set only if the request had no `position`. */
   readonly has_keys: boolean;
-  /** In base64. Each is one command of the store that asks. */
+  /** The replicated writes, in base64. Each part is one command for the requesting store. */
   readonly parts: readonly string[];
   readonly next: string;
-  /** There are writes after these. */
+  /** Whether more writes follow this page. */
   readonly more: boolean;
-  /** Unix time in milliseconds, by the clock of the gateway that answers. */
+  /** The current time of the responding gateway, as Unix time in milliseconds. */
   readonly time_ms: number | undefined;
 }
 
@@ -1650,11 +1836,14 @@ export interface StorageStatus {
   readonly healthy: boolean;
   readonly keys: number;
   readonly bytes: number;
-  /** Chain of the log up to applied_index: equal wherever the index is. */
+  /** A checksum of the log up to `applied_index`. Replicas at the same index have the same checksum. */
   readonly chain: number;
-  /** Why the storage is not healthy, if that is known. The codes are those of MemberStatus. */
+  /**
+   * The reason why the storage replica is unhealthy, if known, such as "disk-stalled". The codes are those of
+   * `MemberStatus.fault`.
+   */
   readonly fault: string | undefined;
-  /** Host name of the machine of the storage. */
+  /** The host name of the machine that runs the storage replica. */
   readonly host: string | undefined;
 }
 
@@ -1666,14 +1855,20 @@ export interface MemberStatus {
   readonly healthy: boolean;
   readonly log: LogStatus | undefined;
   readonly storage: StorageStatus | undefined;
-  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
+  /**
+   * The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node.
+   * The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.
+   */
   readonly address: string | undefined;
   /**
-   * Why the consensus is not healthy, if that is known: "disk-stalled", "disk-failing", "disk-full", "directory-missing",
-   * "directory-replaced", or "stuck" (it answers, but makes no progress).
+   * The reason why the member's consensus service is unhealthy, if known: "disk-stalled", "disk-failing", "disk-full",
+   * "directory-missing", "directory-replaced", or "stuck" (it answers, but makes no progress).
    */
   readonly fault: string | undefined;
-  /** Host name of the machine of the consensus, as last reported to this gateway. Unset for versions before 0.4.0. */
+  /**
+   * The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
+   * versions before 0.4.0.
+   */
   readonly host: string | undefined;
 }
 
@@ -1696,26 +1891,29 @@ export interface NatsStatus {
   readonly connected: boolean;
 }
 
-/** One resource of a node: how much of it is used, and how much will be. */
+/** The current and projected usage of one resource of a node. */
 export interface Capacity {
   readonly node: string;
-  /** "storage", in bytes of its disk, or "requests", in a second. */
+  /** The measured resource: `storage` (bytes of disk space) or `requests` (requests per second). */
   readonly resource: string;
-  /** "ok", "warning" or "critical": the highest threshold that is reached. */
+  /** The highest alert level that the usage has reached: `ok`, `warning` or `critical`. */
   readonly level: string;
+  /** The current usage: bytes for `storage`, requests per second for `requests`. */
   readonly used: number;
+  /** The capacity of the node: bytes for `storage`, requests per second for `requests`. */
   readonly limit: number;
   readonly used_percent: number;
   readonly warning_percent: number;
   readonly critical_percent: number;
-  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
+  /** The growth rate of the usage, such as 10GB/month or 15%/quarter. Unset if unknown. */
   readonly growth: string | undefined;
-  /** How far the projection goes. */
+  /** The number of days that the usage projection looks ahead. */
   readonly horizon_days: number;
-  /** What is used then; unset while growth is not known. */
+  /** The projected usage after `horizon_days`, in the unit of `used`. Unset if the growth rate is unknown. */
   readonly projected: number | undefined;
-  /** Unset if that is not known, or after the horizon. */
+  /** The projected number of days until usage reaches the warning threshold. Unset if unknown or beyond `horizon_days`. */
   readonly warning_in_days: number | undefined;
+  /** The projected number of days until usage reaches the critical threshold. Unset if unknown or beyond `horizon_days`. */
   readonly critical_in_days: number | undefined;
 }
 
@@ -1723,7 +1921,7 @@ export interface BackupNodeTrouble {
   readonly node: string;
   readonly code: string;
   readonly message: string;
-  /** What to do. */
+  /** The recommended action to fix the error. */
   readonly remedy: string;
 }
 
@@ -1731,24 +1929,27 @@ export interface BackupStatus {
   /** Whether a backup service runs. */
   readonly running: boolean;
   readonly node: string | undefined;
-  /** Nodes that take over when it is removed or lost. */
+  /** The nodes that can take over backups if the current backup node is removed or lost. */
   readonly standby: readonly string[];
-  /** The nodes that have trouble with a backup destination. One that could not make backups is not in `standby`. */
+  /**
+   * The errors that nodes have with a backup destination. A node that could not make backups is not listed in
+   * `standby`.
+   */
   readonly troubles: readonly BackupNodeTrouble[];
 }
 
-/** How a storage divides its memory at present. */
+/** The current memory allocation of a storage replica. */
 export interface Tuning {
   readonly node: string;
-  /** What memtables and the block cache share. */
+  /** The memory shared by memtables and the block cache, in bytes. */
   readonly pool_bytes: number;
-  /** What the block cache may hold. */
+  /** The current size limit of the block cache, in bytes. */
   readonly block_cache_bytes: number;
-  /** The rest: memtables, and the buffers of a flush or a merge. */
+  /** The memory left for memtables and for flush and merge buffers, in bytes. */
   readonly write_bytes: number;
 }
 
-/** What a node did not report is unset. */
+/** The status of the cluster. A field is unset if no node reported it. */
 export interface StatusResponse {
   readonly cluster_id: string;
   readonly cluster: string;
@@ -1757,69 +1958,78 @@ export interface StatusResponse {
   readonly gateways: readonly GatewayStatus[];
   readonly features_off: readonly string[];
   readonly version: string;
-  /** Unset without a nats-server. */
+  /** The status of the NATS server, or unset if the cluster runs without one. */
   readonly nats: NatsStatus | undefined;
   /**
-   * What the data may hold. It rises by itself once every process of the cluster is new enough; the version
-   * before can read it no more then.
+   * The feature level, which determines the data formats that the cluster may use. It rises automatically once every
+   * process is new enough; the previous version can then no longer read the data.
    */
   readonly feature_level: number | undefined;
-  /** Processes that are too old for it to rise, or may be, by name. */
+  /** The names of the processes that are, or may be, too old for the feature level to rise. */
   readonly upgrade_pending: readonly string[];
-  /** How much history there is, and by which rule it is dropped. */
+  /** The oldest readable revision and the history retention policy. */
   readonly history: HistoryStatus | undefined;
-  /** Of each node that answers: its disk, and its requests. */
+  /** The disk capacity and request capacity of each node that responded. */
   readonly capacity: readonly Capacity[];
-  /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
+  /** The names of the gateways that require no credentials although other gateways of the cluster do. */
   readonly open_gateways: readonly string[];
   /** Which node makes backups. Unset for a single node without backups, and where the backup service is a process of its own. */
   readonly backups: BackupStatus | undefined;
-  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
+  /** The unencrypted traffic that this gateway and the members send to other machines, one sentence for each kind. */
   readonly plain_traffic: readonly string[];
-  /** The 20 quotas of which most is used, the fullest first. */
+  /** The 20 quotas with the highest usage, fullest first. */
   readonly quotas: readonly Quota[];
   /** Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
   readonly warnings: readonly string[];
-  /** Unset unless the gateway has `mirror.peer` or `follow`. */
+  /** The role and replication lag of this store. Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror: Mirror | undefined;
-  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
+  /**
+   * A summary of automated failover: whether this gateway serves, and the health of the other region and the witness.
+   * Unset without `failover.witness`.
+   */
   readonly failover: string | undefined;
-  /** Empty unless the gateway has `mirror.peer`. */
+  /** The active-active namespaces. Empty unless the gateway has `mirror.peer`. */
   readonly active: readonly ActiveNamespace[];
-  /** Of each node that answers and has `tuning: auto`. */
+  /** The memory allocation of each responding node that has `tuning: auto`. */
   readonly tuning: readonly Tuning[];
 }
 
 export type AdviceRequest = Readonly<Record<never, never>>;
 
 export interface Finding {
-  /** "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread", "cache-misses", "history-size" or "hot-key". */
+  /**
+   * The rule that produced this finding: "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread",
+   * "cache-misses", "history-size" or "hot-key".
+   */
   readonly rule: string;
-  /** Unset if it is about the whole cluster. */
+  /** The affected node. Unset if the finding concerns the whole cluster. */
   readonly node: string | undefined;
-  /** What was measured. */
+  /** The measurements that support the finding. */
   readonly evidence: string;
-  /** What to change: mostly an option of the configuration. */
+  /** The setting to change, usually a configuration option. */
   readonly option: string;
-  /** What to change it to. */
+  /** The recommended value for `option`. */
   readonly value: string;
-  /** How to do that. */
+  /** Instructions for making the recommended change. */
   readonly remedy: string;
 }
 
 export interface AdviceResponse {
-  /** The most urgent first. */
+  /** The recommendations, most urgent first. */
   readonly findings: readonly Finding[];
-  /** Services that did not answer or are too old for some rules, one sentence each. */
+  /**
+   * The services that were not fully checked because they did not respond or are too old for some rules, one sentence
+   * each.
+   */
   readonly unchecked: readonly string[];
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;
 
-/** Durations are in microseconds, within a tenth, and unset without requests. */
+/** Request counts and latencies. Latencies are in microseconds, accurate to 10 %, and unset if there were no requests. */
 export interface RequestFigures {
   readonly count: number;
-  /** Those that failed by a fault of the store, or because it was overloaded. */
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors: number;
   readonly p50_us: number | undefined;
   readonly p95_us: number | undefined;
@@ -1827,9 +2037,9 @@ export interface RequestFigures {
   readonly max_us: number | undefined;
 }
 
-/** See RequestFigures. */
+/** The request counts and latencies of one operation. The fields are those of RequestFigures. */
 export interface OperationFigures {
-  /** As in the metric kvstore_request_duration_seconds. */
+  /** The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds. */
   readonly op: string;
   readonly count: number;
   readonly errors: number;
@@ -1839,9 +2049,9 @@ export interface OperationFigures {
   readonly max_us: number | undefined;
 }
 
-/** See RequestFigures. */
+/** The request counts and latencies of one second. The fields are those of RequestFigures. */
 export interface SecondFigures {
-  /** Its beginning. */
+  /** The start of the second. */
   readonly at: number | undefined;
   readonly count: number;
   readonly errors: number;
@@ -1851,89 +2061,107 @@ export interface SecondFigures {
   readonly max_us: number | undefined;
 }
 
-/** What a node did not report, or had nothing to measure of, is unset. */
+/** The metrics of one node. A metric is unset if the node did not report it, or had nothing to measure. */
 export interface NodeFigures {
   readonly node: string;
-  /** That it has won. */
+  /** The number of leader elections that the node has won. */
   readonly elections: number | undefined;
-  /** Committed entries that its log lacks now. */
+  /** The number of committed entries currently missing from the node's log. */
   readonly log_lag: number | undefined;
-  /** While it led: from the arrival of writes until a majority had them on disk. */
+  /**
+   * The 99th percentile of commit latency while the node was leader, in microseconds: from a write's arrival until a
+   * majority has it on disk.
+   */
   readonly commit_p99_us: number | undefined;
-  /** What its disk took to make the log durable. */
+  /** The 99th percentile of log fsync latency on the node's disk, in microseconds. */
   readonly fsync_p99_us: number | undefined;
-  /** Committed entries that its storage has not applied now. */
+  /** The number of committed entries that the node's storage replica has not yet applied. */
   readonly apply_lag: number | undefined;
-  /** Commands that its storage has applied. */
+  /** The number of write commands applied by the node's storage replica. */
   readonly writes: number | undefined;
-  /** Reads that its storage has answered. */
+  /** The number of reads served by the node's storage replica. */
   readonly reads: number | undefined;
-  /** Of the cache of blocks. */
+  /** The hit rate of the block cache, in percent. */
   readonly cache_hit_percent: number | undefined;
   readonly compactions: number | undefined;
-  /** Of its consensus and storage; 100 is one core. */
+  /** The CPU usage of the node's consensus and storage services, in percent of one core. */
   readonly cpu_percent: number | undefined;
-  /** Of these processes, now. */
+  /** The current memory usage of the node's consensus and storage processes, in bytes. */
   readonly memory_bytes: number | undefined;
 }
 
-/** Of the nodes that answer now. A figure is absent if none of them has measured it since its start. */
+/**
+ * The metrics of one minute, from the nodes that currently respond. A metric is unset if none of these nodes has
+ * measured it since starting.
+ */
 export interface MinuteFigures {
-  /** Its beginning. */
+  /** The start of the minute. */
   readonly at: number | undefined;
-  /** Reads that the storages have answered. */
+  /** The number of reads served by the storage replicas. */
   readonly reads: number | undefined;
-  /** Commands that were applied. */
+  /** The number of write commands applied. */
   readonly writes: number | undefined;
-  /** From the arrival of writes at the leader until a majority had them on disk. */
+  /**
+   * The 99th percentile of commit latency, in microseconds: from a write's arrival at the leader until a majority has
+   * it on disk.
+   */
   readonly commit_p99_us: number | undefined;
-  /** What the slowest disk took to make the log durable. */
+  /** The 99th percentile of log fsync latency on the slowest disk, in microseconds. */
   readonly fsync_p99_us: number | undefined;
 }
 
 export interface MetricsResponse {
-  /** The gateway whose requests these are. */
+  /** The name of the gateway whose requests were measured. */
   readonly gateway: string;
-  /** The end of the minute. */
+  /** The end of the one-minute measurement window. */
   readonly at: number | undefined;
-  /** All of them, but for administrative ones and those that wait for other clients. */
+  /** The totals of all requests, except administrative requests and those that wait for other clients. */
   readonly requests: RequestFigures | undefined;
-  /** Each operation that was asked for. */
+  /** The request metrics of each operation that was called. */
   readonly operations: readonly OperationFigures[];
-  /** The same as requests for each of the last 60 whole seconds, the oldest first. */
+  /**
+   * The request metrics for each of the last 60 whole seconds, oldest first. They cover the same requests as
+   * `requests`.
+   */
   readonly seconds: readonly SecondFigures[];
   readonly nodes: readonly NodeFigures[];
-  /** The whole cluster in each of the last 60 whole minutes, the oldest first. */
+  /** The cluster-wide metrics for each of the last 60 whole minutes, oldest first. */
   readonly minutes: readonly MinuteFigures[];
 }
 
 export interface Member {
   readonly node: string;
-  /** "voter" or "learner". */
+  /** The role of the member: `voter`, or `learner` if it does not vote yet. */
   readonly role: string;
-  /** "joining": a learner that will vote; "leaving": a voter until the change is committed. */
+  /**
+   * The pending membership change: "joining" (a learner that will become a voter) or "leaving" (a voter until its
+   * removal is committed).
+   */
   readonly change: string | undefined;
   readonly priority: number;
   readonly match_index: number;
   readonly healthy: boolean;
-  /** Its priority is higher than the leader's, and leadership goes to it after so long if it keeps up until then. */
+  /**
+   * The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher
+   * than the leader's.
+   */
   readonly leads_in_seconds: number | undefined;
   /**
-   * Why it does not lead, although its priority is higher than the leader's: "silent" (it does not answer), "lags",
-   * "disk-full" (also for other faults of its disk) or "learner".
+   * The reason why the member is not the leader, although its priority is higher than the leader's: "silent" (it does
+   * not answer), "lags", "disk-full" (also for other faults of its disk) or "learner".
    */
   readonly held_back: string | undefined;
-  /** Where it accepts links from other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone. */
+  /** The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node. */
   readonly address: string | undefined;
 }
 
 export interface Members {
   readonly term: number;
   readonly leader: string | undefined;
-  /** Of the log's entry that holds this configuration; 0: the cluster was founded with it. */
+  /** The index of the log entry that holds this membership configuration. 0 for the initial configuration. */
   readonly configuration_index: number;
   readonly members: readonly Member[];
-  /** Only after a removal: what the cluster has lost with the member, such as its backups. */
+  /** A warning about what the cluster lost with a removed member, such as its backups. Set only after a removal. */
   readonly warning: string | undefined;
 }
 
@@ -1948,9 +2176,9 @@ export interface MemberCanStopRequest {
 }
 
 export interface MemberCanStopResponse {
-  /** True if the cluster goes on serving without the node. */
+  /** Whether the cluster keeps serving requests without the node. */
   readonly can_stop: boolean;
-  /** Why the node must not be stopped, as sentences. Empty if it may be. */
+  /** The reasons why the node must not be stopped, as sentences. Empty if stopping it is safe. */
   readonly reasons: readonly string[];
   /** Consequences that do not forbid the stop, such as a pause of the backups. */
   readonly warnings: readonly string[];
@@ -1967,24 +2195,33 @@ export interface MemberAddResponse {
 export type InitRequest = Readonly<Record<never, never>>;
 
 export interface InitResponse {
-  /** False: a store existed already, and nothing was changed. */
+  /** True if this call founded the store. False if a store already existed, and nothing was changed. */
   readonly founded: boolean;
-  /** Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have. */
+  /**
+   * The number of members that the new store will have. Set only if other nodes have yet to join, for which the store
+   * restarts.
+   */
   readonly members: number | undefined;
 }
 
 export interface InviteRequest {
-  /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it. */
+  /**
+   * The X25519 public key of the new node, as SubjectPublicKeyInfo in base64. The cluster secret is returned encrypted
+   * for this key.
+   */
   readonly public_key: string;
 }
 
 export interface InviteResponse {
-  /** Nothing else has had this name. */
+  /** The name assigned to the new node. It has never been used before. */
   readonly node: string;
   readonly cluster: string;
-  /** The node that answers. */
+  /** The name of the node that issued the invitation. */
   readonly inviter: string;
-  /** Where each node accepts links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from. */
+  /**
+   * The link address of each node, such as node-1=10.0.0.1:4300. If the inviter's address has no host, use the host
+   * that sent this response.
+   */
   readonly peers: readonly string[];
   readonly sealed_secret: string;
 }
@@ -2023,23 +2260,26 @@ export interface LeaderTransferResponse {
 }
 
 export interface BackupEntry {
-  /** Its time, and its revision. */
+  /** The id of the backup, made of its time and revision, such as "20261223T020000Z-1042". */
   readonly id: string;
   readonly time: number | undefined;
   readonly revision: number;
-  /** Of its files, before they were compressed. Backups have most of them in common. */
+  /** The uncompressed size of the backup's files, in bytes. Most files are shared between backups. */
   readonly bytes: number;
   readonly encrypted: boolean;
-  /** When it was last verified: restored, and compared with the cluster. */
+  /** The time when the backup was last verified, by restoring it and comparing it with the cluster. */
   readonly verified_at: number | undefined;
-  /** That verification checked only the files. The cluster no longer had the backup's revision to compare with. */
+  /**
+   * True if the last verification checked only the files, because the cluster no longer had the backup's revision to
+   * compare with.
+   */
   readonly verified_files_only: boolean;
-  /** A file of it is missing or cannot be read, or it has failed its verification. */
+  /** True if a file of the backup is missing or unreadable, or if the backup failed verification. */
   readonly damaged: boolean;
 }
 
 export interface BackupJob {
-  /** "backup", "verification", "retention" or "restore". */
+  /** The type of the job: "backup", "verification", "retention" or "restore". */
   readonly job: string;
   readonly since: number | undefined;
 }
@@ -2047,87 +2287,95 @@ export interface BackupJob {
 export interface BackupTrouble {
   readonly code: string;
   readonly message: string;
-  /** What to do. */
+  /** The recommended action to fix the error. */
   readonly remedy: string;
 }
 
 export interface RestoreSource {
-  /** Id of the old cluster. */
+  /** The id of the backed-up cluster. */
   readonly cluster_id: string;
   readonly cluster: string;
-  /** Id of the backup that it begins with. */
+  /** The id of the backup that the restore starts from. */
   readonly backup: string;
-  /** The revision of the old cluster that is restored. */
+  /** The revision of the backed-up cluster that is restored. */
   readonly revision: number;
-  /** When it was the present one. */
+  /** The time at which the restored revision was current. */
   readonly time: number | undefined;
 }
 
 /**
- * Each is "restored" (those of the backup), "merged" (of both), "kept" (the cluster's own), "skipped" (only the backup has any, and
- * they were not restored) or "none" (neither has any).
+ * The outcome of a restore for each kind of setting: "restored" (from the backup), "merged" (from the backup and the
+ * cluster), "kept" (the cluster's own), "skipped" (only the backup has any, and they were not restored) or "none"
+ * (neither has any).
  */
 export interface RestoredSettings {
   readonly users: string;
   readonly roles: string;
-  /** Of namespaces. */
+  /** The outcome of the restore for the rate limits of namespaces. */
   readonly limits: string;
-  /** How much history is kept. The default counts as none. */
+  /** The outcome of the restore for the history retention policy. The default policy counts as no setting. */
   readonly retention: string;
-  /** Of namespaces. Unset if the backup service is older than quotas. */
+  /** The outcome of the restore for quotas. Unset if the backup service is too old to support them. */
   readonly quotas: string | undefined;
-  /** Unset if the backup service is older than indexes. */
+  /** The outcome of the restore for indexes. Unset if the backup service is too old to support them. */
   readonly indexes: string | undefined;
-  /** Unset if the backup service is older than schemas. */
+  /** The outcome of the restore for schemas. Unset if the backup service is too old to support them. */
   readonly schemas: string | undefined;
 }
 
 export interface RestoreState {
-  /** When it was asked for. No two restores have the same. */
+  /** The time when the restore was requested, which is unique to this restore. */
   readonly since: number | undefined;
-  /** "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done" or "failed". */
+  /**
+   * The phase of the restore: "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done"
+   * or "failed".
+   */
   readonly phase: string;
-  /** How much of the phase is done: bytes, entries of the log, or keys. */
+  /** The progress of the current phase, in bytes, log entries or keys, depending on the phase. */
   readonly done: number;
   readonly of: number | undefined;
-  /** Where the state that is restored comes from, when it is known. */
+  /** The origin of the restored data, once it is known. */
   readonly source: RestoreSource | undefined;
-  /** Keys that were restored. */
+  /** The number of restored keys. */
   readonly keys: number;
-  /** Keys that were left out, because their time to live had passed. */
+  /** The number of keys skipped because they had expired. */
   readonly expired_keys: number;
-  /** Keys that were left out, because they belong to a lease of the old cluster. */
+  /** The number of keys skipped because they were attached to a lease of the backed-up cluster. */
   readonly leased_keys: number;
   /** The current revision of the cluster after the restore. */
   readonly new_revision: number | undefined;
-  /** Why it failed. */
+  /** The error, if the restore failed. */
   readonly trouble: BackupTrouble | undefined;
-  /** Keys of the cluster that replace left as they are, because they belong to live leases. */
+  /** The number of existing keys that `replace` kept because they are attached to live leases. */
   readonly kept_keys: number;
-  /** What became of everything but the keys, when it is known. */
+  /** The outcome of the restore for users, roles and other settings, once it is known. */
   readonly settings: RestoredSettings | undefined;
-  /** What may not be as it was meant, such as protected keys in a store without users. */
+  /** Warnings about results that may be unintended, such as protected keys restored into a store without users. */
   readonly warnings: readonly string[];
   /**
-   * Only in the answer that begins a restore without credentials. If the restore brings users back, it can still be followed with
-   * this as restore_ticket, until ten minutes after its end.
+   * A ticket for tracking the restore even if it restores users, who make credentials necessary. Pass it as
+   * `restore_ticket`, until ten minutes after the restore ends. Returned only when a restore is started without
+   * credentials.
    */
   readonly ticket: string | undefined;
 }
 
 /** Whether a destination can be restored from. */
 export interface BackupHealth {
-  /** "restorable": its newest backup and the log after it are proven. Otherwise "failing", or "unverified" before the first check. */
+  /**
+   * The health of the destination: "restorable" (its newest backup and the log after it are verified), "failing", or
+   * "unverified" (not checked yet).
+   */
   readonly state: string;
-  /** The newest point that is proven restorable. Absent: there is none. */
+  /** The latest time that is verified as restorable, if any. */
   readonly restorable_to: number | undefined;
-  /** The id of the backup that a restore of that point begins with. */
+  /** The id of the backup that a restore to `restorable_to` starts from. */
   readonly backup: string | undefined;
-  /** When the files of the newest backup were last read. */
+  /** The time when the files of the newest backup were last read for verification. */
   readonly verified_at: number | undefined;
-  /** Why it is failing. */
+  /** The error, if `state` is "failing". */
   readonly trouble: BackupTrouble | undefined;
-  /** The last damage that was repaired. Absent: there was none. */
+  /** A description of the last damage that was repaired, if any. */
   readonly repaired: string | undefined;
   readonly repaired_at: number | undefined;
 }
@@ -2144,7 +2392,7 @@ export interface RestorableRange {
 export interface RestorableGap {
   /** The end of the range before the gap. */
   readonly from: number | undefined;
-  /** The beginning of the next range. Absent: no backup follows the gap yet. */
+  /** The start of the next restorable range. Unset if no backup follows the gap yet. */
   readonly to: number | undefined;
 }
 
@@ -2156,46 +2404,58 @@ export interface RestorableTimes {
 }
 
 export interface BackupCopy {
-  /** A folder, or "s3://bucket/prefix". */
+  /** The second backup destination: a folder, or "s3://bucket/prefix". */
   readonly target: string;
-  /** Time since the copy last had everything that the first destination had, or since the start of the service. */
+  /**
+   * The milliseconds since the copy was last in sync with the first destination, or else since the backup service
+   * started.
+   */
   readonly lag_ms: number;
-  /** The id of its newest backup. Absent: it has none, or was not read yet. */
+  /** The id of the newest backup in the copy. Unset if the copy has no backup, or has not been read yet. */
   readonly newest: string | undefined;
   /** The error, while copying fails. */
   readonly trouble: BackupTrouble | undefined;
-  /** Absent: verification is off. */
+  /** The result of verifying this backup destination. Unset if verification is off. */
   readonly health: BackupHealth | undefined;
-  /** The times that can be restored from the copy. Absent: it cannot be read now. */
+  /** The times that can be restored from the copy. Unset if the copy cannot be read now. */
   readonly restorable: RestorableTimes | undefined;
 }
 
 export interface Backups {
-  /** A folder, or "s3://bucket/prefix". */
+  /** The backup destination: a folder, or "s3://bucket/prefix". */
   readonly target: string;
-  /** The newest first. */
+  /** The backups, newest first. */
   readonly backups: readonly BackupEntry[];
   readonly running: BackupJob | undefined;
-  /** When the next one is due by the schedule. */
+  /** The time of the next scheduled backup. */
   readonly next_at: number | undefined;
-  /** How long the oldest committed write waits that is not archived. Absent: nothing is archived yet. */
+  /**
+   * The age of the oldest committed write that is not yet archived, in milliseconds. Unset if nothing has been archived
+   * yet.
+   */
   readonly archive_lag_ms: number | undefined;
   /** The last error, if the last job or the archiving failed. */
   readonly trouble: BackupTrouble | undefined;
-  /** The restore that runs, or the last one. */
+  /** The state of the running restore, or else of the last restore. */
   readonly restore: RestoreState | undefined;
-  /** Absent: backups are not copied to a second destination. */
+  /** The status of the copy at a second destination. Unset if backups are not copied. */
   readonly copy: BackupCopy | undefined;
-  /** Absent: verification is off. */
+  /** The result of verifying this backup destination. Unset if verification is off. */
   readonly health: BackupHealth | undefined;
-  /** BackupVerifyAll is running. */
+  /** Whether BackupVerifyAll is running. */
   readonly verifying_all: boolean;
-  /** The times that can be restored from this destination. Absent: it cannot be read now, or the backup service is older than 0.4.0. */
+  /**
+   * The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
+   * service is older than 0.4.0.
+   */
   readonly restorable: RestorableTimes | undefined;
 }
 
 export interface BackupListRequest {
-  /** The ticket of a restore. With it the answer has only that restore, and REST needs no credentials. gRPC always needs them. */
+  /**
+   * The `ticket` returned by Restore. If set, the response contains only that restore, and REST needs no credentials.
+   * gRPC always needs them.
+   */
   readonly restore_ticket: string;
 }
 
@@ -2224,19 +2484,25 @@ export interface BackupVerifyAllResponse {
 }
 
 export interface RestoreRequest {
-  /** Everything that was written up to then, such as "2026-12-23T02:00:00Z". At most one of time, revision and backup is set. */
+  /** The time to restore to, such as "2026-12-23T02:00:00Z". Set at most one of `time`, `revision` and `backup`. */
   readonly time: string;
-  /** Everything up to this revision of the old cluster. 0: not set. */
+  /** The revision of the backed-up cluster to restore to. 0 means not set. */
   readonly revision: number;
-  /** Id of a backup, without what was written after it. */
+  /** The id of a backup to restore, without the writes made after it. */
   readonly backup: string;
-  /** Empty: all namespaces. With a prefix: "default". */
+  /** Selects only keys in this namespace. Default: all namespaces, or "default" if `prefix` is set. */
   readonly only_namespace: string;
-  /** Only keys that begin with it. Empty: not set, so all keys. */
+  /** Restores only keys with this prefix. Default: all keys. */
   readonly prefix: string;
-  /** Id or name of the cluster that the backups are of. Needed if they are of several. */
+  /**
+   * The id or name of the cluster whose backups are restored. Required if the destination has backups of several
+   * clusters.
+   */
   readonly from: string;
-  /** Removes the keys that are there, except those of live leases. Without it, there must be none. */
+  /**
+   * If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the
+   * range must be empty.
+   */
   readonly replace: boolean;
 }
 
@@ -2251,30 +2517,33 @@ export interface EncryptedBytes {
 
 export interface EncryptionProcess {
   readonly node: string;
-  /** "consensus", which holds the log and archives it, or "storage". */
+  /** The service of the node: "consensus", which holds the log and archives it, or "storage". */
   readonly part: string;
-  /** The name of its current master key. Absent: it has none. */
+  /** The name of the current master key of the process, if it has one. */
   readonly master_key: string | undefined;
   readonly data_key_created_at: number | undefined;
-  /** Absent: it has not answered. */
+  /** The number of bytes that the process stores unencrypted. Unset if it did not respond. */
   readonly plaintext_bytes: number | undefined;
   readonly encrypted: readonly EncryptedBytes[];
   readonly resealing: boolean;
-  /** Why its last reseal failed. */
+  /** The reason why the last reseal (re-encryption) by this process failed. */
   readonly reseal_error: string | undefined;
   /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
   readonly plain_leftovers: readonly string[];
 }
 
 export interface Encryption {
-  /** Some member has a master key. */
+  /** Whether at least one member has a master key. */
   readonly enabled: boolean;
-  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
+  /** Whether every member has responded, and stores nothing in plain text or under a previous master key. */
   readonly complete: boolean;
   readonly processes: readonly EncryptionProcess[];
-  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
+  /**
+   * Warnings about members that do not respond or have different keys, failing key services, and folders that may hold
+   * plain text.
+   */
   readonly warnings: readonly string[];
-  /** What encryption at rest does not cover. */
+  /** The kinds of data that encryption at rest does not cover. */
   readonly never_encrypted: readonly string[];
 }
 
@@ -2286,8 +2555,8 @@ export interface EncryptionStatusResponse {
 
 export interface EncryptionResealRequest {
   /**
-   * Also removes old log that no backup service has archived, so that its times can never be restored. It needs backup:write.
-   * Default: the reseal waits for the service, and fails after two minutes.
+   * If true, also deletes old log entries that no backup service has archived, so their period can never be restored.
+   * Requires backup:write. Default: the reseal waits for the service, and fails after two minutes.
    */
   readonly discard_unarchived: boolean;
 }
@@ -2298,42 +2567,50 @@ export interface EncryptionResealResponse {
 
 export interface Role {
   readonly name: string;
-  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions: readonly string[];
 }
 
 export interface User {
   readonly username: string;
   readonly roles: readonly string[];
-  /** How it authenticates: "password" (the default), "certificate", "jwt" or "ldap". */
+  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
   readonly auth_method: string;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the user's roles are restricted to, if any. */
   readonly namespace_prefix: string;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
   readonly namespaces: readonly string[];
-  /** Its rate limits at each gateway. 0: unlimited. */
+  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
   readonly requests_per_second: number;
+  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
   readonly bytes_per_second: number;
+  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
   readonly watches: number;
 }
 
 export type WhoAmIRequest = Readonly<Record<never, never>>;
 
 export interface WhoAmIResponse {
-  /** The name of the user, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in an open store. */
+  /**
+   * The caller's identity: a username, "jwt:NAME", "ldap:NAME", "token", "(guest)", or "anonymous" in a store without
+   * authentication.
+   */
   readonly principal: string;
   readonly roles: readonly string[];
-  /** The permissions of all its roles, with claims replaced by their values. None with everything_allowed. */
+  /**
+   * The permissions of the caller's roles, with claim placeholders replaced by their values. Empty if
+   * `everything_allowed` is true.
+   */
   readonly permissions: readonly string[];
-  /** It has the token of the store, or the store has no users. */
+  /** Whether the caller has full access, because it sent the store's token or the store requires no authentication. */
   readonly everything_allowed: boolean;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the caller's roles are restricted to, if any. */
   readonly namespace_prefix: string | undefined;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which at least one of the caller's roles applies. Empty means all namespaces. */
   readonly namespaces: readonly string[];
-  /** The text that the claim sub has in permissions. Absent if the caller has no usable one. */
+  /** The value substituted for the `sub` (subject) claim in permissions. Unset if the caller has no usable subject. */
   readonly sub: string | undefined;
-  /** The request has no credentials, and got the roles of guests. */
+  /** Whether the request has no credentials and was given the guest roles. */
   readonly guest: boolean;
   /** The reasons why a permission or a group mapping grants nothing to this caller. */
   readonly warnings: readonly string[];
@@ -2345,13 +2622,13 @@ export type RoleListRequest = Readonly<Record<never, never>>;
 
 export interface RoleListResponse {
   readonly roles: readonly Role[];
-  /** Grows with each change of roles and users. */
+  /** The revision of the access rules, which increases with each change to roles or users. */
   readonly access_revision: number;
 }
 
 export interface RoleSetRequest {
   readonly role: string;
-  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions: readonly string[];
 }
 
@@ -2392,9 +2669,9 @@ export interface LimitListResponse {
 
 export interface LimitSetRequest {
   readonly namespace: string;
-  /** Reads and writes of keys that each gateway carries out in a second. 0: unlimited. */
+  /** The maximum number of key reads and writes per second in the namespace, at each gateway. 0 means no limit. */
   readonly requests_per_second: number;
-  /** Bytes of values that are written through each gateway in a second. 0: unlimited. */
+  /** The maximum bytes of values written to the namespace per second, at each gateway. 0 means no limit. */
   readonly bytes_per_second: number;
 }
 
@@ -2405,19 +2682,19 @@ export interface LimitSetResponse {
 export interface UserSetRequest {
   readonly username: string;
   readonly roles: readonly string[];
-  /** How it authenticates: "password" (the default), "certificate", "jwt" or "ldap". */
+  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
   readonly auth_method: string;
-  /** Its roles apply only to keys with this prefix. */
+  /** The key prefix that the user's roles are restricted to, if any. */
   readonly namespace_prefix: string;
-  /** Its roles apply only in these namespaces. None: in all. */
+  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
   readonly namespaces: readonly string[];
-  /** Requests that it may send to each gateway in a second. 0: unlimited. */
+  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
   readonly requests_per_second: number;
-  /** Bytes of values that it may write through each gateway in a second. 0: unlimited. */
+  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
   readonly bytes_per_second: number;
-  /** Watches that it may have open at each gateway. 0: unlimited. */
+  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
   readonly watches: number;
-  /** 8 to 1,024 bytes. */
+  /** The user's password, 8 to 1,024 bytes. Default: the current password is kept. */
   readonly password: string;
 }
 
@@ -2438,17 +2715,17 @@ export interface UserDeleteResponse {
 
 export type AuditAnchorsRequest = Readonly<Record<never, never>>;
 
-/** A chain has the records of one run of one gateway for one destination. */
+/** A checkpoint of an audit chain. A chain holds the records that one run of one gateway sent to one destination. */
 export interface AuditAnchor {
   readonly gateway: string;
-  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
+  /** The audit destination: `file`, `syslog` or `webhook`. Further destinations of the same type also have a number. */
   readonly destination: string;
   readonly chain: string;
-  /** When the chain began. */
+  /** The time when the audit chain started. */
   readonly started: number | undefined;
-  /** Number of the anchored record, from 1. */
+  /** The sequence number of the anchored record, starting at 1. */
   readonly seq: number;
-  /** Its HMAC. */
+  /** The HMAC of the anchored record. */
   readonly mac: string;
 }
 

@@ -1542,7 +1542,7 @@ export const operations = {
     request: PutRequest,
     reply: PutResponse,
   } as Operation<messages.PutRequest, messages.PutResponse>,
-  /** Reads a key. KEY_NOT_FOUND when there is none. */
+  /** Reads a key. Fails with KEY_NOT_FOUND if the key does not exist. */
   Get: {
     name: 'Get',
     path: '/kvstore.v1.KVStore/Get',
@@ -1550,7 +1550,7 @@ export const operations = {
     request: GetRequest,
     reply: GetResponse,
   } as Operation<messages.GetRequest, messages.GetResponse>,
-  /** Deletes a key. Succeeds whether or not it was there, unless strict. */
+  /** Deletes a key. Succeeds even if the key does not exist, unless `strict` is set. */
   Delete: {
     name: 'Delete',
     path: '/kvstore.v1.KVStore/Delete',
@@ -1559,8 +1559,8 @@ export const operations = {
     reply: DeleteResponse,
   } as Operation<messages.DeleteRequest, messages.DeleteResponse>,
   /**
-   * Lists the keys of a namespace, or a part of them. They come in the order of their bytes, a page at a time. Every page
-   * of a listing shows the same revision.
+   * Lists the keys of a namespace, prefix or range. Keys are returned in byte order, one page at a time. All pages are
+   * read at the same revision.
    */
   List: {
     name: 'List',
@@ -1569,7 +1569,7 @@ export const operations = {
     request: ListRequest,
     reply: ListResponse,
   } as Operation<messages.ListRequest, messages.ListResponse>,
-  /** Lists the versions of a key. The newest comes first; removals are among them. */
+  /** Lists the versions of a key. The newest is first, and deletions and expirations are included. */
   History: {
     name: 'History',
     path: '/kvstore.v1.KVStore/History',
@@ -1577,7 +1577,7 @@ export const operations = {
     request: HistoryRequest,
     reply: HistoryResponse,
   } as Operation<messages.HistoryRequest, messages.HistoryResponse>,
-  /** Lists the namespaces that have a key, and how much is in each. */
+  /** Lists the non-empty namespaces, with their sizes. */
   Namespaces: {
     name: 'Namespaces',
     path: '/kvstore.v1.KVStore/Namespaces',
@@ -1586,8 +1586,9 @@ export const operations = {
     reply: NamespacesResponse,
   } as Operation<messages.NamespacesRequest, messages.NamespacesResponse>,
   /**
-   * Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
-   * or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+   * Adds an index on JSON fields or tags. The build does not block writes. The call returns when the index is ready or
+   * has failed, or after half of the timeout. Adding a failed index rebuilds it. Fails with CONDITION_FAILED if an
+   * index of this name has different settings.
    */
   IndexAdd: {
     name: 'IndexAdd',
@@ -1597,8 +1598,8 @@ export const operations = {
     reply: IndexAddResponse,
   } as Operation<messages.IndexAddRequest, messages.IndexAddResponse>,
   /**
-   * Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
-   * there is no such index, CONDITION_FAILED if it is not ready.
+   * Finds keys by an index. Keys are returned in index order, one page at a time, all at the same revision. Fails with
+   * KEY_NOT_FOUND if the index does not exist, and with CONDITION_FAILED if it is not ready.
    */
   IndexQuery: {
     name: 'IndexQuery',
@@ -1608,8 +1609,8 @@ export const operations = {
     reply: IndexQueryResponse,
   } as Operation<messages.IndexQueryRequest, messages.IndexQueryResponse>,
   /**
-   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
-   * a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. Each
+   * indexed key is an edge: the first index field holds its source node, and the `follow` field its target node.
    */
   Traverse: {
     name: 'Traverse',
@@ -1618,7 +1619,7 @@ export const operations = {
     request: TraverseRequest,
     reply: TraverseResponse,
   } as Operation<messages.TraverseRequest, messages.TraverseResponse>,
-  /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
+  /** Shows an index and its state. Fails with KEY_NOT_FOUND if the index does not exist. */
   IndexGet: {
     name: 'IndexGet',
     path: '/kvstore.v1.KVStore/IndexGet',
@@ -1634,7 +1635,7 @@ export const operations = {
     request: IndexListRequest,
     reply: IndexListResponse,
   } as Operation<messages.IndexListRequest, messages.IndexListResponse>,
-  /** Removes an index, and no key. It succeeds also when there is none. */
+  /** Removes an index, but not its keys. Succeeds even if the index does not exist. */
   IndexRemove: {
     name: 'IndexRemove',
     path: '/kvstore.v1.KVStore/IndexRemove',
@@ -1661,7 +1662,10 @@ export const operations = {
     request: AggregateRequest,
     reply: AggregateResponse,
   } as Operation<messages.AggregateRequest, messages.AggregateResponse>,
-  /** Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers. */
+  /**
+   * Shows the keys that were read and written most in the last minute. Only requests to the responding gateway are
+   * counted.
+   */
   HotKeys: {
     name: 'HotKeys',
     path: '/kvstore.v1.KVStore/HotKeys',
@@ -1669,7 +1673,10 @@ export const operations = {
     request: HotKeysRequest,
     reply: HotKeysResponse,
   } as Operation<messages.HotKeysRequest, messages.HotKeysResponse>,
-  /** Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none. */
+  /**
+   * Appends samples to a time series. An append is atomic, and takes up to 10,000 samples from up to 500 distinct
+   * hours.
+   */
   SeriesAppend: {
     name: 'SeriesAppend',
     path: '/kvstore.v1.KVStore/SeriesAppend',
@@ -1678,8 +1685,8 @@ export const operations = {
     reply: SeriesAppendResponse,
   } as Operation<messages.SeriesAppendRequest, messages.SeriesAppendResponse>,
   /**
-   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
-   * of the series whose value no append has written.
+   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. Fails with
+   * CONDITION_FAILED, naming the key, if a key of the series holds a value that was not written by an append.
    */
   SeriesGet: {
     name: 'SeriesGet',
@@ -1700,8 +1707,8 @@ export const operations = {
     reply: SeriesDeleteResponse,
   } as Operation<messages.SeriesDeleteRequest, messages.SeriesDeleteResponse>,
   /**
-   * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
-   * CURSOR_INVALID for a cursor of another cluster.
+   * Reads a page of the changes after a cursor, of one namespace or of all. Fails with REVISION_COMPACTED if some of
+   * the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
    */
   Changes: {
     name: 'Changes',
@@ -1710,7 +1717,7 @@ export const operations = {
     request: ChangesRequest,
     reply: ChangesResponse,
   } as Operation<messages.ChangesRequest, messages.ChangesResponse>,
-  /** Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key. */
+  /** Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist. */
   SetTtl: {
     name: 'SetTtl',
     path: '/kvstore.v1.KVStore/SetTtl',
@@ -1719,8 +1726,9 @@ export const operations = {
     reply: SetTtlResponse,
   } as Operation<messages.SetTtlRequest, messages.SetTtlResponse>,
   /**
-   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
-   * keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
+   * precision. The key keeps its content type and tags. Fails with KEY_NOT_FOUND if the key does not exist, and with
+   * CONDITION_FAILED if its value is not JSON.
    */
   Patch: {
     name: 'Patch',
@@ -1730,8 +1738,8 @@ export const operations = {
     reply: PatchResponse,
   } as Operation<messages.PatchRequest, messages.PatchResponse>,
   /**
-   * Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
-   * revision.
+   * Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
+   * in several steps, each in one revision.
    */
   DeleteRange: {
     name: 'DeleteRange',
@@ -1740,7 +1748,7 @@ export const operations = {
     request: DeleteRangeRequest,
     reply: DeleteRangeResponse,
   } as Operation<messages.DeleteRangeRequest, messages.DeleteRangeResponse>,
-  /** Writes up to 1,000 keys. Each has a result of its own. */
+  /** Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   BatchPut: {
     name: 'BatchPut',
     path: '/kvstore.v1.KVStore/BatchPut',
@@ -1748,7 +1756,7 @@ export const operations = {
     request: BatchPutRequest,
     reply: BatchPutResponse,
   } as Operation<messages.BatchPutRequest, messages.BatchPutResponse>,
-  /** Reads up to 1,000 keys. Each has a result of its own. */
+  /** Reads up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   BatchGet: {
     name: 'BatchGet',
     path: '/kvstore.v1.KVStore/BatchGet',
@@ -1756,7 +1764,7 @@ export const operations = {
     request: BatchGetRequest,
     reply: BatchGetResponse,
   } as Operation<messages.BatchGetRequest, messages.BatchGetResponse>,
-  /** Deletes up to 1,000 keys. Each has a result of its own. */
+  /** Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */
   BatchDelete: {
     name: 'BatchDelete',
     path: '/kvstore.v1.KVStore/BatchDelete',
@@ -1765,8 +1773,8 @@ export const operations = {
     reply: BatchDeleteResponse,
   } as Operation<messages.BatchDeleteRequest, messages.BatchDeleteResponse>,
   /**
-   * Carries out several operations, all or none, in one revision. Either `operations` have conditions of their own, of
-   * which one that fails is CONDITION_FAILED; or `compare` decides between `success` and `failure`.
+   * Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
+   * transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
    */
   Transaction: {
     name: 'Transaction',
@@ -1786,7 +1794,10 @@ export const operations = {
     request: LeaseGrantRequest,
     reply: LeaseGrantResponse,
   } as Operation<messages.LeaseGrantRequest, messages.LeaseGrantResponse>,
-  /** Renews a lease for its full time to live. Renew three times within that time. LEASE_NOT_FOUND when it is gone. */
+  /**
+   * Renews a lease for its full time to live. Call it three times per time to live. Fails with LEASE_NOT_FOUND if the
+   * lease has expired or was revoked.
+   */
   LeaseKeepAlive: {
     name: 'LeaseKeepAlive',
     path: '/kvstore.v1.KVStore/LeaseKeepAlive',
@@ -1803,8 +1814,8 @@ export const operations = {
     reply: LeaseGetResponse,
   } as Operation<messages.LeaseGetRequest, messages.LeaseGetResponse>,
   /**
-   * Takes a lock. It is held until it is released or its lease expires. CONDITION_FAILED when another lease holds it; its
-   * holder gets the same answer again.
+   * Takes a lock. It is held until it is released or its lease expires. Fails with CONDITION_FAILED if another lease
+   * holds it. A retry by the holder returns the same response.
    */
   LockAcquire: {
     name: 'LockAcquire',
@@ -1813,7 +1824,7 @@ export const operations = {
     request: LockAcquireRequest,
     reply: LockAcquireResponse,
   } as Operation<messages.LockAcquireRequest, messages.LockAcquireResponse>,
-  /** Shows who holds a lock. KEY_NOT_FOUND when it is free. */
+  /** Shows who holds a lock. Fails with KEY_NOT_FOUND if the lock is free. */
   LockGet: {
     name: 'LockGet',
     path: '/kvstore.v1.KVStore/LockGet',
@@ -1821,7 +1832,7 @@ export const operations = {
     request: LockGetRequest,
     reply: LockGetResponse,
   } as Operation<messages.LockGetRequest, messages.LockGetResponse>,
-  /** Releases a lock. CONDITION_FAILED when another lease holds it. */
+  /** Releases a lock. Fails with CONDITION_FAILED if another lease holds it. */
   LockRelease: {
     name: 'LockRelease',
     path: '/kvstore.v1.KVStore/LockRelease',
@@ -1829,7 +1840,7 @@ export const operations = {
     request: LockReleaseRequest,
     reply: LockReleaseResponse,
   } as Operation<messages.LockReleaseRequest, messages.LockReleaseResponse>,
-  /** Revokes a lease. Its keys are deleted in one revision, its locks are free. */
+  /** Revokes a lease. Its keys are deleted in one revision, and its locks are released. */
   LeaseRevoke: {
     name: 'LeaseRevoke',
     path: '/kvstore.v1.KVStore/LeaseRevoke',
@@ -1845,7 +1856,10 @@ export const operations = {
     request: StatusRequest,
     reply: StatusResponse,
   } as Operation<messages.StatusRequest, messages.StatusResponse>,
-  /** Shows the last minute: the requests of the gateway that answers, and what each node has done. */
+  /**
+   * Shows the metrics of the last minute. They cover the requests to the responding gateway, and the activity of each
+   * node.
+   */
   Metrics: {
     name: 'Metrics',
     path: '/kvstore.v1.KVStore/Metrics',
@@ -1861,7 +1875,7 @@ export const operations = {
     request: AdviceRequest,
     reply: AdviceResponse,
   } as Operation<messages.AdviceRequest, messages.AdviceResponse>,
-  /** Shows how much history is kept, and from when on there is some. */
+  /** Shows how much history is kept, and the oldest readable revision. */
   Retention: {
     name: 'Retention',
     path: '/kvstore.v1.KVStore/Retention',
@@ -1869,7 +1883,7 @@ export const operations = {
     request: RetentionRequest,
     reply: RetentionResponse,
   } as Operation<messages.RetentionRequest, messages.RetentionResponse>,
-  /** Sets how much history is kept. The cluster drops by itself what the rule does not keep. */
+  /** Sets how much history is kept. The cluster automatically compacts history beyond these limits. */
   SetRetention: {
     name: 'SetRetention',
     path: '/kvstore.v1.KVStore/SetRetention',
@@ -1877,7 +1891,10 @@ export const operations = {
     request: SetRetentionRequest,
     reply: SetRetentionResponse,
   } as Operation<messages.SetRetentionRequest, messages.SetRetentionResponse>,
-  /** Shows the work limit. The limit bounds what one transaction, or the end of one lease, may write with its index rows. */
+  /**
+   * Shows the work limit. The limit bounds what one transaction, or the expiry or revocation of one lease, may write,
+   * including index rows.
+   */
   WorkLimitGet: {
     name: 'WorkLimitGet',
     path: '/kvstore.v1.KVStore/WorkLimitGet',
@@ -1894,8 +1911,8 @@ export const operations = {
     reply: WorkLimitSetResponse,
   } as Operation<messages.WorkLimitSetRequest, messages.WorkLimitSetResponse>,
   /**
-   * Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest`
-   * says what can still be read.
+   * Drops the history before a revision now. This affects all namespaces. The last two minutes are always kept, and
+   * `oldest` in the response is the oldest readable revision.
    */
   Compact: {
     name: 'Compact',
@@ -1904,7 +1921,10 @@ export const operations = {
     request: CompactRequest,
     reply: CompactResponse,
   } as Operation<messages.CompactRequest, messages.CompactResponse>,
-  /** Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store. */
+  /**
+   * Lists the anchors of the audit log. An anchor identifies the latest record of an audit chain that a gateway has
+   * checkpointed in the store.
+   */
   AuditAnchors: {
     name: 'AuditAnchors',
     path: '/kvstore.v1.KVStore/AuditAnchors',
@@ -1913,8 +1933,9 @@ export const operations = {
     reply: AuditAnchorsResponse,
   } as Operation<messages.AuditAnchorsRequest, messages.AuditAnchorsResponse>,
   /**
-   * Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
-   * QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+   * Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
+   * with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
+   * nothing.
    */
   QuotaSet: {
     name: 'QuotaSet',
@@ -1923,7 +1944,7 @@ export const operations = {
     request: QuotaSetRequest,
     reply: QuotaSetResponse,
   } as Operation<messages.QuotaSetRequest, messages.QuotaSetResponse>,
-  /** Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none. */
+  /** Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota. */
   QuotaGet: {
     name: 'QuotaGet',
     path: '/kvstore.v1.KVStore/QuotaGet',
@@ -1939,7 +1960,7 @@ export const operations = {
     request: QuotaListRequest,
     reply: QuotaListResponse,
   } as Operation<messages.QuotaListRequest, messages.QuotaListResponse>,
-  /** Removes the quota of a namespace. It succeeds also when there is none. */
+  /** Removes the quota of a namespace. Succeeds even if none exists. */
   QuotaDelete: {
     name: 'QuotaDelete',
     path: '/kvstore.v1.KVStore/QuotaDelete',
@@ -1948,8 +1969,9 @@ export const operations = {
     reply: QuotaDeleteResponse,
   } as Operation<messages.QuotaDeleteRequest, messages.QuotaDeleteResponse>,
   /**
-   * Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
-   * stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+   * Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
+   * SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
+   * the previous version. Setting the same schema again creates no new version.
    */
   SchemaSet: {
     name: 'SchemaSet',
@@ -1958,7 +1980,7 @@ export const operations = {
     request: SchemaSetRequest,
     reply: SchemaSetResponse,
   } as Operation<messages.SchemaSetRequest, messages.SchemaSetResponse>,
-  /** Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none. */
+  /** Shows the schema of a prefix, or one of its last versions. Fails with KEY_NOT_FOUND if it does not exist. */
   SchemaGet: {
     name: 'SchemaGet',
     path: '/kvstore.v1.KVStore/SchemaGet',
@@ -1990,7 +2012,7 @@ export const operations = {
     request: SchemaValidateRequest,
     reply: SchemaValidateResponse,
   } as Operation<messages.SchemaValidateRequest, messages.SchemaValidateResponse>,
-  /** Deletes the schema of a prefix, with all its versions. It succeeds also when there is none. */
+  /** Deletes the schema of a prefix, with all its versions. Succeeds even if none exists. */
   SchemaDelete: {
     name: 'SchemaDelete',
     path: '/kvstore.v1.KVStore/SchemaDelete',
@@ -1999,8 +2021,9 @@ export const operations = {
     reply: SchemaDeleteResponse,
   } as Operation<messages.SchemaDeleteRequest, messages.SchemaDeleteResponse>,
   /**
-   * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
-   * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+   * Adds a sink, which delivers changes to a destination at least once. Its cursor delays the compaction of history by
+   * up to 24 hours or 10 million revisions. The sink delivers only keys that the caller may read. Fails with
+   * CONDITION_FAILED if a sink of this name has different settings.
    */
   SinkAdd: {
     name: 'SinkAdd',
@@ -2009,7 +2032,7 @@ export const operations = {
     request: SinkAddRequest,
     reply: SinkAddResponse,
   } as Operation<messages.SinkAddRequest, messages.SinkAddResponse>,
-  /** Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none. */
+  /** Shows a sink, its state and its lag. Fails with KEY_NOT_FOUND if it does not exist. */
   SinkGet: {
     name: 'SinkGet',
     path: '/kvstore.v1.KVStore/SinkGet',
@@ -2025,7 +2048,7 @@ export const operations = {
     request: SinkListRequest,
     reply: SinkListResponse,
   } as Operation<messages.SinkListRequest, messages.SinkListResponse>,
-  /** Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history. */
+  /** Pauses a sink. Delivery stops within about a second, and the history after its cursor is still retained. */
   SinkPause: {
     name: 'SinkPause',
     path: '/kvstore.v1.KVStore/SinkPause',
@@ -2034,8 +2057,8 @@ export const operations = {
     reply: SinkPauseResponse,
   } as Operation<messages.SinkPauseRequest, messages.SinkPauseResponse>,
   /**
-   * Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
-   * gone, unless it resyncs.
+   * Resumes a sink, with the permissions of the caller from then on. Fails with REVISION_COMPACTED if changes after its
+   * cursor were compacted, unless `resync` is set.
    */
   SinkResume: {
     name: 'SinkResume',
@@ -2044,7 +2067,7 @@ export const operations = {
     request: SinkResumeRequest,
     reply: SinkResumeResponse,
   } as Operation<messages.SinkResumeRequest, messages.SinkResumeResponse>,
-  /** Removes a sink, which frees the history that it holds. It succeeds also when there is none. */
+  /** Removes a sink, which frees the history that it holds. Succeeds even if none exists. */
   SinkRemove: {
     name: 'SinkRemove',
     path: '/kvstore.v1.KVStore/SinkRemove',
@@ -2061,8 +2084,8 @@ export const operations = {
     reply: MirrorStatusResponse,
   } as Operation<messages.MirrorStatusRequest, messages.MirrorStatusResponse>,
   /**
-   * Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
-   * has writes that the peer lacks, or if the peer is this store or a mirror.
+   * Makes this store a standby of `mirror.peer`. The call returns immediately, and data is copied in the background.
+   * Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
    */
   MirrorFollow: {
     name: 'MirrorFollow',
@@ -2071,7 +2094,7 @@ export const operations = {
     request: MirrorFollowRequest,
     reply: MirrorFollowResponse,
   } as Operation<messages.MirrorFollowRequest, messages.MirrorFollowResponse>,
-  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby. */
+  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby. */
   MirrorDemote: {
     name: 'MirrorDemote',
     path: '/kvstore.v1.KVStore/MirrorDemote',
@@ -2080,8 +2103,8 @@ export const operations = {
     reply: MirrorDemoteResponse,
   } as Operation<messages.MirrorDemoteRequest, messages.MirrorDemoteResponse>,
   /**
-   * Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
-   * Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
+   * Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
+   * waits for index builds and sinks, and fails with CONDITION_FAILED if they take longer than half of the timeout.
    */
   MirrorPromote: {
     name: 'MirrorPromote',
@@ -2098,7 +2121,7 @@ export const operations = {
     request: FailoverStatusRequest,
     reply: FailoverStatusResponse,
   } as Operation<messages.FailoverStatusRequest, messages.FailoverStatusResponse>,
-  /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
+  /** Reads the next page for a mirror. This method is for replication between stores; applications use `Changes`. */
   MirrorRead: {
     name: 'MirrorRead',
     path: '/kvstore.v1.KVStore/MirrorRead',
@@ -2107,8 +2130,8 @@ export const operations = {
     reply: MirrorReadResponse,
   } as Operation<messages.MirrorReadRequest, messages.MirrorReadResponse>,
   /**
-   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
-   * CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in
+   * both regions. Fails with CONDITION_FAILED if the namespace has keys in both, or if it has leases or a unique index.
    */
   ActiveAdd: {
     name: 'ActiveAdd',
@@ -2125,7 +2148,10 @@ export const operations = {
     request: ActiveListRequest,
     reply: ActiveListResponse,
   } as Operation<messages.ActiveListRequest, messages.ActiveListResponse>,
-  /** Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one. */
+  /**
+   * Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
+   * Succeeds even if the namespace is not active-active.
+   */
   ActiveRemove: {
     name: 'ActiveRemove',
     path: '/kvstore.v1.KVStore/ActiveRemove',
@@ -2133,7 +2159,10 @@ export const operations = {
     request: ActiveRemoveRequest,
     reply: ActiveRemoveResponse,
   } as Operation<messages.ActiveRemoveRequest, messages.ActiveRemoveResponse>,
-  /** Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`. */
+  /**
+   * Reads the next writes of an active-active namespace. This method is for replication between stores; applications
+   * use `Changes`.
+   */
   ActiveRead: {
     name: 'ActiveRead',
     path: '/kvstore.v1.KVStore/ActiveRead',
@@ -2160,7 +2189,10 @@ export const operations = {
     request: MemberCanStopRequest,
     reply: MemberCanStopResponse,
   } as Operation<messages.MemberCanStopRequest, messages.MemberCanStopResponse>,
-  /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
+  /**
+   * Adds a member. It joins as a learner, and becomes a voter automatically once it has caught up. Its processes must
+   * already be running.
+   */
   MemberAdd: {
     name: 'MemberAdd',
     path: '/kvstore.v1.KVStore/MemberAdd',
@@ -2169,8 +2201,9 @@ export const operations = {
     reply: MemberAddResponse,
   } as Operation<messages.MemberAddRequest, messages.MemberAddResponse>,
   /**
-   * Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
-   * It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+   * Founds a new store on nodes that have `wait_for_init`. Every known node must first confirm that it has no data. It
+   * is safe to repeat: if a store exists, nothing changes. Fails with UNAVAILABLE, naming the nodes, if some do not
+   * respond.
    */
   Init: {
     name: 'Init',
@@ -2180,9 +2213,9 @@ export const operations = {
     reply: InitResponse,
   } as Operation<messages.InitRequest, messages.InitResponse>,
   /**
-   * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
-   * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
-   * CONDITION_FAILED: the cluster has nats-servers.
+   * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A
+   * standalone node first converts itself into a cluster member: it returns UNAVAILABLE, and is unavailable for some
+   * seconds. Fails with CONDITION_FAILED if the cluster uses NATS servers.
    */
   Invite: {
     name: 'Invite',
@@ -2191,7 +2224,7 @@ export const operations = {
     request: InviteRequest,
     reply: InviteResponse,
   } as Operation<messages.InviteRequest, messages.InviteResponse>,
-  /** Removes a member. It may be the leader, or dead; its name is never reused. */
+  /** Removes a member. This also works for the leader and for a dead node. The member's name is never reused. */
   MemberRemove: {
     name: 'MemberRemove',
     path: '/kvstore.v1.KVStore/MemberRemove',
@@ -2199,7 +2232,7 @@ export const operations = {
     request: MemberRemoveRequest,
     reply: MemberRemoveResponse,
   } as Operation<messages.MemberRemoveRequest, messages.MemberRemoveResponse>,
-  /** Makes a learner a voter now. CONDITION_FAILED says what it lacks. */
+  /** Makes a learner a voter now. Fails with CONDITION_FAILED, giving the reason, if the learner is not ready. */
   MemberPromote: {
     name: 'MemberPromote',
     path: '/kvstore.v1.KVStore/MemberPromote',
@@ -2208,8 +2241,8 @@ export const operations = {
     reply: MemberPromoteResponse,
   } as Operation<messages.MemberPromoteRequest, messages.MemberPromoteResponse>,
   /**
-   * Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s:
-   * leads_in_seconds says when, held_back why not.
+   * Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s.
+   * In the response, `leads_in_seconds` is the time until the transfer, and `held_back` is what prevents it.
    */
   MemberPriority: {
     name: 'MemberPriority',
@@ -2219,8 +2252,8 @@ export const operations = {
     reply: MemberPriorityResponse,
   } as Operation<messages.MemberPriorityRequest, messages.MemberPriorityResponse>,
   /**
-   * Moves leadership to a voter. It answers when that voter leads. A member of higher priority gets it back:
-   * leads_in_seconds says when.
+   * Moves leadership to a voter. The call returns once that voter is the leader. A member with a higher priority takes
+   * leadership back after `leads_in_seconds`.
    */
   LeaderTransfer: {
     name: 'LeaderTransfer',
@@ -2238,8 +2271,8 @@ export const operations = {
     reply: EncryptionStatusResponse,
   } as Operation<messages.EncryptionStatusRequest, messages.EncryptionStatusResponse>,
   /**
-   * Begins to encrypt all stored data with the current master key. The status shows when it has finished.
-   * CONDITION_FAILED: the members have no key, or different ones.
+   * Begins to encrypt all stored data with the current master key. The status shows when it has finished. Fails with
+   * CONDITION_FAILED if the members have no master key, or different ones.
    */
   EncryptionReseal: {
     name: 'EncryptionReseal',
@@ -2256,7 +2289,7 @@ export const operations = {
     request: BackupListRequest,
     reply: BackupListResponse,
   } as Operation<messages.BackupListRequest, messages.BackupListResponse>,
-  /** Begins a backup, unless one is being made. It is there when the list has it. */
+  /** Starts a backup, unless one is running. The backup is complete when it appears in the list of backups. */
   Backup: {
     name: 'Backup',
     path: '/kvstore.v1.KVStore/Backup',
@@ -2284,9 +2317,9 @@ export const operations = {
     reply: BackupVerifyAllResponse,
   } as Operation<messages.BackupVerifyAllRequest, messages.BackupVerifyAllResponse>,
   /**
-   * Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
-   * backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
-   * INVALID_ARGUMENT say why it cannot be; nothing was changed then.
+   * Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+   * revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
+   * fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
    */
   Restore: {
     name: 'Restore',
@@ -2319,7 +2352,10 @@ export const operations = {
     request: RoleSetRequest,
     reply: RoleSetResponse,
   } as Operation<messages.RoleSetRequest, messages.RoleSetResponse>,
-  /** Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it. */
+  /**
+   * Removes a role that no user has. Succeeds even if the role does not exist. Fails with CONDITION_FAILED, naming
+   * users, if the role is still assigned.
+   */
   RoleDelete: {
     name: 'RoleDelete',
     path: '/kvstore.v1.KVStore/RoleDelete',
@@ -2335,7 +2371,10 @@ export const operations = {
     request: UserListRequest,
     reply: UserListResponse,
   } as Operation<messages.UserListRequest, messages.UserListResponse>,
-  /** Removes a user. It succeeds also when there is no such user. The user's watches are closed. The last administrator stays, unless the request has the token of the store. */
+  /**
+   * Removes a user. Succeeds even if the user does not exist. The user's watches are closed. The last administrator can
+   * be removed only with the token of the store.
+   */
   UserDelete: {
     name: 'UserDelete',
     path: '/kvstore.v1.KVStore/UserDelete',
@@ -2343,7 +2382,7 @@ export const operations = {
     request: UserDeleteRequest,
     reply: UserDeleteResponse,
   } as Operation<messages.UserDeleteRequest, messages.UserDeleteResponse>,
-  /** Lists the namespaces whose use is limited. */
+  /** Lists the namespaces that have rate limits. */
   LimitList: {
     name: 'LimitList',
     path: '/kvstore.v1.KVStore/LimitList',
@@ -2351,7 +2390,7 @@ export const operations = {
     request: LimitListRequest,
     reply: LimitListResponse,
   } as Operation<messages.LimitListRequest, messages.LimitListResponse>,
-  /** Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit. */
+  /** Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit. */
   LimitSet: {
     name: 'LimitSet',
     path: '/kvstore.v1.KVStore/LimitSet',
@@ -2360,8 +2399,8 @@ export const operations = {
     reply: LimitSetResponse,
   } as Operation<messages.LimitSetRequest, messages.LimitSetResponse>,
   /**
-   * Creates or replaces a user. Without a password it keeps the one that it has. From the first user on,
-   * every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+   * Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
+   * needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
    */
   UserSet: {
     name: 'UserSet',
@@ -2375,9 +2414,9 @@ export const operations = {
 /** Methods that answer a stream. */
 export const streams = {
   /**
-   * Watches a key, a prefix, a range, or an index query. Every change is delivered, in order and once; what one revision changed
-   * comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
-   * not reach back so far: list the keys, and watch from the revision of the listing.
+   * Watches a key, a prefix, a range, or an index query. Each change is delivered once and in order, with one message
+   * per revision. To resume, watch from the last revision received. Fails with REVISION_COMPACTED if that revision is
+   * no longer in history: list the keys, then watch from the revision of the listing.
    */
   Watch: {
     name: 'Watch',

@@ -15,7 +15,7 @@ export const auditOptions = {
     ...optionalRow(
       'audit_enabled',
       oneOf(['true', 'false']),
-      'Whether a gateway keeps an audit log; unset: if it has destinations.',
+      'Whether a gateway keeps an audit log; unset: true if `audit.destinations` is set.',
     ),
     ...within('audit', 'enabled'),
   },
@@ -32,7 +32,7 @@ export const auditOptions = {
     ...optionalRow(
       'audit_destinations',
       documents,
-      'Where audit records go: a list of `{type: file, path}`, `{type: syslog, address}` and `{type: webhook, url, headers}`.',
+      'Destinations of audit records: a list of `{type: file, path}`, `{type: syslog, address}` and `{type: webhook, url, headers}`.',
     ),
     ...within('audit', 'destinations'),
   },
@@ -48,7 +48,7 @@ export const auditOptions = {
       'audit_anchor_interval',
       interval,
       '1m',
-      'How often the last audit record is noted in the store. Only the removal of later records can go unnoticed.',
+      'Interval at which the latest audit record is checkpointed in the store. Only the removal of later records can go unnoticed.',
     ),
     ...within('audit', 'anchor_interval'),
   },

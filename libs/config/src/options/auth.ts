@@ -17,32 +17,28 @@ export const authOptions = {
   authTokenFile: optionalRow(
     'auth_token_file',
     path,
-    'File with the token that every request to the gateway has to send, at least 16 characters; with two, one a line, both are accepted. It is reloaded when it changes. Unset and without users, every process that reaches a port may do everything.',
+    'File with the token that every request to the gateway has to send, at least 16 characters. The file may hold two tokens, one per line, and is reloaded when it changes. With no token and no users, anyone who can connect has full access.',
   ),
   roles: optionalRow(
     'roles',
     documents,
-    'Roles that the store begins with, as a list. Afterwards `kvstore role` changes them.',
+    'Initial roles of the store, as a list. Afterwards `kvstore role` changes them.',
   ),
   users: optionalRow(
     'users',
     documents,
-    'Users that the store begins with, as a list. Afterwards `kvstore user` changes them.',
+    'Initial users of the store, as a list. Afterwards `kvstore user` changes them.',
   ),
   jwtIssuer: {
     ...optionalRow(
       'jwt_issuer',
       text('issuer'),
-      'Issuer (`iss`) of the tokens by which users with `auth_method: jwt` are known; unset: no JWT is accepted.',
+      'Issuer (`iss`) of the JWTs that authenticate users with `auth_method: jwt`; unset: no JWT is accepted.',
     ),
     ...within('jwt', 'issuer'),
   },
   jwtAudience: {
-    ...optionalRow(
-      'jwt_audience',
-      text('audience'),
-      'Audience (`aud`) that these tokens must name.',
-    ),
+    ...optionalRow('jwt_audience', text('audience'), 'Audience (`aud`) that every JWT must name.'),
     ...within('jwt', 'audience'),
   },
   jwtAudienceClaim: {
@@ -57,19 +53,19 @@ export const authOptions = {
     ...optionalRow(
       'jwt_keys',
       text('file|url'),
-      'Public keys of the issuer (JWKS): a file, which is reloaded when it changes, or an https address.',
+      'Public keys of the JWT issuer (JWKS): a file, which is reloaded when it changes, or an https address.',
     ),
     ...within('jwt', 'keys'),
   },
   jwtUserClaim: {
-    ...row('jwt_user_claim', text('claim'), 'sub', 'Claim of these tokens that has the username.'),
+    ...row('jwt_user_claim', text('claim'), 'sub', 'JWT claim that holds the username.'),
     ...within('jwt', 'user_claim'),
   },
   jwtGroupRoles: {
     ...optionalRow(
       'jwt_group_roles',
       documents,
-      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`, optionally with `namespaces` and limits for each person. The group `*` matches every valid token. With it, the store is not open. Unset: only users log in.',
+      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`, optionally with `namespaces` and limits for each person. The group `*` matches every valid token. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
     ...within('jwt', 'group_roles'),
   },
@@ -77,7 +73,7 @@ export const authOptions = {
     ...optionalRow(
       'jwt_groups_claim',
       text('claim'),
-      'Claim that has these groups, such as `roles`, `cognito:groups` or `realm_access.roles`. Unset: `groups`.',
+      'JWT claim that lists the groups for `jwt.group_roles`, such as `roles`, `cognito:groups` or `realm_access.roles`. Unset: `groups`.',
     ),
     ...within('jwt', 'groups_claim'),
   },
@@ -85,7 +81,7 @@ export const authOptions = {
     ...optionalRow(
       'jwt_ca_file',
       path,
-      'CA certificate of the server that has the keys; unset: those that Node.js knows.',
+      'CA certificate of the server at `jwt.keys`; unset: the CAs that Node.js trusts.',
     ),
     ...within('jwt', 'ca_file'),
   },
@@ -93,7 +89,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_url',
       text('url'),
-      'Directory that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org, or ldap://ldap.example.org with StartTLS.',
+      'URL of the LDAP server that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org, or ldap://ldap.example.org with StartTLS.',
     ),
     ...within('ldap', 'url'),
   },
@@ -101,7 +97,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_user_dn',
       text('dn'),
-      'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
+      'Template for the DN of an LDAP user, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
     ),
     ...within('ldap', 'user_dn'),
   },
@@ -109,7 +105,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_group_roles',
       documents,
-      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN, optionally with `namespaces` and limits for each person. With it, the store is not open. Unset: only users log in.',
+      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN, optionally with `namespaces` and limits for each person. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
     ...within('ldap', 'group_roles'),
   },
@@ -117,7 +113,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_user_base',
       text('dn'),
-      'Entry that all users are below, such as `dc=example,dc=org`. Needed for `ldap.group_roles` where `ldap.user_dn` is a logon name.',
+      'Base DN of all LDAP users, such as `dc=example,dc=org`. Needed for `ldap.group_roles` where `ldap.user_dn` is a logon name.',
     ),
     ...within('ldap', 'user_base'),
   },
@@ -133,7 +129,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_ca_file',
       path,
-      'CA certificate of the directory; unset: those that Node.js knows.',
+      'CA certificate of the LDAP server; unset: the CAs that Node.js trusts.',
     ),
     ...within('ldap', 'ca_file'),
   },
@@ -157,7 +153,7 @@ export const authOptions = {
     ...optionalRow(
       'guest_requests_per_second',
       integer('number', 1, 1_000_000),
-      'Requests that each gateway answers for all guests together. Unset: no limit.',
+      'Maximum requests per second at each gateway, for all guests together. Unset: no limit.',
     ),
     ...within('guest', 'requests_per_second'),
   },
@@ -165,7 +161,7 @@ export const authOptions = {
     ...optionalRow(
       'guest_bytes_per_second',
       byteSize(1, GiB),
-      'Bytes of values that all guests together write through each gateway. Unset: no limit.',
+      'Maximum bytes of values per second that all guests together may write through each gateway. Unset: no limit.',
     ),
     ...within('guest', 'bytes_per_second'),
   },
@@ -173,7 +169,7 @@ export const authOptions = {
     ...optionalRow(
       'guest_watches',
       integer('number', 1, 1_000_000),
-      'Watches that all guests together may have open at each gateway. Unset: no limit.',
+      'Maximum number of watches that all guests together may have open at each gateway. Unset: no limit.',
     ),
     ...within('guest', 'watches'),
   },

@@ -24,7 +24,7 @@ export const backupOptions = {
     ...optionalRow(
       'backup_node',
       name,
-      'For nodes with `peers` that share their configuration: the one that runs the backup service while it is a member. Unset: any node that has a backup destination, while the others stand by.',
+      'Node that runs the backup service, as long as it is a member. Use it when nodes with `peers` share one configuration. Unset: any node that has a backup destination, while the others stand by.',
     ),
     ...within('backup', 'node'),
   },
@@ -33,7 +33,7 @@ export const backupOptions = {
       'backup_schedule',
       text('cron'),
       '0 2 * * *',
-      'When backups are made: minute, hour, day, month and weekday. The first one is made at once.',
+      'Cron schedule of backups: minute, hour, day, month and weekday. The first backup is made immediately.',
     ),
     ...within('backup', 'schedule'),
   },
@@ -42,7 +42,7 @@ export const backupOptions = {
       'backup_time_zone',
       text('zone'),
       'UTC',
-      'Time zone of the schedule, and of the days of the retention, such as Europe/Berlin.',
+      'Time zone of the backup schedule and of the retention periods, such as Europe/Berlin.',
     ),
     ...within('backup', 'time_zone'),
   },
@@ -53,7 +53,7 @@ export const backupOptions = {
     ...optionalRow(
       'backup_type',
       oneOf(['folder', 's3']),
-      'Where backups are kept; unset: a folder if one is named, S3 if a bucket is, else there are no backups.',
+      'Type of the backup destination; unset: `folder` if a folder is set, `s3` if a bucket is set, otherwise backups are off.',
     ),
     ...within('backup.storage', 'type'),
   },
@@ -61,7 +61,7 @@ export const backupOptions = {
     ...optionalRow(
       'backup_folder',
       path,
-      'An existing folder for backups, best on another disk or machine than the data.',
+      'An existing folder for backups, preferably on another disk or machine than the data.',
     ),
     ...within('backup.storage', 'folder'),
   },
@@ -73,7 +73,7 @@ export const backupOptions = {
     ...optionalRow(
       'backup_prefix',
       text('path'),
-      'Where in the bucket, such as backups/production; unset: at its root.',
+      'Path prefix in the backup bucket, such as backups/production; unset: its root.',
     ),
     ...within('backup.storage', 'prefix'),
   },
@@ -97,27 +97,27 @@ export const backupOptions = {
     ...optionalRow(
       'backup_encryption',
       oneOf(['none', 'AES256']),
-      'Whether backups are encrypted before they leave this process; unset: if there is a key.',
+      'Whether backups are encrypted before they leave this process; unset: encrypted if a backup key is set.',
     ),
     ...within('backup.storage', 'encryption'),
   },
   backupKey: {
     ...secretRow(
       'backup_key',
-      'Key of the backups: 32 random bytes in base64, as `openssl rand -base64 32` makes them. Without it they cannot be restored, so keep it elsewhere, too.',
+      'Encryption key of the backups: 32 random bytes in base64, as from `openssl rand -base64 32`. Backups cannot be restored without it, so keep a copy elsewhere.',
     ),
     ...within('backup.storage', 'key'),
   },
   backupKeyAlso: {
     ...secretRow(
       'backup_key_also',
-      'An earlier key, for backups that were made with it; an empty file: none.',
+      'Previous encryption key, for reading older backups. An empty file means no key.',
     ),
     type: secretOrNone,
     ...within('backup.storage', 'key_also'),
   },
   backupCompression: {
-    ...row('backup_compression', oneOf(['zstd']), 'zstd', 'How backups are compressed.'),
+    ...row('backup_compression', oneOf(['zstd']), 'zstd', 'Compression algorithm of backups.'),
     ...within('backup.storage', 'compression'),
   },
   backupCopyFolder: copyRow(
@@ -130,24 +130,24 @@ export const backupOptions = {
     text('name'),
     'An existing bucket to which backups and the archived log are copied.',
   ),
-  backupCopyPrefix: copyRow('prefix', text('path'), 'Where in that bucket; unset: at its root.'),
+  backupCopyPrefix: copyRow('prefix', text('path'), 'Path in the copy’s bucket; unset: its root.'),
   backupCopyEndpoint: copyRow(
     'endpoint',
     text('url'),
-    'Address of its S3 server; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
+    'Address of the S3 server for backup copies; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
   ),
   backupCopyRegion: copyRow(
     'region',
     text('region'),
-    'Its region; unset: AWS_REGION, or that of the AWS profile.',
+    'Region of the bucket for backup copies; unset: AWS_REGION, or that of the AWS profile.',
   ),
   backupCopyAccessKeyId: copyRow(
     'access_key_id',
     text('id'),
-    'Access key for that bucket; unset: the credentials of the environment.',
+    'Access key id of the bucket for backup copies; unset: the credentials of the environment.',
   ),
   backupCopySecretAccessKey: {
-    ...secretRow('backup_copy_secret_access_key', 'The secret of that access key.'),
+    ...secretRow('backup_copy_secret_access_key', 'Secret access key for backup copies.'),
     ...within('backup.copy_to', 'secret_access_key'),
     // Its length is the choice of the server.
     type: text('secret'),
@@ -181,7 +181,7 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of:
       `backup_${period}`,
       integer('integer', 0, 10_000),
       count,
-      `The last backup is kept of so many ${of} that have one. The newest backup always stays.`,
+      `Number of ${of} whose last backup is kept, not counting ${of} without a backup. The newest backup is always kept.`,
     ),
     ...within('backup.retention', period),
   };
@@ -192,7 +192,7 @@ function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T
 }
 
 function copyRetentionRow(period: 'daily' | 'weekly' | 'monthly') {
-  const doc = `Like backup_${period}, for the copy; unset: the same.`;
+  const doc = `Number of ${period} backups kept at the second destination; unset: the value of backup_${period}.`;
   return {
     ...copyRow(period, integer('integer', 0, 10_000), doc),
     ...within('backup.copy_to.retention', period),

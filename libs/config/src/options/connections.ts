@@ -24,7 +24,7 @@ export const connectionOptions = {
     ...optionalRow(
       'max_connections',
       integer('integer', 1, 1_000_000),
-      'Connections that a gateway accepts on its REST port, and as many on its gRPC port; further ones are closed. At most 1,000,000. Unset: 20,000 and 10,000.',
+      'Maximum number of connections on each of a gateway’s REST and gRPC ports, up to 1,000,000. Further connections are closed. Unset: 20,000 for REST, 10,000 for gRPC.',
     ),
     section: 'connection_pool',
   },
@@ -50,7 +50,7 @@ export const connectionOptions = {
       'keep_alive_timeout',
       interval,
       '20s',
-      'Time that the client has to answer this ping before its connection is closed, from 1s to 1d.',
+      'Time that a gRPC client has to answer a keep-alive ping before its connection is closed, from 1s to 1d.',
     ),
     section: 'connection_pool',
   },

@@ -15,7 +15,7 @@ export const encryptionOptions = {
     'encryption',
     'key_file',
     path,
-    'Turns on encryption at rest with the master key in this file: 32 random bytes, raw, in hex or in base64. The same on every member. Without it the data cannot be read, so keep a copy elsewhere.',
+    'Turns on encryption at rest with the master key in this file: 32 random bytes, raw, in hex or in base64. Use the same key on every member. Without the key the data cannot be read, so keep a copy elsewhere.',
   ),
   encryptionPrevious: encryptionRow(
     'encryption',
@@ -28,7 +28,7 @@ export const encryptionOptions = {
       'encryption',
       'rotation',
       period,
-      'Age at which a process replaces its data key.',
+      'Age at which a process rotates its data encryption key.',
     ),
     default: '1d',
   },
@@ -42,7 +42,7 @@ export const encryptionOptions = {
     'encryption.vault',
     'address',
     text('url'),
-    'Address of Vault or OpenBao, such as https://vault.example.org:8200. `http` is for this machine only.',
+    'Address of Vault or OpenBao, such as https://vault.example.org:8200. Plain `http` is allowed only for a server on this machine.',
   ),
   encryptionVaultTokenFile: encryptionRow(
     'encryption.vault',
@@ -60,13 +60,13 @@ export const encryptionOptions = {
     'encryption.vault',
     'secret_id_file',
     path,
-    'File with the secret id of that AppRole. It is read at each login.',
+    'File with the secret id of the Vault AppRole. It is read at each login.',
   ),
   encryptionVaultApproleMount: encryptionRow(
     'encryption.vault',
     'approle_mount',
     text('path'),
-    'Where the AppRole auth method is mounted in Vault; unset: `approle`.',
+    'Mount path of the AppRole auth method in Vault; unset: `approle`.',
   ),
   encryptionVaultNamespace: encryptionRow(
     'encryption.vault',
@@ -78,7 +78,7 @@ export const encryptionOptions = {
     'encryption.vault',
     'ca_file',
     path,
-    'CA certificate of Vault; unset: those that Node.js knows.',
+    'CA certificate of Vault; unset: the CAs that Node.js trusts.',
   ),
   encryptionKmsKey: encryptionRow(
     'encryption.kms',
@@ -90,7 +90,7 @@ export const encryptionOptions = {
     'encryption.kms',
     'region',
     text('region'),
-    'Region of a key that is not named by its ARN; unset: AWS_REGION.',
+    'AWS region of the KMS key, unless the key is given as an ARN; unset: AWS_REGION.',
   ),
   encryptionKmsEndpoint: encryptionRow(
     'encryption.kms',

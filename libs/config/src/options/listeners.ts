@@ -15,7 +15,7 @@ export const listenerOptions = {
     'host',
     host,
     '127.0.0.1',
-    'Address or name that all ports are bound to; `::` and `0.0.0.0` are all of this machine.',
+    'Address or name that all ports are bound to; `::` and `0.0.0.0` mean all interfaces.',
   ),
   isolatedNetwork: row(
     'isolated_network',
@@ -27,7 +27,7 @@ export const listenerOptions = {
     'http_port',
     port,
     '8080',
-    'Port of REST, GraphQL and the console; 0 takes a free one.',
+    'Port of REST, GraphQL and the console; 0 picks a free port.',
   ),
   corsOrigins: optionalRow(
     'cors_origins',
@@ -43,13 +43,13 @@ export const listenerOptions = {
   trustedProxies: optionalRow(
     'trusted_proxies',
     networks,
-    'Addresses or CIDR ranges of the proxies whose `trusted_proxy_headers` a gateway believes, comma-separated. Unset: none.',
+    'Addresses or CIDR ranges of the proxies whose `trusted_proxy_headers` a gateway trusts, comma-separated. Unset: none.',
   ),
   trustedProxyHeaders: row(
     'trusted_proxy_headers',
     proxyHeaders,
     'x-forwarded-for',
-    'What these proxies set: `x-forwarded-for` names the address of a client, and `x-forwarded-client-cert` logs it in by its SPIFFE ID. List only headers that they never pass on unchanged from a client.',
+    'Headers accepted from `trusted_proxies`: `x-forwarded-for` names the address of a client, and `x-forwarded-client-cert` authenticates the client by its SPIFFE ID. List only headers that the proxies never pass on unchanged from a client.',
   ),
-  grpcPort: row('grpc_port', port, '9090', 'Port of the gRPC API; 0 takes a free one.'),
+  grpcPort: row('grpc_port', port, '9090', 'Port of the gRPC API; 0 picks a free port.'),
 } as const;

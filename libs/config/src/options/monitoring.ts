@@ -13,7 +13,7 @@ import {
 import { capacityPlan } from '../capacity-plan.ts';
 
 export const monitoringOptions = {
-  metricsPort: row('metrics_port', port, '2112', 'Port of /metrics; 0 takes a free one.'),
+  metricsPort: row('metrics_port', port, '2112', 'Port of /metrics; 0 picks a free port.'),
   logLevel: row(
     'log_level',
     oneOf(['fatal', 'error', 'warn', 'info', 'debug', 'trace']),
@@ -30,7 +30,7 @@ export const monitoringOptions = {
     'request_log',
     oneOf(['off', 'slow_and_failed', 'all']),
     'off',
-    'Which requests a gateway logs, a line for each. A line never has a value.',
+    'Requests that a gateway logs, one line each. Values are never logged.',
   ),
   requestLogSlow: row(
     'request_log_slow',
@@ -51,7 +51,7 @@ export const monitoringOptions = {
       'tracing_protocol',
       oneOf(['http/protobuf', 'http/json', 'grpc']),
       'http/protobuf',
-      'What that receiver speaks.',
+      'OTLP protocol of the receiver at `tracing.endpoint`.',
     ),
     ...within('tracing', 'protocol'),
   },
@@ -60,7 +60,7 @@ export const monitoringOptions = {
       'tracing_sample_rate',
       share,
       '0.01',
-      'Fraction of the requests without a `traceparent` that is traced. With one, the caller decides.',
+      'Fraction of the requests without a `traceparent` that is traced. Requests with that header follow the sampling decision of the caller.',
     ),
     ...within('tracing', 'sample_rate'),
   },
@@ -78,7 +78,7 @@ export const monitoringOptions = {
       'capacity_requests',
       integer('integer', 1, 100_000_000),
       '10000',
-      'Reads and writes that a node can serve in a second: what the thresholds of the request rate are parts of. It limits nothing.',
+      'Assumed capacity of a node, in reads and writes per second. The request-rate thresholds are percentages of it. It is not a rate limit.',
     ),
     ...within('capacity_planning', 'requests_per_second'),
   },
@@ -87,7 +87,7 @@ export const monitoringOptions = {
       'capacity_metrics',
       capacityPlan,
       '[]',
-      'Thresholds, horizon and assumed growth of `storage_growth` and `request_rate_growth`, as a list.',
+      'Capacity planning settings: the thresholds, projection horizon and assumed growth of `storage_growth` and `request_rate_growth`, as a list.',
     ),
     ...within('capacity_planning', 'metrics'),
   },

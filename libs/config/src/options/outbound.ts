@@ -22,7 +22,7 @@ export const outboundOptions = {
     ...optionalRow(
       'outbound_proxy',
       proxyUrl,
-      'HTTP proxy for JWT keys, webhooks, S3, KMS, Vault, traces and other regions; never for this machine. Unset: none, whatever HTTPS_PROXY says.',
+      'HTTP proxy for JWT keys, webhooks, S3, KMS, Vault, traces and other regions. Connections to this machine bypass it. Unset: no proxy, even if HTTPS_PROXY is set.',
     ),
     ...within('outbound', 'proxy'),
   },
@@ -30,7 +30,7 @@ export const outboundOptions = {
     ...optionalRow(
       'outbound_proxy_user',
       text('name'),
-      'User for Basic authentication at that proxy.',
+      'User for Basic authentication at `outbound.proxy`.',
     ),
     ...within('outbound', 'proxy_user'),
   },

@@ -14,7 +14,7 @@ export const tlsOptions = {
     ...optionalRow(
       'tls_enabled',
       oneOf(['true', 'false']),
-      'Whether REST, gRPC and WebSockets are served only over TLS 1.3; unset: if another setting of `tls` is there.',
+      'Whether REST, gRPC and WebSockets are served only over TLS 1.3; unset: true if any other `tls` option is set.',
     ),
     ...within('tls', 'enabled'),
   },
@@ -27,14 +27,14 @@ export const tlsOptions = {
     ...within('tls', 'cert_file'),
   },
   tlsKeyFile: {
-    ...optionalRow('tls_key_file', path, 'The private key of that certificate.'),
+    ...optionalRow('tls_key_file', path, 'Private key of the gateway’s TLS certificate.'),
     ...within('tls', 'key_file'),
   },
   tlsCaFile: {
     ...optionalRow(
       'tls_ca_file',
       path,
-      'Certificates of the authorities that sign the certificates of clients.',
+      'CA certificates that the gateway uses to verify client certificates.',
     ),
     ...within('tls', 'ca_file'),
   },
@@ -43,7 +43,7 @@ export const tlsOptions = {
       'tls_client_auth',
       oneOf(['no_client_cert', 'verify_client_cert_if_given', 'require_and_verify_client_cert']),
       'no_client_cert',
-      'Whether clients need a certificate of ca_file.',
+      'Whether clients must present a certificate signed by a CA in `tls.ca_file`.',
     ),
     ...within('tls', 'client_auth'),
   },

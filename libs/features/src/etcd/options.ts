@@ -5,7 +5,7 @@ export const etcdOptions = {
   etcdPort: optionalRow(
     'etcd_port',
     port,
-    "Port of etcd's API v3, over gRPC and JSON. 0 takes a free one. Unset: it is not served.",
+    "Port of etcd's API v3, over gRPC and JSON. 0 picks a free port. Unset: it is not served.",
   ),
   etcdNamespace: optionalRow(
     'etcd_namespace',
@@ -15,7 +15,7 @@ export const etcdOptions = {
   etcdClientUrls: optionalRow(
     'etcd_client_urls',
     gatewayUrls,
-    'The etcd ports of all gateways, as clients reach them: MemberList answers with these. Unset: the address that the client has used.',
+    'Client-facing etcd URLs of all gateways, which MemberList returns. Unset: the address that the client has used.',
   ),
 } as const;
 

@@ -18,7 +18,7 @@ export const regionOptions = {
   follow: optionalRow(
     'follow',
     gatewayUrls,
-    'Makes this store an edge: a read-only copy of some keys of the store with these gateways.',
+    'Gateway addresses of a source store. Makes this store an edge: a read-only copy of some of the source’s keys.',
   ),
   followNamespace: optionalRow(
     'follow_namespace',
@@ -28,12 +28,12 @@ export const regionOptions = {
   prefix: optionalRow(
     'prefix',
     keyPrefix,
-    'The edge copies the keys that begin with it; unset: all of the namespace.',
+    'Prefix of the keys that the edge copies; unset: the whole namespace.',
   ),
   mirrorPeer: mirrorRow(
     'peer',
     gatewayUrls,
-    'Gateways of the other region. Set it in both: `kvstore mirror follow` makes one the standby.',
+    'Gateways of the other region. Set it in both regions: `kvstore mirror follow` makes one the standby.',
   ),
   mirrorTokenFile: mirrorRow(
     'token_file',
@@ -41,18 +41,18 @@ export const regionOptions = {
     'File with the token for the other region, or for the source of an edge.',
   ),
   mirrorUser: mirrorRow('user', text('name'), 'A user of the other store, in place of a token.'),
-  mirrorPasswordFile: mirrorRow('password_file', path, 'File with the password of that user.'),
+  mirrorPasswordFile: mirrorRow('password_file', path, 'File with the password of `mirror.user`.'),
   mirrorCaFile: mirrorRow(
     'ca_file',
     path,
-    'The authorities of the certificates of the other store; unset: those of the system.',
+    'CA certificates that are used to verify the other store; unset: those of the system.',
   ),
   mirrorCertFile: mirrorRow('cert_file', path, 'A client certificate for the other store.'),
-  mirrorKeyFile: mirrorRow('key_file', path, 'The private key of that certificate.'),
+  mirrorKeyFile: mirrorRow('key_file', path, 'Private key for `mirror.cert_file`.'),
   failoverWitness: failoverRow(
     'witness',
     gatewayUrls,
-    'Gateways of a third store. With it the standby takes over by itself. Set it on every gateway of both regions.',
+    'Gateways of the witness, a third store that enables automatic failover to the standby. Set it on every gateway of both regions.',
   ),
   failoverLock: {
     ...failoverRow(
@@ -66,7 +66,7 @@ export const regionOptions = {
     ...failoverRow(
       'promise',
       interval,
-      'How long a primary serves without a word from its standby or the witness, and how long it must be silent to be replaced.',
+      'Duration of the primary’s lease: how long it serves without contact with its standby or the witness, and how long it must be unreachable before a failover.',
     ),
     default: '30s',
   },
@@ -74,7 +74,7 @@ export const regionOptions = {
     ...failoverRow(
       'wait',
       interval,
-      'How long the standby then waits before it serves: at least a quarter more than the promise.',
+      'Time that the standby waits after taking the witness lock before it serves: at least 1.25 times `failover.promise`.',
     ),
     default: '40s',
   },
@@ -82,10 +82,10 @@ export const regionOptions = {
   failoverCaFile: failoverRow(
     'ca_file',
     path,
-    'The authorities of the certificates of the witness; unset: those of the system.',
+    'CA certificates that are used to verify the witness; unset: those of the system.',
   ),
   failoverCertFile: failoverRow('cert_file', path, 'A client certificate for the witness.'),
-  failoverKeyFile: failoverRow('key_file', path, 'The private key of that certificate.'),
+  failoverKeyFile: failoverRow('key_file', path, 'Private key for `failover.cert_file`.'),
 } as const;
 
 function mirrorRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {

@@ -30,7 +30,7 @@ type Variables = Readonly<Record<string, unknown>>;
 export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   name: 'JSON',
   description:
-    'Any JSON value. Numbers keep their digits. An input refuses null, unless it has text or value.',
+    'Any JSON value. Numbers keep their full precision. An input rejects `json: null` unless it also sets `text` or `value`.',
   serialize: (value) => value,
   parseValue: (value) => inputOf(storedJson(value)),
   parseLiteral(node, variables) {

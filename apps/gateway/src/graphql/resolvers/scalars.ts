@@ -12,7 +12,7 @@ const INTEGER = /^-?\d{1,16}$/;
 
 const Bytes = new GraphQLScalarType<Uint8Array, string>({
   name: 'Bytes',
-  description: 'Any bytes, as base64 text.',
+  description: 'Binary data, encoded as a base64 string.',
   serialize: (value) => {
     const bytes = value as Uint8Array;
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64');
@@ -26,7 +26,7 @@ const Bytes = new GraphQLScalarType<Uint8Array, string>({
 /** Clients that store large numbers as text send them as strings. */
 const BigInteger = new GraphQLScalarType<number, number>({
   name: 'BigInt',
-  description: 'An integer within 2^53-1 of 0, as a JSON number. Its digits as text are taken too.',
+  description: 'An integer within ±(2^53-1), as a JSON number. Inputs also accept it as a string.',
   serialize: (value) => value as number,
   parseValue: integerOf,
   parseLiteral: (node: ValueNode) => {

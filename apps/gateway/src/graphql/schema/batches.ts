@@ -1,183 +1,192 @@
 /** Many independent writes in one request, and operations that change keys but not their values. */
 export const BATCHES = `
 extend type Query {
-  "1 to 1000 keys with their values, in the order of the question; null where there is no such key."
+  "Reads 1 to 1,000 keys. Entries are returned in request order, with null for a key that does not exist."
   batchGet(
-    "The keys themselves."
+    "The keys to read, 1 to 1,000."
     keys: [String!]!
-    "\\"default\\" when it is left out."
+    "The namespace of the keys. Default: \`default\`."
     namespace: String
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): [Entry]
 }
 
 extend type Mutation {
-  "Writes 1 to 1000 keys. Each has a result of its own: what fails leaves the others alone."
+  "Writes 1 to 1,000 keys. The batch is not atomic: each write succeeds or fails independently."
   batchPut(
-    "The keys and all that they shall have."
+    "The keys to write, with their values and metadata."
     input: BatchPutInput!
   ): BatchPutPayload
-  "Deletes 1 to 1000 keys. Each has a result of its own."
+  "Deletes 1 to 1,000 keys. The batch is not atomic: each delete succeeds or fails independently."
   batchDelete(
-    "The keys."
+    "The keys to delete in one batch."
     input: BatchDeleteInput!
   ): BatchDeletePayload
-  "Deletes what a range had when it began: more than 1000 keys in several steps, each in one revision."
+  """
+  Deletes the keys that are in a range when the request starts. More than 1,000 keys are deleted in
+  several steps, each in one revision.
+  """
   deleteRange(
-    "The range."
+    "The key range to delete."
     input: DeleteRangeInput!
   ): DeleteRangePayload
-  "Changes when a key ends, and nothing else. KEY_NOT_FOUND when there is no such key."
+  "Changes only the time to live of a key. Fails with KEY_NOT_FOUND if the key does not exist."
   setTtl(
-    "The key and its new end."
+    "The key and its new time to live."
     input: SetTtlInput!
   ): PutPayload
 }
 
-"Keys to write."
+"The keys to write in one batch."
 input BatchPutInput {
-  "\\"default\\" when it is left out."
+  "The namespace of the keys. Default: \`default\`."
   namespace: String
-  "1 to 1000, written side by side."
+  "The entries to write, 1 to 1,000. They are written concurrently."
   entries: [BatchEntryInput!]!
-  "The same batch with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"A key of a batch and all that it shall have."
+"One key to write in a batch, with its value and metadata."
 input BatchEntryInput {
-  "1 to 1024 bytes of UTF-8."
+  "The key to write: 1 to 1,024 bytes of UTF-8."
   key: String!
-  "The value as text. Give one of text, json and value."
+  "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
   "The value as JSON. The content type is then application/json by default."
   json: JSON
-  "The value as bytes."
+  "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
   value: Bytes
-  "Kept as it is; application/octet-stream when it is left out."
+  "The media type to store with the value. Default: application/octet-stream, or application/json with \`json\`."
   contentType: String
-  "gzip, br or zstd when the value is packed so."
+  "The compression that the client has applied to the value: gzip, br or zstd. Default: none."
   contentEncoding: String
-  "At most 16, each name once."
+  "The tags to store with the key: at most 16, with unique names."
   tags: [TagInput!]
-  "The key is gone after as many seconds."
+  "The time to live of the key, in seconds. Default: the key does not expire."
   ttlSeconds: BigInt
-  "The key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  "If true, the key keeps its current time to live or lease. Cannot be combined with \`ttlSeconds\` or \`lease\`."
   keepTtl: Boolean
-  "The key ends with this lease, in place of a time to live."
+  """
+  The id of a lease to attach the key to, instead of a time to live. The key is deleted when the
+  lease expires or is revoked.
+  """
   lease: BigInt
-  "The key has this version, or it is not written; 0: it is not there."
+  "Writes the key only if it has this version. 0 requires that the key does not exist."
   ifVersion: BigInt
 }
 
-"What a batch of writes came to."
+"The result of \`batchPut\`."
 type BatchPutPayload {
-  "In the order of the entries."
+  "One result for each entry, in request order."
   results: [BatchPutResult!]!
-  "The newest revision of the store that any of them has seen."
+  "The highest store revision that any operation of the batch saw."
   revision: BigInt
 }
 
-"What a write of a batch made of its key; nothing of it where there is an error."
+"The result of one write in a batch. If the write failed, only \`key\` and \`error\` are set."
 type BatchPutResult {
   "The key of the entry."
   key: String!
-  "1: the key was created."
+  "The version of the key after the write. 1 means that the write created the key."
   version: BigInt
   "The revision in which the key was created."
   createRevision: BigInt
-  "The revision that this write made."
+  "The store revision of this write."
   modRevision: BigInt
-  "When the key was created."
+  "The time when the key was created."
   createdAt: DateTime
-  "When this write was."
+  "The time of this write."
   updatedAt: DateTime
-  "When the key will be gone; null: it stays."
+  "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
-  "The key as this write left it, which updates a normalised cache. It is read, and needs the permission for that."
+  """
+  The entry after this write, for updating a normalised cache. Selecting it reads the key, which
+  requires read permission.
+  """
   entry: Entry
-  "Why the key was not written."
+  "The reason why the write failed, or null if it succeeded."
   error: ItemError
 }
 
-"Why one of a batch failed."
+"The error of one failed item in a batch."
 type ItemError {
-  "The code, as in the extensions of an error."
+  "The error code, such as CONDITION_FAILED. GraphQL errors have the same codes in \`extensions.code\`."
   code: String!
-  "What exactly was wrong, in one sentence."
+  "A one-sentence explanation of the error."
   detail: String!
-  "With UNIQUE_VIOLATION: the name of the index."
+  "The name of the violated unique index. Set only if the code is UNIQUE_VIOLATION."
   index: String
 }
 
-"Keys to delete."
+"The keys to delete in one batch."
 input BatchDeleteInput {
-  "\\"default\\" when it is left out."
+  "The namespace of the keys. Default: \`default\`."
   namespace: String
-  "1 to 1000, deleted side by side."
+  "The keys to delete, 1 to 1,000. They are deleted concurrently."
   keys: [String!]!
-  "The same batch with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What a batch of deletes came to."
+"The result of \`batchDelete\`."
 type BatchDeletePayload {
-  "In the order of the keys."
+  "One result for each key, in request order."
   results: [BatchDeleteResult!]!
-  "The newest revision of the store that any of them has seen."
+  "The highest store revision that any operation of the batch saw."
   revision: BigInt
 }
 
-"What became of a key of a batch."
+"The result of one delete in a batch."
 type BatchDeleteResult {
-  "The key itself."
+  "The key that this result belongs to."
   key: String!
-  "Whether it was there."
+  "Whether the key existed before the delete."
   existed: Boolean
   "The id of the entry, to evict it from a normalised cache."
   entryId: ID
-  "Why it was not deleted."
+  "The reason why the delete failed, or null if it succeeded."
   error: ItemError
 }
 
-"Keys that shall be gone. One of prefix, start and end is needed."
+"The key range to delete. At least one of \`prefix\`, \`start\` and \`end\` is required."
 input DeleteRangeInput {
-  "\\"default\\" when it is left out."
+  "The namespace of the keys. Default: \`default\`."
   namespace: String
-  "Keys that begin with it."
+  "Deletes only keys with this prefix."
   prefix: String
-  "Of these, those from it on."
+  "Inclusive lower bound of the key range. Can be combined with \`prefix\`."
   start: String
-  "Of these, those before it."
+  "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
   end: String
-  "The same delete with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What became of a range."
+"The result of \`deleteRange\`."
 type DeleteRangePayload {
-  "How many keys were there."
+  "The number of deleted keys."
   deleted: BigInt!
-  "The revision of the store afterwards."
+  "The store revision after the mutation."
   revision: BigInt!
-  "Above 1: others may have seen the keys go one part after the other."
+  "The number of atomic steps that the delete took. If above 1, other clients may have seen a partly deleted range."
   steps: Int!
 }
 
-"When a key shall end."
+"The key and its new time to live."
 input SetTtlInput {
-  "The key itself."
+  "The key whose time to live is changed."
   key: String!
-  "\\"default\\" when it is left out."
+  "The namespace of the key. Default: \`default\`."
   namespace: String
-  "From now on; 0: the key stays."
+  "The new time to live, in seconds from now. 0 means that the key does not expire."
   ttlSeconds: BigInt!
-  "What must hold for the change."
+  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
   conditions: ConditionsInput
-  "The same change with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 `;

@@ -6,190 +6,218 @@ scalar Bytes
 scalar BigInt
 scalar DateTime
 
-"How new a read is."
+"The consistency level of a read: how up to date its result must be."
 enum Consistency {
-  "The newest state: every write that was answered before is seen."
+  "The read sees every write that was acknowledged before it started."
   LINEARIZABLE
-  "Linearizable while clocks run evenly. A gateway in the leader's process does not ask it while its lease is valid."
+  """
+  The read is linearizable as long as the nodes' clocks run at the same rate. A gateway in the
+  leader's process skips the check with the leader while the leader lease is valid.
+  """
   LEASE
-  "At least as new as minRevision, which it needs."
+  "The read sees the store at \`minRevision\` or later. Requires \`minRevision\`."
   SESSION
-  "Whatever the nearest storage has."
+  "The read is served by the nearest storage replica, and may return stale data."
   EVENTUAL
 }
 
-"A name and a text of one's own that a key carries."
+"A user-defined name-value pair that is stored with a key."
 type Tag {
-  "What it is about."
+  "The name of the tag."
   name: String!
-  "What it says."
+  "The value of the tag."
   value: String!
 }
 
-"A name and a text of one's own for a key, which has at most 16."
+"A user-defined name-value pair to store with a key. A key has at most 16 tags."
 input TagInput {
-  "1 to 64 characters of a-z, 0-9, dot, underscore and hyphen."
+  "The name of the tag: 1 to 64 characters of a-z, 0-9, dot, underscore and hyphen."
   name: String!
-  "At most 256 bytes of UTF-8."
+  "The value of the tag: at most 256 bytes of UTF-8."
   value: String!
 }
 
-"An object that the query node can fetch again, as Relay expects."
+"An object that the \`node\` query can refetch by id (Relay's Node interface)."
 interface Node {
   "The id of the object, unique within the store."
   id: ID!
 }
 
-"A key with its value. In a history also its removal, which has no value, content type, version or creation."
+"""
+A key with its value and metadata. In \`history\`, an entry can also record a removal, which has no
+value, content type, version, or creation time and revision.
+"""
 type Entry implements Node {
-  "For normalised caches. It is the same in every read of the key as it is now. Each version from a history, an earlier revision or previous has its own."
+  """
+  The id of the entry, for normalised caches. All reads of a key's current state return the same id.
+  A past version (from \`history\`, \`revision\` or \`previous\`) has its own id.
+  """
   id: ID!
   "The namespace that the key is in."
   namespace: String!
-  "The key itself."
+  "The key of the entry."
   key: String!
-  "The value, byte for byte."
+  "The stored value, as base64-encoded bytes."
   value: Bytes
-  "The value as text; null where it is not UTF-8."
+  "The value as text, or null if it is not valid UTF-8."
   text: String
   ${JSON_FIELD}
-  "The size of a value above 320 KiB that this answer does not have, and for which value and text are null. The query key has it, as has GET /api/v1/keys/{key}."
+  """
+  The size in bytes of a value that was omitted because it exceeds 320 KiB; \`value\` and \`text\`
+  are then null. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  """
   omittedBytes: BigInt
-  "As it was written, by default application/octet-stream."
+  "The media type stored with the value; application/octet-stream if the write set none."
   contentType: String
-  "gzip, br or zstd when the value is packed so; the fields value and text have it as it is stored."
+  "The compression of the stored value, if any: gzip, br or zstd. \`value\` and \`text\` are not decompressed."
   contentEncoding: String
-  "Of the value: crc32c and 8 hexadecimal digits."
+  "The CRC-32C checksum of the value: \`crc32c:\` followed by 8 hexadecimal digits."
   checksum: String
-  "As they were written."
+  "The tags stored with the key."
   tags: [Tag!]!
-  "1 when the key was created, one more with every write. It begins again when the key is deleted and created."
+  """
+  The version of the key: 1 at creation, incremented by every write. It restarts at 1 if the key is
+  deleted and recreated.
+  """
   version: BigInt
   "The revision of the store in which the key was created."
   createRevision: BigInt
-  "The revision of the last write. It never returns: use it in conditions."
+  "The revision of the last write to the key. Revisions are never reused, so it is safe to use in conditions."
   modRevision: BigInt!
-  "When the key was created."
+  "The time when the key was created."
   createdAt: DateTime
-  "When it was written last."
+  "The time of the last write to the key."
   updatedAt: DateTime!
-  "When the key will be gone; null: it stays."
+  "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
-  "The key ends with this lease; null: it has none."
+  "The id of the lease that the key expires with, or null if it has no lease."
   lease: BigInt
-  "In a history: why the key was gone from this revision on; null where it was written."
+  "The reason why the key was removed in this revision. Set only on removals in \`history\`."
   removed: Removal
 }
 
-"Why a key is gone."
+"The reason why a key was removed."
 enum Removal {
-  "It was deleted."
+  "The key was deleted."
   DELETE
-  "Its time to live was over."
+  "The key expired."
   EXPIRE
 }
 
-"All that are given must hold, or nothing is written and the error is CONDITION_FAILED. A member that is null or has no value is not checked, so declare its variable non-null, as in $version: BigInt!."
+"""
+Preconditions on a key. If one is not met, nothing is written and the mutation fails with
+CONDITION_FAILED. A null or missing field is not checked, so declare its variable non-null, as in
+\`$version: BigInt!\`.
+"""
 input ConditionsInput {
-  "true: the key is there. false: it is not."
+  "If true, the key must exist. If false, it must not exist."
   exists: Boolean
-  "The key has this version; 0: it is not there."
+  "The version that the key must have. 0 requires that the key does not exist."
   version: BigInt
-  "The last write of the key was in one of these revisions."
+  "The key's \`modRevision\` must be one of these revisions."
   modRevisionIn: [BigInt!]
-  "It was in none of these; a key that is not there passes."
+  "The key's \`modRevision\` must not be any of these revisions. A key that does not exist meets this condition."
   modRevisionNotIn: [BigInt!]
 }
 
-"A key and all that it shall have: nothing is kept from before, except with keepTtl."
+"""
+The key to write, with its value and metadata. The write replaces all of them, except the time to
+live or lease if \`keepTtl\` is set.
+"""
 input PutInput {
-  "1 to 1024 bytes of UTF-8."
+  "The key to write: 1 to 1,024 bytes of UTF-8."
   key: String!
-  "1 to 63 of a-z, 0-9, dot, underscore and hyphen; \\"default\\" when it is left out."
+  "The namespace of the key: 1 to 63 characters of a-z, 0-9, dot, underscore and hyphen. Default: \`default\`."
   namespace: String
-  "The value as text. Give one of text, json and value."
+  "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
   "The value as JSON. The content type is then application/json by default."
   json: JSON
-  "The value as bytes."
+  "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
   value: Bytes
-  "Kept as it is; application/octet-stream when it is left out."
+  "The media type to store with the value. Default: application/octet-stream, or application/json with \`json\`."
   contentType: String
-  "gzip, br or zstd when the value is packed so."
+  "The compression that the client has applied to the value: gzip, br or zstd. Default: none."
   contentEncoding: String
-  "At most 16, each name once."
+  "The tags to store with the key: at most 16, with unique names."
   tags: [TagInput!]
-  "The key is gone after as many seconds."
+  "The time to live of the key, in seconds. Default: the key does not expire."
   ttlSeconds: BigInt
-  "The key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  "If true, the key keeps its current time to live or lease. Cannot be combined with \`ttlSeconds\` or \`lease\`."
   keepTtl: Boolean
-  "The key ends with this lease, in place of a time to live."
+  """
+  The id of a lease to attach the key to, instead of a time to live. The key is deleted when the
+  lease expires or is revoked.
+  """
   lease: BigInt
-  "What must hold for the write."
+  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
   conditions: ConditionsInput
-  "The same write with the same idempotency key is applied once within 24 hours: it can be sent again after any error."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What a write made of a key."
+"The result of a write: the new metadata of the key."
 type PutPayload {
   "The namespace that the key is in."
   namespace: String!
   "The key that was written."
   key: String!
-  "1: the key was created."
+  "The version of the key after the write. 1 means that the write created the key."
   version: BigInt!
-  "The revision of the store that this write made: the key's modRevision."
+  "The store revision of this write, which is the key's new \`modRevision\`."
   revision: BigInt!
   "The revision in which the key was created."
   createRevision: BigInt!
-  "When the key was created."
+  "The time when the key was created."
   createdAt: DateTime!
-  "When this write was."
+  "The time of this write."
   updatedAt: DateTime!
-  "When the key will be gone; null: it stays."
+  "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
-  "The key as this write left it, which updates a normalised cache. It is read, and needs the permission for that."
+  """
+  The entry after this write, for updating a normalised cache. Selecting it reads the key, which
+  requires read permission.
+  """
   entry: Entry
 }
 
-"A key that shall be gone."
+"The key to delete, with optional preconditions."
 input DeleteInput {
-  "The key itself."
+  "The key to delete."
   key: String!
-  "\\"default\\" when it is left out."
+  "The namespace of the key. Default: \`default\`."
   namespace: String
-  "A key that is not there is an error, KEY_NOT_FOUND."
+  "If true, deleting a key that does not exist fails with KEY_NOT_FOUND. Default: false."
   strict: Boolean
-  "What must hold for the delete."
+  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
   conditions: ConditionsInput
-  "The same delete with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What became of a key that was to be deleted."
+"The result of \`delete\`."
 type DeletePayload {
   "The id of the entry, to evict it from a normalised cache."
   entryId: ID!
-  "Whether the key was there."
+  "Whether the key existed before the delete."
   existed: Boolean!
-  "The revision of the store afterwards."
+  "The store revision after the mutation."
   revision: BigInt!
 }
 
-"What can be read. The fields are read side by side."
+"The read operations. The fields of one query run concurrently."
 type Query {
-  "One key with its value; null when there is no such key."
+  "Reads one key with its value. Returns null if the key does not exist."
   key(
-    "The key itself."
+    "The key to read."
     key: String!
-    "\\"default\\" when it is left out."
+    "The namespace of the key. Default: \`default\`."
     namespace: String
-    "Read the past: the key as it was in this revision of the store."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): Entry
   "The entry with this id; null when its key does not exist. The id of a past version reads that version."
@@ -199,16 +227,19 @@ type Query {
   ): Node
 }
 
-"What can be written. The fields run one after another, in the order of the document, also after one that failed."
+"""
+The write operations. The fields of one mutation run one at a time, in document order. A failed
+field does not stop later ones, unless its type is non-null.
+"""
 type Mutation {
   "Writes a key."
   put(
-    "The key and all that it shall have."
+    "The key to write, with its value and metadata."
     input: PutInput!
   ): PutPayload
-  "Deletes a key; succeeds also when it is not there."
+  "Deletes a key. Succeeds even if the key does not exist, unless \`strict\` is set."
   delete(
-    "The key."
+    "The key to delete, with optional preconditions."
     input: DeleteInput!
   ): DeletePayload
 }

@@ -3,32 +3,38 @@ export const JSON_VALUES = `
 scalar JSON
 
 extend type Mutation {
-  "Changes members of a JSON value atomically. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON."
+  """
+  Applies a merge patch to a JSON value atomically. Fails with KEY_NOT_FOUND if the key does not
+  exist, and with CONDITION_FAILED if its value is not JSON.
+  """
   patch(
-    "The key and its changes."
+    "The key and the merge patch to apply."
     input: PatchInput!
   ): PutPayload
 }
 
 "Changes to a JSON value of up to 320 KiB. The key keeps its content type and tags."
 input PatchInput {
-  "The key itself."
+  "The key whose value is patched."
   key: String!
-  "\\"default\\" when it is left out."
+  "The namespace of the key. Default: \`default\`."
   namespace: String
   "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one. Pass an object, not the result of JSON.stringify."
   patch: JSON!
-  "A new time to live; 0: the key does not expire. When it is left out, the key keeps its time to live or its lease."
+  """
+  The new time to live in seconds; 0 means that the key does not expire. Default: the key keeps its
+  time to live or lease.
+  """
   ttlSeconds: BigInt
-  "What must hold for the write."
+  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
   conditions: ConditionsInput
-  "The same patch with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 `;
 
-export const JSON_FIELD = `"The value as JSON, whatever its content type; null where it is not JSON, is compressed, or has nothing at the pointer."
+export const JSON_FIELD = `"The value as JSON, whatever its content type. Null if the value is not JSON, is compressed, or has nothing at the pointer."
   json(
-    "A JSON pointer such as /address/city. Without it: the whole value."
+    "A JSON pointer to the part to return, such as /address/city. Default: the whole value."
     pointer: String
   ): JSON`;

@@ -3,180 +3,186 @@ import { JSON_FIELD } from './json.ts';
 
 export const LEASES = `
 extend type Query {
-  "A lease and the keys that end with it. LEASE_NOT_FOUND when it has ended."
+  "Reads a lease and its attached keys. Fails with LEASE_NOT_FOUND if the lease has expired or was revoked."
   lease(
-    "The id that leaseGrant answered."
+    "The lease id returned by \`leaseGrant\`."
     lease: BigInt!
-    "\\"default\\" when it is left out."
+    "The namespace of the lease. Default: \`default\`."
     namespace: String
   ): Lease
-  "As lease, but null without an error when it has ended."
+  "Reads a lease and its attached keys. Returns null, without an error, if the lease has expired or was revoked."
   findLease(
-    "The id that leaseGrant answered."
+    "The lease id returned by \`leaseGrant\`."
     lease: BigInt!
-    "\\"default\\" when it is left out."
+    "The namespace of the lease. Default: \`default\`."
     namespace: String
   ): Lease
-  "Who holds a lock. KEY_NOT_FOUND when it is free."
+  "Reads the current holder of a lock. Fails with KEY_NOT_FOUND if the lock is free."
   lock(
-    "The key that is the lock."
+    "The name of the lock, which is also the key that stores it."
     name: String!
-    "\\"default\\" when it is left out."
+    "The namespace of the lock. Default: \`default\`."
     namespace: String
   ): Lock
-  "As lock, but null without an error when it is free."
+  "Reads the current holder of a lock. Returns null, without an error, if the lock is free."
   findLock(
-    "The key that is the lock."
+    "The name of the lock, which is also the key that stores it."
     name: String!
-    "\\"default\\" when it is left out."
+    "The namespace of the lock. Default: \`default\`."
     namespace: String
   ): Lock
 }
 
 extend type Mutation {
-  "Grants a lease: keys that are written with it end when it does."
+  "Grants a lease. Keys attached to the lease are deleted when it expires or is revoked."
   leaseGrant(
-    "How long it lives."
+    "The time to live and namespace of the new lease."
     input: LeaseGrantInput!
   ): LeasePayload
-  "Gives a lease its whole time again. LEASE_NOT_FOUND when it has ended."
+  "Renews a lease for its full time to live. Fails with LEASE_NOT_FOUND if it has expired or was revoked."
   leaseKeepAlive(
-    "The lease."
+    "The lease to renew."
     input: LeaseInput!
   ): LeasePayload
-  "Ends a lease at once: its keys are deleted, its locks are free."
+  "Revokes a lease immediately, which deletes its keys and releases its locks."
   leaseRevoke(
-    "The lease."
+    "The lease to revoke."
     input: LeaseRevokeInput!
   ): LeaseRevokePayload
-  "Takes a lock until it is released or its lease ends. CONDITION_FAILED when another lease holds it."
+  """
+  Acquires a lock, which is held until it is released or its lease expires. Fails with
+  CONDITION_FAILED if another lease holds the lock.
+  """
   lockAcquire(
-    "The lock, and who takes it."
+    "The lock to acquire, and the lease that will hold it."
     input: LockAcquireInput!
   ): LockAcquirePayload
-  "Releases a lock. CONDITION_FAILED when another lease holds it."
+  "Releases a lock. Fails with CONDITION_FAILED if another lease holds it."
   lockRelease(
-    "The lock, and who holds it."
+    "The lock to release, and the lease that holds it."
     input: LockReleaseInput!
   ): LockReleasePayload
 }
 
-"Keys that end together."
+"A renewable time to live shared by a set of keys, which are deleted together when it expires."
 type Lease {
-  "Its id."
+  "The id of the lease."
   lease: BigInt!
-  "Its whole time, from when more was asked for."
+  "The full time to live of the lease, in seconds. Each renewal restarts it."
   ttlSeconds: BigInt!
-  "When it ends if nothing asks for more time."
+  "The time when the lease expires unless it is renewed."
   expiresAt: DateTime!
-  "At most 1000."
+  "The keys attached to the lease. At most 1,000 are returned."
   keys: [String!]!
-  "The revision of the store that was read."
+  "The store revision at which the data was read."
   revision: BigInt!
 }
 
-"A lease to make."
+"The time to live and namespace of the new lease."
 input LeaseGrantInput {
-  "1 second to 24 hours."
+  "The time to live of the lease, in seconds: 1 to 86,400 (24 hours)."
   ttlSeconds: BigInt!
-  "Of all its keys; \\"default\\" when it is left out."
+  "The namespace of the lease and of all its keys. Default: \`default\`."
   namespace: String
-  "The same with the same idempotency key is done once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"A lease that lives."
+"A lease that was just granted or renewed."
 type LeasePayload {
-  "Its id."
+  "The id of the lease."
   lease: BigInt!
-  "Its whole time."
+  "The full time to live of the lease, in seconds. Each renewal restarts it."
   ttlSeconds: BigInt!
-  "When it ends if nothing asks for more time."
+  "The time when the lease expires unless it is renewed."
   expiresAt: DateTime!
 }
 
-"Names a lease."
+"The lease to renew."
 input LeaseInput {
-  "The id that leaseGrant answered."
+  "The lease id returned by \`leaseGrant\`."
   lease: BigInt!
-  "\\"default\\" when it is left out."
+  "The namespace of the lease. Default: \`default\`."
   namespace: String
 }
 
-"A lease to end."
+"The lease to revoke."
 input LeaseRevokeInput {
-  "The id that leaseGrant answered."
+  "The lease id returned by \`leaseGrant\`."
   lease: BigInt!
-  "\\"default\\" when it is left out."
+  "The namespace of the lease. Default: \`default\`."
   namespace: String
-  "The same with the same idempotency key is done once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What ended with a lease."
+"The result of \`leaseRevoke\`."
 type LeaseRevokePayload {
-  "How many keys it had."
+  "The number of keys deleted with the lease."
   deleted: Int!
-  "The revision of the store afterwards."
+  "The store revision after the mutation."
   revision: BigInt!
 }
 
 "A lock that is held."
 type Lock {
-  "The key that is the lock."
+  "The name of the lock, which is also the key that stores it."
   name: String!
-  "What its holder wrote, as text; null where it is not UTF-8."
+  "The value stored by the lock holder, as text. Null if it is not valid UTF-8."
   text: String
   ${JSON_FIELD}
-  "What its holder wrote."
+  "The value stored by the lock holder, as base64-encoded bytes."
   value: Bytes!
-  "The fencing revision of the holder: the createRevision of the key."
+  "The holder's fencing token: the \`createRevision\` of the lock's key."
   revision: BigInt!
-  "With it the lock ends."
+  "The id of the lease that holds the lock. The lock is released when the lease expires."
   lease: BigInt
 }
 
-"A lock to take."
+"The lock to acquire, and the lease that will hold it."
 input LockAcquireInput {
-  "The key that is the lock."
+  "The name of the lock, which is also the key that stores it."
   name: String!
-  "\\"default\\" when it is left out."
+  "The namespace of the lock. Default: \`default\`."
   namespace: String
-  "The lock is free when it ends."
+  "The id of the lease that will hold the lock. The lock is released when the lease expires."
   lease: BigInt!
-  "What others read of the holder, as text. Give at most one of text, json and value."
+  "A text that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
   text: String
-  "The same as JSON."
+  "A JSON value that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
   json: JSON
-  "The same as bytes."
+  "Bytes that describe the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
   value: Bytes
-  "Wait until the lock is free, for most of the time that the request may take."
+  "If true, waits for the lock to become free, for up to three quarters of the request timeout. Default: false."
   wait: Boolean
 }
 
-"A lock that was taken."
+"The result of \`lockAcquire\`."
 type LockAcquirePayload {
-  "The key that is the lock."
+  "The name of the lock, which is also the key that stores it."
   name: String!
-  "The fencing revision: compare it with the createRevision of the key in the transactions that the lock guards."
+  """
+  The fencing token. In each transaction that the lock guards, compare it with the
+  \`createRevision\` of the lock's key.
+  """
   revision: BigInt!
 }
 
-"A lock to release."
+"The lock to release, and the lease that holds it."
 input LockReleaseInput {
-  "The key that is the lock."
+  "The name of the lock, which is also the key that stores it."
   name: String!
-  "\\"default\\" when it is left out."
+  "The namespace of the lock. Default: \`default\`."
   namespace: String
-  "The lease that holds it."
+  "The id of the lease that holds the lock. The lock is released when the lease expires."
   lease: BigInt!
 }
 
-"What became of a lock."
+"The result of \`lockRelease\`."
 type LockReleasePayload {
-  "Whether it was held."
+  "Whether the lock was held before this request."
   existed: Boolean!
-  "The revision of the store afterwards."
+  "The store revision after the mutation."
   revision: BigInt!
 }
 `;

@@ -1,104 +1,122 @@
 /** Listings of keys, in pages. */
 export const LISTINGS = `
 extend type Query {
-  "Keys in the order of their bytes, a page at a time. Pages that follow each other by cursor show one revision."
+  "Lists keys in byte order, one page at a time. By default, all pages are read at the revision of the first page."
   keys(
-    "Keys that begin with it; all when it is left out."
+    "Selects only keys with this prefix. Default: all keys."
     prefix: String
-    "Of these, those from it on."
+    "Inclusive lower bound of the key range. Can be combined with \`prefix\`."
     start: String
-    "Of these, those before it."
+    "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
     end: String
-    "Keys that share what comes before the next delimiter behind the prefix are answered once, in prefixes."
+    """
+    A separator, such as /, that groups keys like folders. Keys that contain it after \`prefix\` are
+    returned as common prefixes in \`prefixes\`, instead of as entries.
+    """
     delimiter: String
-    "Only the first key and each Nth after it, which split the range. Ask only for keys, versions and revisions then."
+    """
+    Returns only the first key and every Nth key after it, to split a range into parts. The query
+    may then select only keys, versions and revisions.
+    """
     every: Int
-    "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
+    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
     first: Int = 100
-    "The endCursor of the page before, or the cursor of an entry; all other arguments stay as they were."
+    """
+    The cursor to continue after: the previous page's \`endCursor\`, or an edge's \`cursor\`. Keep
+    the other arguments unchanged.
+    """
     after: String
-    "With true, each page reads the present instead of the revision of the first page. Use it with a normalised cache, so that mutations and events update every row."
+    """
+    If true, each page is read at the current revision instead of the first page's. Use it with a
+    normalised cache, so that mutations and events update every row. Default: false.
+    """
     present: Boolean
-    "From the last key to the first one."
+    "If true, lists keys in descending order. Default: false."
     reverse: Boolean
-    "\\"default\\" when it is left out."
+    "The namespace of the keys. Default: \`default\`."
     namespace: String
-    "Read the past: the keys as they were in this revision of the store."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): EntryConnection
-  "The versions of one key, the newest first, with its removals."
+  "Lists the versions of one key, newest first, including its deletions and expirations."
   history(
-    "The key itself."
+    "The key whose versions are listed."
     key: String!
-    "1 to 1000 versions in a page; a page ends at 3.5 MiB, too."
+    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
     first: Int = 100
-    "The endCursor of the page before, or the cursor of an entry."
+    """
+    The cursor to continue after: the previous page's \`endCursor\`, or an edge's \`cursor\`. Keep
+    the other arguments unchanged.
+    """
     after: String
-    "\\"default\\" when it is left out."
+    "The namespace of the key. Default: \`default\`."
     namespace: String
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): EntryConnection
-  "The namespaces that have a key."
+  "Lists the namespaces that contain at least one key."
   namespaces(
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): [Namespace!]
 }
 
-"A page of entries, as Relay's clients take it. Where only keys, versions and revisions are asked, no value is read."
+"A page of entries, as a Relay connection. Values are not read if the query selects only keys, versions and revisions."
 type EntryConnection {
   "The entries with their cursors."
   edges: [EntryEdge!]!
-  "The entries alone."
+  "The entries of this page, without cursors."
   nodes: [Entry!]!
-  "Whether and where it goes on."
+  "The cursors of a page, and whether another page follows."
   pageInfo: PageInfo!
-  "How many keys there are, all pages together. It looks at each of them. Null of a history."
+  "The number of matching keys across all pages. Counting scans all of them. Null for \`history\`."
   totalCount: BigInt
-  "What the keys share up to the delimiter, each once."
+  "The distinct common prefixes of the keys grouped by \`delimiter\`. Each ends with the delimiter."
   prefixes: [String!]!
-  "The revision of the store that was read."
+  "The store revision at which the data was read."
   revision: BigInt
-  "Of a history: versions are kept from this revision on, and the one that was current then."
+  """
+  The revision from which history is retained, including the version that was current at that
+  revision. Set only for \`history\`.
+  """
   oldest: BigInt
 }
 
-"A part of the store whose keys are its own."
+"A separate key space within the store."
 type Namespace {
-  "Its name."
+  "The name of the namespace."
   name: String!
-  "How many keys it has."
+  "The number of keys in the namespace."
   keys: BigInt!
-  "Of its keys and their values."
+  "The total size of the keys and their values, in bytes."
   bytes: BigInt!
 }
 
-"An entry of a page."
+"An entry with its pagination cursor."
 type EntryEdge {
-  "The next page begins behind this entry when it is given as after."
+  "The cursor of this entry. Pass it as \`after\` to fetch the entries that follow."
   cursor: String!
-  "The entry itself."
+  "The entry at this position in the page."
   node: Entry!
 }
 
-"Whether and where a page goes on."
+"The cursors of a page, and whether another page follows."
 type PageInfo {
   "Whether more entries follow."
   hasNextPage: Boolean!
-  "Whether a cursor led to this page."
+  "Whether this page was requested with an \`after\` cursor."
   hasPreviousPage: Boolean!
   "The cursor of the first entry."
   startCursor: String
-  "With this as after, the next page follows."
+  "The cursor at the end of this page. Pass it as \`after\` to fetch the next page."
   endCursor: String
 }
 `;

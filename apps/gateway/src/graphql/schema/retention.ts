@@ -1,58 +1,61 @@
 /** How much history is kept. */
 export const RETENTION = `
 extend type Query {
-  "How much history is kept, and from when on there is some."
+  "Reads the history retention policy and the oldest readable revision."
   retention: Retention!
 }
 
 extend type Mutation {
-  "Sets how much history is kept. The cluster drops by itself what the rule does not keep."
+  "Sets the history retention policy. The cluster automatically compacts history beyond its limits."
   setRetention(
-    "The rule."
+    "The new history retention policy."
     input: SetRetentionInput!
   ): Retention!
-  "Drops the history before a revision now, for all namespaces, but for the last two minutes."
+  "Discards the history before a revision immediately, in all namespaces. The last two minutes are always kept."
   compact(
-    "Up to where."
+    "The revision before which history is discarded."
     input: CompactInput!
   ): Compacted!
 }
 
-"What is older, or has more revisions after it, is not kept; the last two minutes always are."
+"""
+The history retention policy. History beyond the age limit or the revision limit is discarded, but
+the last two minutes are always kept.
+"""
 type Retention {
-  "What was the present within this time can be read; 0: for ever."
+  "The time for which history stays readable, in seconds. 0 means no age limit."
   ageSeconds: BigInt!
-  "At most so many revisions before the present one are kept; 0: any number."
+  "The maximum number of past revisions to keep. 0 means no limit."
   revisions: BigInt!
   "The oldest revision that can be read."
   oldest: BigInt!
-  "When it came; null while nothing was dropped."
+  "The time when the oldest readable revision was written. Null if no history has been discarded yet."
   oldestAt: DateTime
-  "The revision of the store."
+  "The current revision of the store."
   revision: BigInt!
 }
 
-"What is left of history."
+"The result of \`compact\`: the range of history that remains."
 type Compacted {
   "The oldest revision that can be read now."
   oldest: BigInt!
-  "When it came; null while nothing was dropped."
+  "The time when the oldest readable revision was written. Null if no history has been discarded yet."
   oldestAt: DateTime
-  "The revision of the store."
+  "The current revision of the store."
   revision: BigInt!
 }
 
-"A rule for how much history is kept."
+"The new history retention policy."
 input SetRetentionInput {
-  "At least 120, or 0: for ever."
+  "The time for which history stays readable, in seconds: at least 120, or 0 for no age limit."
   ageSeconds: BigInt!
-  "0: any number."
+  "The maximum number of past revisions to keep. 0 means no limit."
   revisions: BigInt!
 }
 
-"What to drop."
+"The revision before which history is discarded."
 input CompactInput {
-  "The oldest revision that shall be left."
+  "The oldest revision to keep."
   revision: BigInt!
 }
 `;

@@ -1,157 +1,157 @@
 /** The status of the cluster, as its nodes report it. */
 export const STATUS = `
 extend type Query {
-  "The cluster as its nodes see themselves."
+  "Reads the status of the cluster, as reported by its nodes."
   status: ClusterStatus
 }
 
-"A cluster. What no node told is null."
+"The status of the cluster. A field is null if no node reported it."
 type ClusterStatus {
   "The name that the cluster was configured with."
   cluster: String!
-  "What this cluster got when it was founded; no other one has it."
+  "The unique id that was assigned to the cluster when it was created."
   clusterId: String
-  "The newest revision that a storage has applied."
+  "The highest revision that any storage replica has applied."
   revision: BigInt
-  "Each has a log of its own."
+  "The Raft groups of the cluster. Each group has its own log."
   groups: [GroupStatus!]!
-  "The gateway that answers."
+  "The status of the gateway that served this request. Other gateways are not listed."
   gateways: [GatewayStatus!]!
-  "Null without a nats-server."
+  "The status of the NATS server, or null if the cluster runs without one."
   nats: NatsStatus
-  "What the nats-server is too old for, or what there is none for."
+  "The features that are disabled because the NATS server is too old or absent."
   featuresOff: [String!]!
-  "The version of the gateway that answers."
+  "The software version of the gateway that served this request."
   version: String!
-  "How much history there is."
+  "The oldest readable revision and the history retention policy."
   history: HistoryStatus
-  "Of each node that answers: its disk, and its requests."
+  "The disk capacity and request capacity of each node that responded."
   capacity: [Capacity!]!
 }
 
-"One resource of a node: how much of it is used, and how much will be."
+"The current and projected usage of one resource of a node."
 type Capacity {
   "The name of the node."
   node: String!
-  "storage, in bytes of its disk, or requests, in a second."
+  "The measured resource: \`storage\` (bytes of disk space) or \`requests\` (requests per second)."
   resource: String!
-  "ok, warning or critical: the highest threshold that is reached."
+  "The highest alert level that the usage has reached: \`ok\`, \`warning\` or \`critical\`."
   level: String!
-  "Now."
+  "The current usage: bytes for \`storage\`, requests per second for \`requests\`."
   used: BigInt!
-  "What the node has."
+  "The capacity of the node: bytes for \`storage\`, requests per second for \`requests\`."
   limit: BigInt!
-  "Of the limit."
+  "The current usage, as a percentage of \`limit\`."
   usedPercent: Int!
-  "The lower threshold."
+  "The warning threshold, as a percentage of \`limit\`."
   warningPercent: Int!
-  "The higher one."
+  "The critical threshold, as a percentage of \`limit\`."
   criticalPercent: Int!
-  "As 10GB/month or 15%/quarter; null while it is not known."
+  "The growth rate of the usage, such as 10GB/month or 15%/quarter. Null if unknown."
   growth: String
-  "How far the projection goes."
+  "The number of days that the usage projection looks ahead."
   horizonDays: Int!
-  "What is used then; null while growth is not known."
+  "The projected usage after \`horizonDays\`, in the unit of \`used\`. Null if the growth rate is unknown."
   projected: BigInt
-  "Null if that is not known, or after the horizon."
+  "The projected number of days until usage reaches the warning threshold. Null if unknown or beyond \`horizonDays\`."
   warningInDays: Int
-  "Null if that is not known, or after the horizon."
+  "The projected number of days until usage reaches the critical threshold. Null if unknown or beyond \`horizonDays\`."
   criticalInDays: Int
 }
 
-"How much history there is, and by which rule it is dropped."
+"The oldest readable revision and the history retention policy."
 type HistoryStatus {
   "The oldest revision that can be read."
   oldest: BigInt!
-  "When it came; null while nothing was dropped."
+  "The time when the oldest readable revision was written. Null if no history has been discarded yet."
   oldestAt: DateTime
-  "What was the present within this time can be read; 0: for ever."
+  "The time for which history stays readable, in seconds. 0 means no age limit."
   ageSeconds: BigInt!
-  "At most so many revisions are kept; 0: any number."
+  "The maximum number of past revisions to keep. 0 means no limit."
   revisions: BigInt!
 }
 
-"The members that share one log."
+"The status of a Raft group: the members that replicate one log."
 type GroupStatus {
-  "Its name."
+  "The name of the Raft group."
   group: String!
-  "A number that rises with every election."
+  "The current Raft term, which increases with every election."
   term: BigInt
-  "The member that leads; null while there is none."
+  "The name of the leader node, or null if there is no leader."
   leader: String
-  "Up to where the log is final."
+  "The index of the last committed entry of the Raft log."
   commitIndex: BigInt
-  "All members, also those that do not answer."
+  "All members of the Raft group, including those that did not respond."
   members: [MemberStatus!]!
 }
 
-"One node of a group."
+"The status of one node in a Raft group."
 type MemberStatus {
-  "Its name."
+  "The name of the node."
   node: String!
-  "voter, or learner while it does not vote yet."
+  "The role of the member: \`voter\`, or \`learner\` if it does not vote yet."
   role: String!
-  "leader, follower or candidate."
+  "The Raft state of the member: \`leader\`, \`follower\` or \`candidate\`."
   raftState: String
-  "Up to where the log of this member is that of the leader."
+  "The highest index at which this member's log is known to match the leader's."
   matchIndex: BigInt
-  "Whether it keeps up."
+  "Whether the member keeps up with replication."
   healthy: Boolean!
-  "Why the consensus is not healthy, if that is known, such as disk-stalled."
+  "The reason why the member's consensus service is unhealthy, if known, such as \`disk-stalled\`."
   fault: String
-  "Host name of the machine of the consensus."
+  "The host name of the machine that runs the member's consensus service."
   host: String
-  "Null when its consensus did not answer."
+  "The status of the member's Raft log. Null if its consensus service did not respond."
   log: LogStatus
-  "Null when its storage did not answer."
+  "The status of the member's storage replica. Null if the replica did not respond."
   storage: StorageStatus
 }
 
-"The log of a member on its disk."
+"The status of a member's Raft log on disk."
 type LogStatus {
-  "The first entry that it still has."
+  "The index of the oldest entry still in the log."
   firstIndex: BigInt!
-  "The last entry."
+  "The index of the newest entry in the log."
   lastIndex: BigInt!
-  "What its files take."
+  "The size of the log files, in bytes."
   bytes: BigInt!
 }
 
-"The storage of a member."
+"The status of a member's storage replica."
 type StorageStatus {
-  "Up to where it has applied the log."
+  "The index of the last log entry that the replica has applied."
   appliedIndex: BigInt!
-  "Up to where its files hold that."
+  "The index of the last log entry whose changes are durable in the replica's files."
   durableIndex: BigInt!
-  "Whether it can serve."
+  "Whether the storage replica can serve requests."
   healthy: Boolean!
-  "Why the storage is not healthy, if that is known, such as disk-stalled."
+  "The reason why the storage replica is unhealthy, if known, such as \`disk-stalled\`."
   fault: String
-  "Host name of the machine of the storage."
+  "The host name of the machine that runs the storage replica."
   host: String
-  "How many keys there are."
+  "The number of keys in the storage replica."
   keys: BigInt!
-  "Of the keys and their values."
+  "The total size of the keys and their values, in bytes."
   bytes: BigInt!
-  "A checksum of the log up to appliedIndex: equal wherever that is."
+  "A checksum of the log up to \`appliedIndex\`. Replicas at the same index have the same checksum."
   chain: BigInt!
 }
 
-"A process that answers clients."
+"The status of a gateway, the process that serves client requests."
 type GatewayStatus {
-  "Its name."
+  "The name of the gateway."
   name: String!
-  "Whether it can serve."
+  "Whether the gateway can serve requests."
   healthy: Boolean!
 }
 
 "The nats-server that the gateway is connected to."
 type NatsStatus {
-  "Its version."
+  "The version of the NATS server."
   version: String!
-  "Whether it has JetStream."
+  "Whether the NATS server has JetStream enabled."
   jetstream: Boolean!
-  "Whether the connection stands now."
+  "Whether the gateway is currently connected to the NATS server."
   connected: Boolean!
 }
 `;

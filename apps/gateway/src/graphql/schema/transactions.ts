@@ -2,158 +2,178 @@
 export const TRANSACTIONS = `
 extend type Mutation {
   """
-  All of it or nothing, in one revision. Either operations with conditions of their own, of which one that fails is the
-  error CONDITION_FAILED; or compare, and then success or failure.
+  Runs several operations atomically, in one revision. Either pass \`operations\`, where an unmet
+  condition fails the transaction with CONDITION_FAILED, or pass \`compare\` to choose between the
+  \`success\` and \`failure\` operations.
   """
   transaction(
-    "At most 512 operations, and 352 KiB besides their values."
+    "The transaction to run: at most 512 operations, and at most 352 KiB excluding their values."
     input: TransactionInput!
   ): TransactionPayload
 }
 
-"What a transaction does."
+"The operations and conditions of a transaction."
 input TransactionInput {
-  "\\"default\\" when it is left out."
+  "The namespace of the keys. Default: \`default\`."
   namespace: String
-  "Carried out when all of their conditions hold. Each key is written once at most."
+  "The operations to run if all of their conditions are met. Each key may be written at most once."
   operations: [OperationInput!]
-  "Decides between success and failure; all must hold for success."
+  """
+  The comparisons to evaluate. If all are true, the \`success\` operations run; otherwise the
+  \`failure\` operations run.
+  """
   compare: [CompareInput!]
-  "Carried out when compare holds."
+  "The operations to run if all comparisons in \`compare\` are true."
   success: [OperationInput!]
-  "Carried out when it does not."
+  "The operations to run if any comparison in \`compare\` is false."
   failure: [OperationInput!]
-  "The same transaction with the same idempotency key is applied once within 24 hours."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"What an operation of a transaction does with its key."
+"The type of an operation in a transaction."
 enum OperationType {
-  "Writes it."
+  "Writes the key."
   PUT
-  "Deletes it."
+  "Deletes the key."
   DELETE
-  "Reads it, and sees what the operations before have done."
+  "Reads the key, including changes made by earlier operations of the transaction."
   GET
-  "Adds by to a decimal integer; a key that is not there counts as 0."
+  "Adds \`by\` to the key's value, which must be a decimal integer. A key that does not exist counts as 0."
   ADD
 }
 
-"An operation on one key."
+"An operation on one key in a transaction."
 input OperationInput {
-  "What it does."
+  "The operation to apply."
   type: OperationType!
-  "The key itself."
+  "The key to operate on."
   key: String!
-  "Of PUT: the value as text. Give one of text, json and value."
+  "The value of a PUT, as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
-  "Of PUT: the value as JSON. The content type is then application/json by default."
+  "The value of a PUT, as JSON. The content type is then application/json by default."
   json: JSON
-  "Of PUT: the value as bytes."
+  "The value of a PUT, as base64-encoded bytes."
   value: Bytes
-  "Of PUT: kept as it is."
+  """
+  The media type that a PUT stores with the value. Default: application/octet-stream, or
+  application/json with \`json\`.
+  """
   contentType: String
-  "Of PUT: gzip, br or zstd when the value is packed so."
+  "The compression that the client has applied to the value of a PUT: gzip, br or zstd. Default: none."
   contentEncoding: String
-  "Of PUT: at most 16, each name once."
+  "The tags that a PUT stores with the key: at most 16, with unique names."
   tags: [TagInput!]
-  "Of PUT, and of an ADD that creates the key: it is gone after as many seconds."
+  "The time to live in seconds, for a PUT or for an ADD that creates the key. Default: the key does not expire."
   ttlSeconds: BigInt
-  "Of PUT: the key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  "If true, a PUT keeps the key's current time to live or lease. Cannot be combined with \`ttlSeconds\` or \`lease\`."
   keepTtl: Boolean
-  "Of PUT: the key ends with this lease, in place of a time to live."
+  "The id of a lease that a PUT attaches the key to, instead of a time to live. The key expires with the lease."
   lease: BigInt
-  "The number that ADD adds, which may be negative. Without a value it adds 0, so declare its variable non-null."
+  """
+  The amount that an ADD adds, which may be negative. A null or missing amount adds 0, so declare
+  its variable non-null.
+  """
   by: BigInt
-  "What the key must have for the whole transaction; not with compare."
+  "Preconditions on the key. If one is not met, the whole transaction fails. Cannot be combined with \`compare\`."
   conditions: OperationConditionsInput
 }
 
-"What a key must have. All that are given must hold. A member that is null or has no value is not checked, so declare its variable non-null, as in $version: BigInt!."
+"""
+Preconditions on a key. If one is not met, nothing is written and the mutation fails with
+CONDITION_FAILED. A null or missing field is not checked, so declare its variable non-null, as in
+\`$version: BigInt!\`.
+"""
 input OperationConditionsInput {
-  "true: the key is there. false: it is not."
+  "If true, the key must exist. If false, it must not exist."
   exists: Boolean
-  "The key has this version; 0: it is not there."
+  "The version that the key must have. 0 requires that the key does not exist."
   version: BigInt
-  "The last write of the key was in this revision."
+  "The revision in which the key must have been last written."
   modRevision: BigInt
-  "The key has this value, as text."
+  "The value that the key must have, as text."
   text: String
-  "The key has the bytes that a put of this JSON stores."
+  "The value that the key must have, as JSON. It is serialised as in \`put\` and compared byte for byte."
   json: JSON
-  "The key has this value, as bytes."
+  "The value that the key must have, as base64-encoded bytes."
   value: Bytes
 }
 
-"Compares what a key has. Numbers of a key that is not there are 0; its value compares to nothing."
+"""
+A comparison of one property of a key with an operand. If the key does not exist, its version and
+revisions are 0, and any comparison of its value is false.
+"""
 input CompareInput {
-  "The key itself."
+  "The key whose property is compared."
   key: String!
-  "What of it."
+  "The property of the key to compare."
   target: CompareTarget!
-  "How."
+  "The comparison operator."
   op: CompareOp = EQUAL
-  "With this, for all but VALUE; for EXISTS 0 or 1."
+  "The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist)."
   number: BigInt
-  "For VALUE: with this, as text."
+  "The text to compare with, if the target is VALUE."
   text: String
-  "For VALUE: with the bytes that a put of this JSON stores."
+  "The JSON to compare with, if the target is VALUE. It is serialised as in \`put\` and compared byte for byte."
   json: JSON
-  "For VALUE: with these bytes."
+  "The bytes to compare with, if the target is VALUE."
   value: Bytes
 }
 
-"What of a key is compared."
+"The property of the key to compare."
 enum CompareTarget {
-  "How often it was written since it was created."
+  "The version of the key: the number of writes since its creation."
   VERSION
-  "The revision in which it was created."
+  "The revision in which the key was created."
   CREATE_REVISION
-  "The revision of its last write."
+  "The revision of the last write to the key."
   MOD_REVISION
-  "Its value, by bytes."
+  "The value of the key, compared byte for byte."
   VALUE
-  "1 when it is there, else 0."
+  "The existence of the key: 1 if it exists, otherwise 0."
   EXISTS
 }
 
-"How it is compared."
+"The comparison operator."
 enum CompareOp {
-  "It is the same."
+  "The key's property equals the operand."
   EQUAL
-  "It is not the same."
+  "The key's property differs from the operand."
   NOT_EQUAL
-  "It is below."
+  "The key's property is less than the operand."
   LESS
-  "It is above."
+  "The key's property is greater than the operand."
   GREATER
 }
 
-"What a transaction came to."
+"The result of \`transaction\`."
 type TransactionPayload {
-  "With compare: whether it held."
+  "Whether all comparisons in \`compare\` were true, so that \`success\` ran instead of \`failure\`."
   succeeded: Boolean!
-  "The revision of the store that the transaction made, or saw."
+  "The store revision that the transaction created or, if it changed nothing, read."
   revision: BigInt!
-  "Of the operations that were carried out, in their order."
+  "The results of the operations that ran, in request order."
   results: [OperationResult!]!
 }
 
-"What an operation of a transaction came to."
+"The result of one operation in a transaction."
 type OperationResult {
-  "What it did."
+  "The type of the operation that ran."
   type: OperationType!
-  "The key itself."
+  "The key that this result belongs to."
   key: String!
-  "Of PUT and ADD: the key's version now."
+  "The new version of the key. Set only for PUT and ADD."
   version: BigInt
-  "Of DELETE: whether the key was there."
+  "Whether the key existed before the operation. Set only for DELETE."
   existed: Boolean
-  "Of ADD: the sum."
+  "The value of the key after the addition. Set only for ADD."
   number: BigInt
-  "Of GET: the key; null when there is none."
+  "The entry that a GET read. Null if the key does not exist, and for other operations."
   entry: Entry
-  "Of PUT and ADD: the key as the transaction left it, which updates a normalised cache. It is read, and needs the permission for that."
+  """
+  The entry after the transaction, for updating a normalised cache. Set only for PUT and ADD.
+  Selecting it reads the key, which requires read permission.
+  """
   written: Entry
   "The id of the entry, to evict it from a normalised cache after a DELETE."
   entryId: ID!

@@ -4,105 +4,133 @@ import { JSON_FIELD } from './json.ts';
 export const WATCHES = `
 "Changes as they happen, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
 type Subscription {
-  "Changes of one key, of keys with a prefix, of a range, or of the result of an index query: each once and in order."
+  """
+  Streams the changes to one key, a prefix, a key range, or the result of an index query. Each
+  change is delivered once and in order.
+  """
   watch(
-    "Keys that begin with it; all when nothing is given."
+    "Selects only keys with this prefix. Default: all keys."
     prefix: String
-    "One key, in place of a prefix."
+    "A single key to watch, instead of a prefix."
     key: String
-    "Keys from it on, in place of a prefix."
+    "Inclusive lower bound of the key range to watch, instead of a prefix."
     start: String
-    "Keys before it, in place of a prefix."
+    "Exclusive upper bound of the key range to watch, instead of a prefix."
     end: String
-    "Changes above this revision: the last one that came, to go on after an interruption. 0: from the first one on."
+    """
+    Delivers the changes after this revision. To resume, pass the last \`revision\` received; 0
+    starts at the first change ever made. Default: only new changes.
+    """
     fromRevision: BigInt
-    "Begins with a snapshot of the current keys, or resumes at a fromRevision above 0. Whenever history lacks the changes that come next, a new snapshot is sent."
+    """
+    If true, the watch starts with a snapshot of the current keys, unless it resumes from a
+    \`fromRevision\` above 0. A new snapshot is sent whenever the next changes have been compacted.
+    Default: false.
+    """
     current: Boolean
-    "Whether each event also has what was there before."
+    "If true, each event includes the entry as it was before the change. Default: false."
     previous: Boolean
-    "\\"default\\" when it is left out."
+    "The namespace of the keys. Default: \`default\`."
     namespace: String
     "Makes the watch a live query of this index. A key that enters the result or changes in it is a PUT, and one that leaves it is a DELETE. Can be combined with prefix."
     index: String
-    "The values of the first fields of the index, as text. Without any, all its keys match, so declare a variable for it as non-null."
+    """
+    The values that the leading index fields must equal, as text. If omitted, all indexed keys
+    match, so declare its variable non-null.
+    """
     eq: [String!]
-    "Inclusive lower bound of the next field of the index."
+    "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
     from: String
-    "Exclusive upper bound of the next field of the index."
+    "Exclusive upper bound for the first index field that \`eq\` does not cover. Default: no bound."
     to: String
-    "The gateway keeps this lease alive while the subscription is open. The subscription fails with LEASE_NOT_FOUND if the lease has ended."
+    """
+    The id of a lease that the gateway keeps alive while the subscription is open. The subscription
+    fails with LEASE_NOT_FOUND if the lease has expired or was revoked.
+    """
     lease: BigInt
-    "The subscription has no keys, and only keeps its lease alive."
+    "If true, the subscription watches no keys and only keeps \`lease\` alive. Default: false."
     leaseOnly: Boolean
   ): Change
 }
 
-"What one revision did to the keys that are watched."
+"The changes that one revision made to the watched keys."
 type Change {
-  "All up to it has been told now. Give it as fromRevision to go on here. With current it is 0 until the last page of a snapshot."
+  """
+  All changes up to this revision have been delivered. Pass it as \`fromRevision\` to resume. During
+  a snapshot it is 0 until the last page.
+  """
   revision: BigInt!
-  "None in the first answer, which says where the watch begins, and every 30 seconds while nothing happens."
+  """
+  The changes to the watched keys. Empty in the first message, which reports the starting revision,
+  and in the progress message sent every 30 seconds while idle.
+  """
   events: [KeyEvent!]!
-  "Not null if the events are a page of the current keys, as PUTs in the order of the keys or of the index."
+  """
+  The position of this page in a snapshot, or null for ordinary changes. A snapshot delivers the
+  current keys as PUT events, in key or index order.
+  """
   snapshot: SnapshotPage
 }
 
 "The position of a page in a snapshot. All its pages show one revision, and no change comes between them."
 type SnapshotPage {
-  "The snapshot begins: discard the keys that came before."
+  "Whether this is the first page of the snapshot. If so, discard the keys received earlier."
   first: Boolean!
-  "The snapshot is complete with this page."
+  "Whether this is the last page of the snapshot."
   last: Boolean!
 }
 
-"What happened to a key. After DELETE and EXPIRE there is no value, content type, version or creation."
+"A change to one key. DELETE and EXPIRE events have no value, content type, version or creation revision."
 type KeyEvent {
-  "What it was."
+  "The type of change made to a key."
   type: KeyEventType!
   "The namespace that the key is in."
   namespace: String!
-  "The key itself."
+  "The key that changed."
   key: String!
-  "The new value, byte for byte."
+  "The new value, as base64-encoded bytes."
   value: Bytes
-  "The new value as text; null where it is not UTF-8."
+  "The new value as text, or null if it is not valid UTF-8."
   text: String
   ${JSON_FIELD}
-  "The size of a value above 320 KiB, which no event has: value and text are null. The query key has it, as has GET /api/v1/keys/{key}."
+  """
+  The size in bytes of a value that was omitted because it exceeds 320 KiB; \`value\` and \`text\`
+  are then null. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  """
   omittedBytes: BigInt
-  "As it was written."
+  "The media type stored with the value; application/octet-stream if the write set none."
   contentType: String
-  "gzip, br or zstd when the value is packed so."
+  "The compression of the stored value, if any: gzip, br or zstd. \`value\` and \`text\` are not decompressed."
   contentEncoding: String
-  "As they were written."
+  "The tags stored with the key."
   tags: [Tag!]!
-  "1: the key was created."
+  "The version of the key after a PUT. 1 means that the PUT created the key."
   version: BigInt
   "The revision in which the key was created."
   createRevision: BigInt
   "The revision of this change."
   modRevision: BigInt!
-  "When the key will be gone; null: it stays."
+  "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
-  "Of PUT: the key as the change left it, which updates a normalised cache."
+  "The entry after the change, for updating a normalised cache. Set only for PUT."
   entry: Entry
   "The id of the entry, to evict it from a normalised cache after a DELETE or EXPIRE."
   entryId: ID!
-  "The key before the change, where it was asked for and was there."
+  "The entry before the change. Null unless the watch has \`previous: true\` and the key existed."
   previous: Entry
-  "Set on the PUTs of a live query. Sorting by this opaque text, then by key, gives the order of the index."
+  "An opaque sort key, set on the PUT events of a live query. Sort by it, then by \`key\`, to get the index order."
   order: String
   "True on a DELETE of a live query if the key still exists, but no longer matches."
   left: Boolean!
 }
 
-"What can happen to a key."
+"The type of change made to a key."
 enum KeyEventType {
-  "It was written."
+  "The key was created or updated."
   PUT
-  "It was deleted."
+  "The key was deleted."
   DELETE
-  "Its time to live was over."
+  "The key expired."
   EXPIRE
 }
 `;

@@ -7,21 +7,24 @@ extend type Query {
 
 "The sender of a request."
 type Caller {
-  "The name in the audit log: a username, jwt:NAME, ldap:NAME, token, (guest), or anonymous in an open store."
+  """
+  The caller's name in the audit log: a username, \`jwt:NAME\`, \`ldap:NAME\`, \`token\`,
+  \`(guest)\`, or \`anonymous\` in a store without authentication.
+  """
   principal: String!
-  "The text that the claim sub has in permissions; null if the caller has no usable one."
+  "The value substituted for the \`sub\` (subject) claim in permissions. Null if the caller has no usable subject."
   sub: String
-  "Whether the request has no credentials, and got the roles of guests."
+  "Whether the request has no credentials and was given the guest roles."
   guest: Boolean!
   "The names of the caller's roles."
   roles: [String!]!
-  "The permissions of these roles, with claims replaced by their values."
+  "The permissions of the caller's roles, with claim placeholders replaced by their values."
   permissions: [String!]!
-  "Whether the caller has the token of the store, or the store is open."
+  "Whether the caller has full access, because it sent the store's token or the store requires no authentication."
   everythingAllowed: Boolean!
   "The key prefix that the roles are restricted to, if any."
   namespacePrefix: String
-  "The namespaces in which some of the roles apply; empty for all namespaces."
+  "The namespaces in which at least one of the caller's roles applies. Empty means all namespaces."
   namespaces: [String!]!
   "The reasons why a permission or a group mapping grants nothing to this caller."
   warnings: [String!]!

@@ -8,21 +8,21 @@ const time: Schema = { type: 'string', format: 'date-time' };
 
 /** By name of the component. */
 const HEADERS = {
-  ETag: ['The revision that wrote the key, in quotes: for `If-Match` and `If-None-Match`.', text],
-  'KV-Revision': ['The revision of the store that the answer shows.', count],
-  'X-Request-Id': ['Your own, or a new one. It finds the request in the log.', text],
-  'Last-Modified': ['When the key was written.', text],
-  'KV-Version': ['How often the key was written since it was made.', count],
-  'KV-Create-Revision': ['The revision that made the key.', count],
-  'KV-Mod-Revision': ['The revision that wrote the key.', count],
-  'KV-Created-At': ['When the key was made.', time],
-  'KV-Expires-At': ['When the key expires; absent when it does not.', time],
-  'KV-Checksum': ['Of the value as it is sent: `crc32c:` and 8 hexadecimal digits.', text],
+  ETag: ['The mod revision of the key, quoted, for `If-Match` and `If-None-Match`.', text],
+  'KV-Revision': ['The store revision that the response reflects.', count],
+  'X-Request-Id': ['The id of the request in the logs: the one you sent, or a new one.', text],
+  'Last-Modified': ['The time of the last write to the key.', text],
+  'KV-Version': ['The version of the key: the number of writes since its creation.', count],
+  'KV-Create-Revision': ['The revision in which the key was created.', count],
+  'KV-Mod-Revision': ['The revision of the last write to the key.', count],
+  'KV-Created-At': ['The time when the key was created.', time],
+  'KV-Expires-At': ['The time when the key expires. Absent if it has no time to live.', time],
+  'KV-Checksum': ['The checksum of the value as sent: `crc32c:` and 8 hexadecimal digits.', text],
   'KV-Tags-Omitted': [
-    'Each tag is a header field `KV-Tag-<name>`. This many did not fit; the entry view has them all.',
+    'The number of tags that did not fit into `KV-Tag-<name>` headers. To get all tags, send `Accept: application/vnd.kvstore.entry+json`.',
     count,
   ],
-  'Retry-After': ['Seconds.', count],
+  'Retry-After': ['The number of seconds to wait before retrying.', count],
 } as const satisfies Readonly<Record<string, readonly [string, Schema]>>;
 export type AnswerHeader = keyof typeof HEADERS;
 
@@ -57,18 +57,21 @@ const codeTable = [
 export const PROBLEM: Schema = {
   type: 'object',
   description:
-    'What went wrong. It may have further members, such as the present `mod_revision` of the key.',
+    'An error response (RFC 9457). It may have further members, such as the current `mod_revision` of the key.',
   properties: {
-    type: { type: 'string', description: '`urn:kvstore:error:` and the code.' },
+    type: { type: 'string', description: 'The error type: `urn:kvstore:error:` and the code.' },
     title: text,
     status: count,
-    detail: { type: 'string', description: 'What exactly was wrong with this request.' },
+    detail: { type: 'string', description: 'An explanation of why this request failed.' },
     code: { type: 'string', enum: ErrorCodes, description: codeTable },
     request_id: text,
-    index: { type: 'string', description: 'With `UNIQUE_VIOLATION`: the name of the index.' },
+    index: {
+      type: 'string',
+      description: 'The name of the index that caused a `UNIQUE_VIOLATION`.',
+    },
     retryable: {
       type: 'boolean',
-      description: 'The same request may succeed later, and repeating it is safe.',
+      description: 'Whether the same request may succeed later, and is safe to retry.',
     },
   },
   required: ['type', 'title', 'status', 'detail', 'code', 'request_id', 'retryable'],
@@ -77,12 +80,12 @@ export const PROBLEM: Schema = {
 /** Problems with these statuses have their own response. All others use `default`. */
 const OWN = {
   400: 'The request is malformed.',
-  404: 'There is no such key.',
+  404: 'The key, lease or other named resource does not exist.',
   409: 'A condition does not hold. Nothing was changed.',
-  410: 'History is no longer kept that far back.',
+  410: 'The requested revision has been compacted.',
   412: 'A condition does not hold. Nothing was changed.',
   413: 'The body, or the value, is too large.',
-  422: 'The idempotency key belongs to another request.',
+  422: 'The idempotency key was used for a different request, or a value violates its schema.',
 } as const;
 export type ProblemStatus = keyof typeof OWN;
 

@@ -45,10 +45,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const DESCRIPTION = `A durable, strictly serializable key-value store.
 
-- Every answer has \`X-Request-Id\`, every success of a key or a query \`KV-Revision\`.
+- Every response has \`X-Request-Id\`. Successful key operations and queries also have \`KV-Revision\`.
 - Errors are \`application/problem+json\`: see the schema \`Problem\`.
-- A duration is an integer with \`ms\`, \`s\`, \`m\`, \`h\` or \`d\` behind it; without a unit it is seconds.
-- Query parameters and JSON members that a route does not know are refused.`;
+- A duration is an integer followed by \`ms\`, \`s\`, \`m\`, \`h\` or \`d\`; without a unit it is seconds.
+- Unknown query parameters and JSON members are rejected.`;
 
 export function openApiDocument(version: string): Schema {
   const schemas = new Schemas();
@@ -128,7 +128,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
     const { [name]: operation, Head: head } = valueOperations(schemas, example);
     const own: Entry = [method, ofValue(operation)];
     if (name !== 'Get') return [own];
-    return [own, ['head', { ...ofValue(head), summary: 'Reads what a key has besides its value' }]];
+    return [own, ['head', { ...ofValue(head), summary: 'Reads only the metadata of a key' }]];
   }
   const operation = {
     ...common,
@@ -152,7 +152,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
 }
 
 const MERGING =
-  'Objects are merged, `null` removes a member, and any other value replaces the stored one.';
+  'A JSON merge patch: objects are merged, `null` removes a member, and any other value replaces the stored one.';
 const PATCH_EXAMPLE = { theme: 'dark', trial: null };
 const PATCH_BODY: Schema = {
   required: true,
@@ -203,7 +203,7 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
   const isOfOneKey = KEY_PATHS.has(path);
   return {
-    description: name === 'List' ? LISTED : 'Done.',
+    description: name === 'List' ? LISTED : 'The request succeeded.',
     headers: answerHeaders([
       ...(isOfOneKey ? (['ETag'] as const) : []),
       ...(hasRevision ? (['KV-Revision'] as const) : []),
@@ -213,8 +213,8 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
 }
 
 const LISTED =
-  `A page. With \`Accept: ${STREAM_TYPE}\` the answer is the whole listing instead, an \`Entry\` a line. ` +
-  'When the rest of that cannot be read, the connection is cut within the body.';
+  `A page of keys. With \`Accept: ${STREAM_TYPE}\` the whole listing is streamed instead, one \`Entry\` per line. ` +
+  'If a read fails during the stream, the connection is closed before the body is complete.';
 
 function problemsOf(
   name: OperationName,

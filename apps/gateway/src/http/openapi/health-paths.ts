@@ -12,13 +12,13 @@ const health = (operationId: string, summary: string): Schema => ({
         name: 'verbose',
         in: 'query',
         allowEmptyValue: true,
-        description: 'Lists the checks, with what is wrong although requests are served.',
+        description: 'Lists the health checks, including problems that do not block requests.',
         schema: { type: 'string' },
       },
     ],
     responses: {
       200: {
-        description: 'Yes.',
+        description: 'The health check passed.',
         headers: answerHeaders([]),
         content: {
           'application/json': {
@@ -39,6 +39,6 @@ const health = (operationId: string, summary: string): Schema => ({
 });
 
 export const healthPaths: Readonly<Record<string, Schema>> = {
-  '/livez': health('Live', 'Tells whether the process works'),
-  '/readyz': health('Ready', 'Tells whether the gateway can serve requests'),
+  '/livez': health('Live', 'Checks whether the process is alive'),
+  '/readyz': health('Ready', 'Checks whether the gateway can serve requests'),
 };

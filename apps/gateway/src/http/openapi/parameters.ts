@@ -25,34 +25,34 @@ const COUNT: Schema = { type: 'integer', minimum: 0 };
 /** Parameters whose description must say more than that of the declared field. */
 const KNOWN: Readonly<Record<string, Told>> = {
   namespace: {
-    description: 'Each has its own keys. Without it: `default`.',
+    description: 'The namespace (a separate key space) to operate on. Default: `default`.',
     schema: { type: 'string', pattern: '^[a-z0-9][a-z0-9._-]{0,62}$' },
   },
   timeout: {
-    description: `How long the request may take: a duration of at most ${seconds(Limits.timeoutMsMax)}. Without it: ${seconds(Limits.timeoutMsDefault)}.`,
+    description: `The timeout of the request: a duration of at most ${seconds(Limits.timeoutMsMax)}. Default: ${seconds(Limits.timeoutMsDefault)}.`,
     schema: DURATION,
   },
   values: {
     description:
-      'With `json`, a valid value with a JSON content type comes as the member `json`, in place of `value` and `encoding`.',
+      'The format of returned values. With `json`, a valid value with a JSON content type is returned in the member `json`, instead of `value` and `encoding`. Default: `text`.',
     schema: { type: 'string', enum: ['text', 'json'] },
   },
   wait: {
     description:
-      'With `If-None-Match`: a duration of at most `60s` for which the answer waits until the key changes.',
+      'The time to wait for the key to change (long polling), up to `60s`. Requires `If-None-Match`. Default: no wait.',
     schema: DURATION,
   },
   tag: {
-    description: `\`name=value\`, may come up to ${Limits.tagsMax} times.`,
+    description: `A tag to store with the key, as \`name=value\`. Can be repeated up to ${Limits.tagsMax} times.`,
     schema: { type: 'array', items: { type: 'string' }, maxItems: Limits.tagsMax },
   },
   if_version: {
-    description: 'The write is done only when the key has this version. 0: the key does not exist.',
+    description: 'The version that the key must have. 0 requires that the key does not exist.',
     schema: COUNT,
   },
   consistency: {
     description:
-      'How new the answer is; without it linearizable. `session`: at least as new as `min_revision`, which is required then.',
+      'The consistency level of the read. `session` requires `min_revision`, and reads at that revision or later. Default: `linearizable`.',
     schema: {
       type: 'string',
       enum: ['linearizable', 'lease', 'session', 'eventual'],
@@ -63,17 +63,17 @@ const KNOWN: Readonly<Record<string, Told>> = {
 const OF_MESSAGE: Readonly<Record<string, Told>> = {
   'ChangesRequest.wait': {
     description:
-      'A duration of at most `60s` for which the answer waits for a change, if there is none.',
+      'The time to wait for a change if there is none (long polling), up to `60s`. Default: no wait.',
     schema: DURATION,
   },
   'PutRequest.ttl': {
     description:
-      'Time to live, a duration such as `30m`. `keep` leaves it as it is. Without it the key does not expire.',
+      'The time to live of the key: a duration such as `30m`, or `keep` to leave it unchanged. Default: the key does not expire.',
     schema: { type: 'string', pattern: `${String(DURATION['pattern'])}|^keep$` },
   },
   'PatchRequest.ttl': {
     description:
-      'Time to live from now on, a duration of whole seconds such as `30m`, or `none`. A request without a body needs it.',
+      'The new time to live, counted from now: a duration of whole seconds such as `30m`, or `none` to remove it. Required if the request has no body.',
     schema: { type: 'string', pattern: '^[0-9]{1,16}(s|m|h|d)?$|^none$' },
   },
 };
@@ -117,17 +117,17 @@ function told(
 
 const KEY: Told = {
   description:
-    `1 to ${Limits.keyBytesMax} bytes of UTF-8, percent-encoded. A \`/\` of the key may be written as it is or as ` +
+    `The key: 1 to ${Limits.keyBytesMax} bytes of UTF-8, percent-encoded. A \`/\` may be written literally or as ` +
     '`%2F`: both are the same key. Nothing is normalised.',
   schema: { type: 'string', minLength: 1 },
 };
 const IN_PATH: Readonly<Record<string, Told>> = {
   key: KEY,
-  'locks/name': { ...KEY, description: `The key that is the lock. ${KEY.description}` },
-  prefix: { description: 'What the keys begin with.', schema: { type: 'string' } },
+  'locks/name': { ...KEY, description: `The name of the lock is its key. ${KEY.description}` },
+  prefix: { description: 'The prefix of the keys to watch.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },
-  lease: { description: 'The id that `LeaseGrant` answered.', schema: COUNT },
-  id: { description: 'The id that `BackupList` answered.', schema: { type: 'string' } },
+  lease: { description: 'The lease id returned by `LeaseGrant`.', schema: COUNT },
+  id: { description: 'A backup id returned by `BackupList`.', schema: { type: 'string' } },
   namespace: { description: 'The name of a namespace.', schema: { type: 'string' } },
   role: { description: 'The name of a role.', schema: { type: 'string' } },
   username: { description: 'The name of a user.', schema: { type: 'string' } },
@@ -155,20 +155,20 @@ function pathText(path: string, name: string): Told {
   return text;
 }
 
-const TAGS = 'An `ETag`, several with commas between them, or `*`.';
+const TAGS = 'One or more comma-separated `ETag` values, or `*`.';
 const HEADERS = {
-  'If-Match': `${TAGS} The request is carried out only when the key has one of them; \`*\`: when it exists.`,
-  'If-None-Match': `${TAGS} The request is carried out only when the key has none of them; \`*\`: when it does not exist.`,
+  'If-Match': `${TAGS} The request runs only if the key matches one of them or, with \`*\`, if it exists.`,
+  'If-None-Match': `${TAGS} The request runs only if the key matches none of them or, with \`*\`, if it does not exist.`,
   'Idempotency-Key':
-    'The same request with the same key is applied once within 24 hours, or within the time at its end: `8f2c;ttl=10m`. ' +
-    'Another request with it is 422.',
+    'A unique token that makes retries safe: the same request is applied only once within 24 hours, or within a shorter time set by a suffix, as in `8f2c;ttl=10m`. ' +
+    'Reusing the token for a different request fails with 422.',
   'Last-Event-ID':
-    'The last revision that came, as a browser sends it when it connects again: changes above it follow, whatever ' +
-    '`from_revision` says.',
+    'The last revision received, which a browser sends when it reconnects. The watch resumes after it, ignoring ' +
+    '`from_revision`.',
   'Content-Encoding':
-    'How the value is packed. It is stored so, and unpacked for clients that do not take it.',
+    'The compression of the body. The value is stored compressed, and decompressed for clients that do not accept the encoding.',
   'Content-Digest':
-    'Digests of the body, as in `sha-256=:BASE64:`. A body that does not match is refused. `Repr-Digest` is checked alike.',
+    'Digests of the body, as in `sha-256=:BASE64:`. A body that does not match is refused. `Repr-Digest` is checked in the same way.',
   'Content-MD5': 'The MD5 of the body in base64. A body that does not match is refused.',
 } as const;
 export type HeaderName = keyof typeof HEADERS;

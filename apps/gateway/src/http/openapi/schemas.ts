@@ -49,19 +49,19 @@ const COMPARISON: Readonly<Record<string, Schema>> = {
   op: {
     type: 'string',
     enum: Object.entries(RELATIONS).flat(),
-    description: 'Without it: `=`.',
+    description: 'The comparison operator. Default: `=`.',
   },
   value: {
     type: ['string', 'integer', 'boolean'],
     description:
-      'What the target is compared with: text for `value`, a number, or whether it exists.',
+      'The operand to compare with: text for the target `value`, a boolean for `exists`, otherwise a number.',
   },
 };
 
 const LEASE_TTL: Schema = {
   type: ['string', 'integer'],
   description:
-    'A duration such as `30s`, or a number of seconds. Give either this or `ttl_seconds`.',
+    'The time to live of the lease: a duration such as `30s`, or a number of seconds. Give either this or `ttl_seconds`.',
 };
 
 export class Schemas {
@@ -157,17 +157,17 @@ export class Schemas {
 
 const JSON_VALUE: Schema = {
   description:
-    'Any JSON, in place of `value`. Numbers keep their digits, and the content type is `application/json` by default.',
+    'The value as JSON, instead of `value`. Numbers keep their full precision, and the content type is `application/json` by default.',
 };
 
 const ANSWERED_JSON: Schema = {
-  description: 'With `values=json`: the value as JSON, in place of `value`.',
+  description: 'The value as JSON. Replaces `value` if the request has `values=json`.',
 };
 
 const ENCODING: Schema = {
   type: 'string',
   enum: ['utf8', 'base64'],
-  description: 'How the bytes of this object are written as text; without it `utf8`.',
+  description: 'The text encoding of the binary fields of this object. Default: `utf8`.',
 };
 
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {

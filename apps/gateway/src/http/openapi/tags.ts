@@ -7,7 +7,7 @@ import { assert } from '@kvstore/std';
 /** In the order of the page: what programs do, then what operators do. */
 const CORE_TAGS = {
   Keys: 'Read, write and list keys, and read their history.',
-  Batches: 'Many keys in one request: each by itself, or all in one transaction.',
+  Batches: 'Read and write many keys in one request, independently or in a transaction.',
   Changes: 'Follow changes as they happen, or read them page by page.',
   Leases: 'Keys that expire with the client that wrote them, and locks.',
   Access: 'Manage users and roles.',
@@ -16,9 +16,9 @@ const CORE_TAGS = {
   Security: 'Check encryption at rest and the audit log.',
   Monitoring: 'Read the status, the metrics and advice on the configuration.',
   Cluster:
-    'Add and remove members. A change waits until it is committed, and answers with the members as they are ' +
-    'then; asking again is harmless.',
-  Health: 'For load balancers and supervisors.',
+    'Add and remove members. A change waits until it is committed, and returns the resulting ' +
+    'members. Retries are safe.',
+  Health: 'Liveness and readiness checks for load balancers and supervisors.',
 } as const;
 
 /** `Changes` is handled by a feature, but readers look for it beside `Watch`. */

@@ -44,7 +44,7 @@ export function valueOperations(
     content: { 'application/json': { schema: schemas.answer(operationOf('Put').reply) } },
   });
   const notModified = {
-    description: 'The key has the tag that `If-None-Match` names.',
+    description: 'Not modified: the `ETag` of the key matches `If-None-Match`.',
     headers: answerHeaders(['ETag', 'KV-Revision']),
   };
   const read = { table: GET_PARAMETERS, headers: ['If-Match', 'If-None-Match'] as const };
@@ -66,7 +66,7 @@ export function valueOperations(
       requestBody: {
         description:
           `The value: up to ${Limits.valueBytesMax / 1024 ** 2} MiB of any bytes. Its content type is stored with it, ` +
-          'whatever it is, and not looked into.',
+          'and is not interpreted.',
         content: {
           'text/plain': { schema: { type: 'string' }, example: example['value'] },
           'application/octet-stream': { schema: BYTES },
@@ -75,7 +75,7 @@ export function valueOperations(
           '*/*': { schema: {} },
         },
       },
-      responses: { 200: written('The key is replaced.'), 201: written('The key is new.') },
+      responses: { 200: written('The key was updated.'), 201: written('The key was created.') },
     },
     Get: {
       ...read,
@@ -93,7 +93,10 @@ export function valueOperations(
       table: DELETE_PARAMETERS,
       headers: ['If-Match', 'If-None-Match', 'Idempotency-Key'],
       responses: {
-        204: { description: 'There is no such key now.', headers: answerHeaders(['KV-Revision']) },
+        204: {
+          description: 'The key does not exist now.',
+          headers: answerHeaders(['KV-Revision']),
+        },
       },
     },
   };

@@ -8,8 +8,8 @@ import type { Schema, Schemas } from './schemas.ts';
 import { tagOf } from './tags.ts';
 
 const EVENTS =
-  'Server-sent events: `open`, then `change` for each revision, `progress` while there is none, and `compacted` where ' +
-  'history does not reach back so far. The data of each is JSON, its id the revision. With `current`, the first ' +
+  'Server-sent events: `open`, then `change` for each revision, `progress` while idle, and `compacted` if ' +
+  'the requested revision is no longer in history. Each event has JSON data, and the revision as its id. With `current`, the first ' +
   '`change` events are pages of the current keys, and have `snapshot`.';
 
 export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {

@@ -1,126 +1,138 @@
 /** What fills the store, what is hot, and aggregates of values. */
 const SCAN = `
-    "Keys that begin with it; without it all."
+    "Selects only keys with this prefix. Default: all keys."
     prefix: String
-    "Without it: default."
+    "The namespace of the keys. Default: \`default\`."
     namespace: String
-    "Read the past."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "If time runs short, answer for the keys so far, with nextCursor. Otherwise that is DEADLINE_EXCEEDED."
+    """
+    If true, a scan that is about to time out returns a partial result with \`nextCursor\`. By
+    default it fails with DEADLINE_EXCEEDED.
+    """
     paged: Boolean
-    "nextCursor of the page before, with the same arguments otherwise."
+    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
     cursor: String
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "Wait until the store has reached it."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt`;
 
 const PAGE = `
-  "The revision that was read."
+  "The store revision at which the data was read."
   revision: BigInt!
-  "Of a paged scan that is not complete. The figures of all pages add up."
+  "The cursor that continues a \`paged\` scan, or null if the scan is complete. Combine all pages to get the totals."
   nextCursor: String`;
 
 const FIGURES = `
-  "The values that were counted."
+  "The number of aggregated values."
   count: BigInt!
-  "Null without a number."
+  "The sum of the aggregated numbers, or null if there are none."
   sum: Float
-  "Null without a number."
+  "The smallest of the aggregated numbers, or null if there are none."
   min: Float
-  "Null without a number."
+  "The largest of the aggregated numbers, or null if there are none."
   max: Float`;
 
 export const ANALYTICS = `
 extend type Query {
-  "The number and the size of keys, with the largest folders, at one revision."
+  "Reports the number and size of the keys under a prefix, and its largest folders, at one revision."
   usage(${SCAN}
-    "It ends the name of a folder. Without it, each key is a group."
+    "The separator that groups keys into folders, such as /. Default: each key is its own group."
     delimiter: String
-    "Of groups: 100 by default, at most 1,000."
+    "The maximum number of groups to return, up to 1,000. Default: 100."
     limit: Int
   ): Usage!
   "Count, sum, minimum and maximum of a field of JSON values, at one revision."
   aggregate(${SCAN}
-    "A JSON pointer to a number. Without it: the whole value, or with groupBy only counts."
+    """
+    A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the
+    number; with \`groupBy\`, values are then only counted.
+    """
     field: String
-    "A JSON pointer to a string, an integer or a boolean. There may be 1,000 groups."
+    """
+    A JSON pointer to the string, integer or boolean to group by. At most 1,000 groups are allowed.
+    Default: no grouping.
+    """
     groupBy: String
   ): Aggregate!
   "The keys that this gateway has read and written most in the last minute."
   hotKeys(
-    "Without it: all namespaces."
+    "Reports only keys in this namespace. Default: all namespaces."
     onlyNamespace: String
-    "20 by default, at most 100."
+    "The maximum number of keys to return, up to 100. Default: 20."
     limit: Int
   ): HotKeys!
 }
 
-"What the keys with a prefix take."
+"The number and size of the keys under a prefix."
 type Usage {
-  "Their number."
+  "The number of keys under the prefix."
   keys: BigInt!
-  "The size of keys and values."
+  "The total size of the keys and their values, in bytes."
   bytes: BigInt!
-  "The largest first."
+  "The folders and single keys under the prefix, largest first."
   groups: [UsageGroup!]!${PAGE}
 }
 
-"A folder, or a key that is in none."
+"The usage of one folder (keys with a common prefix), or of a single key outside any folder."
 type UsageGroup {
-  "The key, or what the keys of the folder begin with."
+  "The common prefix of the folder, or the key if the group is a single key."
   name: String!
-  "False: it is one key."
+  "True if the group is a folder, false if it is a single key."
   folder: Boolean!
-  "Its number of keys."
+  "The number of keys in the group."
   keys: BigInt!
-  "The size of its keys and values."
+  "The total size of the keys and their values, in bytes."
   bytes: BigInt!
 }
 
-"The figures of all values that could be read."
+"The count, sum, minimum and maximum of all values that could be aggregated."
 type Aggregate {${FIGURES}
-  "With groupBy."
+  "The aggregates for each distinct value of the \`groupBy\` field. Empty without \`groupBy\`."
   groups: [AggregateGroup!]!
-  "The keys that are not in the figures."
+  "The keys that could not be aggregated, counted by reason."
   skipped: [SkippedKeys!]!${PAGE}
 }
 
-"The figures of the values that agree in groupBy."
+"The aggregates of the keys that have the same value in the \`groupBy\` field."
 type AggregateGroup {
-  "What they have there, as JSON."
+  "The value of the \`groupBy\` field for this group, as JSON text."
   group: String!${FIGURES}
 }
 
 "Keys that an aggregate has left out for one reason."
 type SkippedKeys {
-  "not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group."
+  """
+  The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed,
+  no_field, not_a_number or no_group.
+  """
   reason: String!
-  "Their number."
+  "The number of keys skipped for this reason."
   keys: BigInt!
-  "One to look at."
+  "The first skipped key, as an example."
   firstKey: String!
 }
 
-"The hottest keys of one gateway."
+"The most frequently accessed keys at one gateway."
 type HotKeys {
-  "The requests of other gateways are not counted."
+  "The name of the gateway whose requests were counted. Other gateways are not included."
   gateway: String!
-  "The time that the figures cover."
+  "The length of the measurement window, in seconds."
   seconds: Int!
-  "The hottest first. Only keys that the caller may list."
+  "The most accessed keys, in descending order. Includes only keys that the caller may list."
   keys: [HotKey!]!
 }
 
-"How often a key was used. Under load, these are estimates from samples."
+"The access counts of one key. Under load, they are estimated by sampling."
 type HotKey {
-  "Of the key."
+  "The namespace of the key."
   namespace: String!
-  "It need not exist."
+  "The accessed key, which may not exist."
   key: String!
-  "Gets, also in batches and transactions."
+  "The number of reads of the key, including those in batches and transactions."
   reads: BigInt!
-  "Puts, deletes and other changes."
+  "The number of puts, deletes and other changes to the key."
   writes: BigInt!
 }
 `;

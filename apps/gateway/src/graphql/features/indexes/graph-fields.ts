@@ -1,64 +1,79 @@
 /** Traversal of the edges of an index. */
 export const GRAPHS = `
 extend type Query {
-  "The nodes that can be reached over the edges of an index, breadth first, at one revision."
+  "Traverses a graph breadth first, at one revision, and returns the reachable nodes. Each key in the index is an edge."
   traverse(
-    "Its first field is the node that an edge leaves."
+    "The name of the index of edges. Its first field must hold the source node of each edge."
     index: String!
-    "1 to 1,000 nodes, as text: a number is written as in JSON."
+    "The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON."
     start: [String!]!
-    "The field with the node that an edge leads to: /to, number:/to, tag:to, or each:/to for an array."
+    """
+    The field that holds the target node of an edge, such as \`/to\`, \`number:/to\`, \`tag:to\`, or
+    \`each:/to\` for an array.
+    """
     follow: String!
-    "The most edges between a start and a node: at most 5, which is the default."
+    "The maximum number of edges to follow from a start node, up to 5. Default: 5."
     depth: Int
-    "The most nodes in the answer: at most 10,000. Default: 100."
+    "The maximum number of nodes to return, up to 10,000. Default: 100."
     first: Int
-    "Only edges with these values in the further fields of the index."
+    "Follows only edges whose index fields after the first equal these values. Default: all edges."
     eq: [String!]
-    "Only edges whose keys begin with it. Permissions are needed only for these."
+    "Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix."
     prefix: String
-    "The namespace of the index."
+    "The namespace of the index. Default: \`default\`."
     namespace: String = "default"
-    "Read the past. Default: the present."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "How new the answer has to be."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): Traversal!
 }
 
 "The nodes that a traversal has reached."
 type Traversal {
-  "Each once, by depth. The starts come first."
+  "The reached nodes, without duplicates and ordered by depth. The start nodes come first."
   nodes: [GraphNode!]!
-  "More nodes can be reached, or may be."
+  "Whether the traversal stopped at a limit, so that more nodes may be reachable."
   truncated: Boolean!
-  "depth, limit, size or time; null if it is not truncated."
+  """
+  The limit that stopped the traversal: \`depth\`, \`limit\` (node count), \`size\` or \`time\`.
+  Null if it was not truncated.
+  """
   truncatedBy: String
-  "Number of edges that were looked at."
+  "The number of edges examined."
   edges: BigInt!
-  "Those of them that have no node in the field that is followed."
+  "The number of edges skipped because their \`follow\` field holds no target node."
   skippedEdges: BigInt!
-  "How many keys the index leaves out at present, because they lack one of its fields. Null if prefix selects a part of the index, or if that was built below feature level 22."
+  """
+  The number of keys currently missing from the index because they lack an indexed field. Null if
+  \`prefix\` selects only part of the index, or if the index was built below feature level 22.
+  """
   leftOutKeys: BigInt
-  "Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out."
+  """
+  A warning that explains why nodes may be missing. It names the first skipped edge, and the keys
+  that the index leaves out.
+  """
   warning: String
-  "What was read."
+  "The store revision at which the data was read."
   revision: BigInt!
 }
 
-"A node, and the last step of a shortest path to it."
+"A node reached by a traversal, with the last edge of a shortest path to it."
 type GraphNode {
-  "The node, as text."
+  "The name of the graph node, as text."
   name: String!
-  "The same as name. Select name with a normalised cache, which merges objects with equal ids, and so the depths of different traversals."
+  """
+  An alias of \`name\`. With a normalised cache, select \`name\` instead: the cache merges objects
+  with equal ids, which mixes up the depths of different traversals.
+  """
   id: String!
-  "Number of edges on that path."
+  "The number of edges on a shortest path from a start node."
   depth: Int!
-  "The node before it; null for a start."
+  "The previous node on a shortest path to this node. Null for a start node."
   parent: String
-  "The key of the edge from the parent; null for a start."
+  "The key of the edge from \`parent\` to this node. Null for a start node."
   edge: String
 }
 `;

@@ -1,65 +1,80 @@
 /** Queries of secondary indexes. */
 export const INDEXES = `
 extend type Query {
-  "The keys that an index finds, in the order of its fields, a page at a time. Pages that follow each other by cursor show one revision."
+  """
+  Queries a secondary index, and returns the matching keys in index order, one page at a time. By
+  default, all pages are read at the revision of the first page.
+  """
   index(
     "The name of the index."
     name: String!
-    "The values of its first fields, as text: a number is written as in JSON. Without any, all keys match: look a value up with findOne."
+    """
+    The values that the leading index fields must equal, as text; write numbers as in JSON. If
+    omitted, all indexed keys match, so prefer \`findOne\` for a lookup.
+    """
     eq: [String!]
-    "Keys whose next field has at least this value."
+    "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
     from: String
-    "Keys whose next field is below this value."
+    "Exclusive upper bound for the first index field that \`eq\` does not cover. Default: no bound."
     to: String
-    "Only keys that begin with it. Permissions are needed only for these."
+    "Matches only keys with this prefix. The caller then needs permissions only for the prefix."
     prefix: String
-    "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
+    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
     first: Int = 100
-    "The endCursor or nextCursor of the page before, or the cursor of an entry; all other arguments stay as they were."
+    """
+    The cursor to continue after: the previous page's \`endCursor\` or \`nextCursor\`, or an edge's
+    \`cursor\`. Keep the other arguments unchanged.
+    """
     after: String
-    "With true, each page reads the present instead of the revision of the first page. Use it with a normalised cache, so that mutations and events update every row."
+    """
+    If true, each page is read at the current revision instead of the first page's. Use it with a
+    normalised cache, so that mutations and events update every row. Default: false.
+    """
     present: Boolean
-    "From the highest value to the lowest one."
+    "If true, returns keys in descending index order. Default: false."
     reverse: Boolean
-    "\\"default\\" when it is left out."
+    "The namespace of the index. Default: \`default\`."
     namespace: String
-    "Read the past: the keys as they were in this revision of the store."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): IndexPage
-  "The first key that has this value in an index; null when there is none. Unlike index, it refuses a missing value."
+  """
+  Returns the first entry that matches \`eq\` in a secondary index, or null if none does. Unlike the
+  \`index\` query, it rejects a missing \`eq\`.
+  """
   findOne(
     "The name of the index."
     index: String!
-    "The values of its first fields, at least one, as text: a number is written as in JSON."
+    "The values that the leading index fields must equal, as text; write numbers as in JSON. At least one is required."
     eq: [String!]!
-    "Only keys that begin with it. Permissions are needed only for these."
+    "Matches only keys with this prefix. The caller then needs permissions only for the prefix."
     prefix: String
-    "\\"default\\" when it is left out."
+    "The namespace of the index. Default: \`default\`."
     namespace: String
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "Wait until the store has reached this revision."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): Entry
 }
 
-"A page of the entries that an index finds. It is a connection for Relay."
+"A page of the results of an index query, as a Relay connection."
 type IndexPage {
   "The entries with their cursors."
   edges: [EntryEdge!]!
   "The cursors of this page, and whether another page follows."
   pageInfo: PageInfo!
-  "The entries."
+  "The entries of this page, without cursors."
   nodes: [Entry!]!
-  "With this as after, the next page follows. Null: this is the last one."
+  "The cursor to pass as \`after\` to fetch the next page. Null on the last page."
   nextCursor: String
-  "The number of matching keys in all pages. It visits each of them."
+  "The number of matching keys across all pages. Counting scans all of them."
   totalCount: BigInt
-  "The revision of the store that was read."
+  "The store revision at which the data was read."
   revision: BigInt!
 }
 `;

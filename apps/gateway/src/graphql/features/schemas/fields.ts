@@ -1,147 +1,153 @@
 /** JSON Schemas for the values under a prefix. */
 export const SCHEMAS = `
 extend type Query {
-  "The JSON Schema of a prefix, or one of its last versions."
+  "Reads the JSON Schema of a key prefix, in its latest or a recent version. Fails with KEY_NOT_FOUND if there is none."
   schema(
-    "What the keys begin with. Empty: the whole namespace."
+    "The key prefix that the schema applies to. Empty means the whole namespace."
     prefix: String = ""
-    "Default: the newest."
+    "The schema version to read. Default: the latest."
     version: Int
-    "Its namespace."
+    "The namespace of the schema. Default: \`default\`."
     namespace: String = "default"
   ): ValueSchema!
-  "As schema, but null without an error when there is none."
+  "Reads the JSON Schema of a key prefix. Returns null, without an error, if there is none."
   findSchema(
-    "What the keys begin with. Empty: the whole namespace."
+    "The key prefix that the schema applies to. Empty means the whole namespace."
     prefix: String = ""
-    "Default: the newest."
+    "The schema version to read. Default: the latest."
     version: Int
-    "Its namespace."
+    "The namespace of the schema. Default: \`default\`."
     namespace: String = "default"
   ): ValueSchema
-  "The JSON Schemas of a namespace, by prefix."
+  "Lists the JSON Schemas of a namespace, sorted by key prefix."
   schemas(
-    "Its namespace."
+    "The namespace whose schemas are listed. Default: \`default\`."
     namespace: String = "default"
   ): [ValueSchema!]!
-  "The stored values of a prefix that do not match its schema, or a proposed one."
+  "Finds the stored values under a key prefix that violate its current schema or a proposed schema."
   schemaCheck(
-    "What the keys begin with. Empty: the whole namespace."
+    "The key prefix that the schema applies to. Empty means the whole namespace."
     prefix: String = ""
     "A proposed JSON Schema, as JSON text. Default: the schema of the prefix."
     schema: String
-    "nextCursor of the previous page."
+    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
     cursor: String
-    "Its namespace."
+    "The namespace of the schema. Default: \`default\`."
     namespace: String = "default"
   ): SchemaCheck!
   "Validates a value against the schemas of a key, without writing it."
   schemaValidate(
-    "The key that it would be written to."
+    "The key that the value would be written to, which determines the schemas that apply."
     key: String!
-    "The value as text. Give either this or json."
+    "The value to validate, as text. Set either \`text\` or \`json\`."
     text: String
-    "The value as JSON."
+    "The value to validate, as JSON. Set either \`text\` or \`json\`."
     json: JSON
-    "Its namespace."
+    "The namespace of the key. Default: \`default\`."
     namespace: String = "default"
   ): SchemaValidation!
 }
 
 extend type Mutation {
-  "Sets the JSON Schema that values under a prefix must match. Stored values stay."
+  "Sets the JSON Schema that values under a prefix must match. Existing values are not changed."
   schemaSet(
-    "The prefix and its schema."
+    "The key prefix and the JSON Schema to set for it."
     input: SchemaSetInput!
   ): ValueSchema!
   "Deletes the schema of a prefix, with all its versions."
   schemaDelete(
-    "Which one."
+    "The key prefix and namespace of the schema to delete."
     input: SchemaDeleteInput!
   ): SchemaDeleted!
 }
 
 "A version of the JSON Schema of a prefix."
 type ValueSchema {
-  "Its namespace."
+  "The namespace of the schema."
   namespace: String!
-  "What the keys begin with."
+  "The key prefix that the schema applies to. Empty means the whole namespace."
   prefix: String!
-  "1, 2, 3…"
+  "The version number of the schema, starting at 1."
   version: Int!
-  "The oldest version that is kept."
+  "The oldest version of the schema that is still stored."
   oldestVersion: Int!
-  "backward, forward, full or none."
+  "The compatibility rule for changes to the schema: \`backward\`, \`forward\`, \`full\` or \`none\`."
   compatibility: String!
-  "As JSON text; null in a list."
+  "The JSON Schema, as JSON text. Null in the results of the \`schemas\` query."
   schema: String
-  "Only from schemaSet: what is not enforced, and what the change puts at risk."
+  """
+  Warnings about parts of the schema that are not enforced, and about risks of the change. Returned
+  only by \`schemaSet\`.
+  """
   warnings: [String!]!
 }
 
 "The first reason why a value does not match a schema."
 type SchemaViolation {
-  "The key of the value."
+  "The key whose value violates the schema."
   key: String!
-  "The prefix of the schema."
+  "The key prefix of the violated schema."
   prefix: String!
-  "The version of the schema; 0 for a proposed one."
+  "The version of the violated schema, or 0 for a proposed schema."
   version: Int!
-  "JSON pointer into the value. Empty: the whole value."
+  "A JSON pointer to the invalid part of the value. Empty means the whole value."
   pointer: String!
-  "What is wrong there."
+  "An explanation of how the value violates the schema."
   detail: String!
 }
 
-"One page of a check of stored values."
+"One page of the results of checking stored values against a schema."
 type SchemaCheck {
-  "Number of values in this page."
+  "The number of values checked for this page."
   checked: BigInt!
-  "By key, at most 1,000."
+  "The schema violations in this page, sorted by key. At most 1,000."
   violations: [SchemaViolation!]!
-  "Null on the last page."
+  "The cursor to pass as \`cursor\` to fetch the next page. Null on the last page."
   nextCursor: String
-  "The revision that this page has read."
+  "The store revision at which the data was read."
   revision: BigInt!
-  "What is not enforced of a proposed schema."
+  "Warnings about parts of the proposed schema that would not be enforced."
   warnings: [String!]!
 }
 
-"What a write of a value would meet."
+"The result of validating a value without writing it."
 type SchemaValidation {
   "Whether a schema applies to the key."
   hasSchema: Boolean!
-  "Null if the value matches."
+  "The first schema violation, or null if the value is valid."
   violation: SchemaViolation
 }
 
 "The result of deleting a schema."
 type SchemaDeleted {
-  "Whether there was one."
+  "Whether the schema existed before the delete."
   existed: Boolean!
 }
 
-"A prefix and its schema."
+"The key prefix and the JSON Schema to set for it."
 input SchemaSetInput {
-  "What the keys begin with. Empty: the whole namespace."
+  "The key prefix that the schema applies to. Empty means the whole namespace."
   prefix: String = ""
-  "JSON Schema 2020-12 or draft 7, as JSON text."
+  "The JSON Schema (2020-12 or draft 7), as JSON text."
   schema: String!
-  "For this change and later ones: backward, forward, full or none. Default: as before, at first backward."
+  """
+  The compatibility rule for this and later changes: \`backward\`, \`forward\`, \`full\` or
+  \`none\`. Default: the current rule, or \`backward\` for a new schema.
+  """
   compatibility: String
-  "The version that the schema must have now. 0: there must be none."
+  "Sets the schema only if this is its current version. 0 requires that no schema exists."
   ifVersion: Int
-  "Skips the comparison with the previous version, for this change only."
+  "If true, skips the compatibility check against the previous version, for this change only. Default: false."
   force: Boolean
-  "Its namespace."
+  "The namespace of the schema. Default: \`default\`."
   namespace: String = "default"
 }
 
-"Names a schema."
+"The key prefix and namespace of the schema to delete."
 input SchemaDeleteInput {
-  "What the keys begin with. Empty: the whole namespace."
+  "The key prefix that the schema applies to. Empty means the whole namespace."
   prefix: String = ""
-  "Its namespace."
+  "The namespace of the schema. Default: \`default\`."
   namespace: String = "default"
 }
 `;

@@ -1,139 +1,145 @@
 /** Time series. */
 export const SERIES = `
 extend type Query {
-  "A page of the samples of a time series, or of buckets of them. All pages show one revision."
+  """
+  Reads a page of a time series, as raw samples or aggregated into time buckets. All pages are read
+  at the same revision.
+  """
   series(
-    "A series that does not exist has no samples."
+    "The name of the time series. A series that does not exist is treated as empty."
     name: String!
-    "Milliseconds since 1970, or a time with its zone in ISO 8601."
+    "Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
     from: String
-    "The same. It is excluded."
+    "Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
     to: String
-    "The length of a bucket, such as 5m. Without it, samples come as they are."
+    "The duration of each time bucket, such as 5m. Default: raw samples are returned."
     step: String
-    "The value of a bucket: AVG by default."
+    "The function that aggregates the samples in each bucket. Requires \`step\`. Default: AVG."
     aggregate: SeriesAggregate
-    "Newest first."
+    "If true, returns the newest sample or bucket first. Default: false."
     reverse: Boolean
-    "1,000 by default, at most 10,000."
+    "The maximum number of samples or buckets in a page, up to 10,000. Default: 1,000."
     limit: Int
-    "nextCursor of the page before, with the same arguments otherwise."
+    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
     cursor: String
-    "Without it: default."
+    "The namespace of the time series. Default: \`default\`."
     namespace: String
-    "Read the past."
+    "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
-    "How new the answer is."
+    "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "Wait until the store has reached it."
+    "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): SeriesPage!
 }
 
 extend type Mutation {
-  "Appends up to 10,000 samples to a time series, all or none."
+  "Appends up to 10,000 samples to a time series atomically."
   seriesAppend(
-    "The samples."
+    "The time series and the samples to append to it."
     input: SeriesAppendInput!
   ): SeriesAppended!
   "Deletes the samples of a time series in a range of time."
   seriesDelete(
-    "The series and the range."
+    "The time series and the time range to delete."
     input: SeriesDeleteInput!
   ): SeriesDeleted
 }
 
-"What becomes of the samples in a bucket."
+"The function that aggregates the samples in a time bucket."
 enum SeriesAggregate {
-  "Their mean."
+  "The mean of the values in the bucket."
   AVG
-  "The smallest."
+  "The smallest value in the bucket."
   MIN
-  "The largest."
+  "The largest value in the bucket."
   MAX
-  "Their sum."
+  "The sum of the values in the bucket."
   SUM
-  "Their number."
+  "The number of samples in the bucket."
   COUNT
-  "The earliest."
+  "The value of the earliest sample in the bucket."
   FIRST
-  "The latest."
+  "The value of the latest sample in the bucket."
   LAST
 }
 
-"Samples or buckets, in order of time."
+"A page of the samples or buckets of a time series, in time order."
 type SeriesPage {
-  "Buckets without a sample are left out."
+  "The samples or buckets, in time order. Empty buckets are omitted."
   samples: [Sample!]!
-  "The revision that was read."
+  "The store revision at which the data was read."
   revision: BigInt!
-  "Null: this is the last page."
+  "The cursor to pass as \`cursor\` to fetch the next page. Null on the last page."
   nextCursor: String
-  "True if the newest one is first, otherwise null."
+  "True if the samples are ordered newest first, otherwise null."
   reversed: Boolean
-  "A warning that from or to looks like seconds, otherwise null."
+  "A warning if \`from\` or \`to\` appears to be in seconds instead of milliseconds, otherwise null."
   warning: String
 }
 
-"A sample, or a bucket."
+"One point of a time series: a raw sample or an aggregated time bucket."
 type Sample {
-  "Milliseconds since 1970. Of a bucket: its start."
+  "The time of the sample, or the start of the bucket, as Unix time in milliseconds."
   timeMs: BigInt!
-  "Of a bucket: its aggregate."
+  "The value of the sample, or the aggregate of the bucket."
   value: Float!
 }
 
-"An append that is committed."
+"The result of \`seriesAppend\`."
 type SeriesAppended {
-  "Of all its samples."
+  "The store revision in which all the samples were written."
   revision: BigInt!
-  "True if a sample had keepOthers, otherwise null."
+  "True if any appended sample had \`keepOthers\` set, otherwise null."
   keptOthers: Boolean
-  "A warning that a time looks like seconds, otherwise null."
+  "A warning if a sample's time appears to be in seconds instead of milliseconds, otherwise null."
   warning: String
 }
 
-"Samples for one series."
+"The time series and the samples to append to it."
 input SeriesAppendInput {
-  "The first append creates the series."
+  "The name of the time series. The first append creates the series."
   name: String!
-  "In any order. One replaces an earlier one with the same time."
+  """
+  The samples to append, in any order. A sample replaces an earlier one with the same time, unless
+  it sets \`keepOthers\`.
+  """
   samples: [SampleInput!]!
-  "How long they are kept, from now on. Without it they do not expire."
+  "The time to keep these samples, in seconds from now. Default: they do not expire."
   retentionSeconds: BigInt
-  "Without it: default."
+  "The namespace of the time series. Default: \`default\`."
   namespace: String
-  "The same request with the same key is applied once."
+  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String
 }
 
-"A number at a time."
+"One measurement to append to a time series."
 input SampleInput {
-  "Milliseconds since 1970."
+  "The time of the sample, as Unix time in milliseconds."
   timeMs: BigInt!
-  "What was measured."
+  "The measured value."
   value: Float!
-  "It is stored beside earlier samples with the same time, and does not replace them."
+  "If true, earlier samples with the same time are kept instead of replaced. Default: false."
   keepOthers: Boolean
 }
 
-"A range of time in one series. One of from and to is needed."
+"The time range to delete from a time series. At least one of \`from\` and \`to\` is required."
 input SeriesDeleteInput {
-  "A series that does not exist has no samples."
+  "The name of the time series. A series that does not exist is treated as empty."
   name: String!
-  "Milliseconds since 1970, or a time with its zone in ISO 8601."
+  "Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
   from: String
-  "The same. It is excluded."
+  "Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
   to: String
-  "Without it: default."
+  "The namespace of the time series. Default: \`default\`."
   namespace: String
 }
 
-"A deletion that is committed."
+"The result of \`seriesDelete\`."
 type SeriesDeleted {
-  "The number of stored samples, including those that later appends had replaced."
+  "The number of deleted samples, including stored samples that later appends had replaced."
   deleted: BigInt!
-  "From this revision on, all of them are gone."
+  "The store revision at which the deletion was complete."
   revision: BigInt!
 }
 `;
