@@ -27,15 +27,19 @@ export function observeBackups(
   );
   gauge(
     'fork_timestamp_seconds',
-    'When a copied or put-back data directory last began another history in the backup destination, as Unix time; 0 if none did.',
+    'When a copied or restored data directory last began another history in the backup destination, as Unix time; 0 if none did.',
     () => seconds(service.state.forkedAtMs) ?? 0,
   );
   gauge('running', '1 while a backup is made, verified or restored.', () =>
     Number(service.state.running !== undefined),
   );
-  gauge('archived_index', 'Last entry of the log that is in the target.', () => {
-    return service.state.archived;
-  });
+  gauge(
+    'archived_index',
+    'Index of the last log entry that is archived in the backup destination.',
+    () => {
+      return service.state.archived;
+    },
+  );
   gauge(
     'archive_lag_seconds',
     'How long the oldest committed entry waits that is not archived, or how long the leader has been silent.',
@@ -48,7 +52,7 @@ export function observeBackups(
   );
   gauge(
     'archive_failing',
-    '1 while the log cannot be archived to the backup destination. With `role="standby"`: while a node that stands by cannot use one of its destinations.',
+    '1 while the log cannot be archived to the backup destination. With `role="standby"`: while a standby node cannot use one of its destinations.',
     () => Number(service.state.archiveError !== undefined),
   );
   gauge(
@@ -69,7 +73,7 @@ export function observeBackups(
       return service.state.failed;
     },
   );
-  counter('sent_bytes', 'Bytes of files that backups sent.', () => service.state.sentBytes);
+  counter('sent_bytes', 'Bytes of files uploaded by backups.', () => service.state.sentBytes);
   if (service.state.copy === undefined) return;
   gauge(
     'copy_restorable',

@@ -60,7 +60,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'Clusters on several machines': {
     configure: 'writes the configuration of each machine',
-    init: 'founds a new store on nodes that wait for it',
+    init: 'initializes a new store on nodes that are waiting for it',
     member: 'lists and changes the members of the cluster',
     invite: 'prints a name for a new node, and what it needs to connect',
     leader: 'transfers the leadership to another member',
@@ -69,7 +69,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Regions: {
     mirror: 'sets up a standby region, and switches to it',
     failover: 'shows the state of automated failover',
-    active: 'manages the namespaces in which two regions take writes',
+    active: 'manages the namespaces in which two regions accept writes',
   },
   'Processes of a cluster': {
     node: 'runs consensus, storage and a gateway in one process',
@@ -96,7 +96,7 @@ export function overview(): string {
   }
   lines.push(
     '',
-    'Commands ask http://127.0.0.1:8080. Name another server with --endpoints, and its token with --token-file.',
+    'Commands connect to http://127.0.0.1:8080. Name another server with --endpoints, and its token with --token-file.',
     'kvstore COMMAND --help lists its options or subcommands. kvstore --version prints the version.',
   );
   return `${lines.join('\n')}\n`;

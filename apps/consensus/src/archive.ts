@@ -69,7 +69,7 @@ function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: str
   gauge('epoch', 'Epoch that this node archives; 0 while it does not lead.', () => {
     return archiver.status().epoch;
   });
-  gauge('archived_index', 'Last entry that the stream holds, as this node knows.', () => {
+  gauge('archived_index', 'Last entry in the stream, as far as this node knows.', () => {
     return archiver.status().archivedIndex;
   });
   gauge(

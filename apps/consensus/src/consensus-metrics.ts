@@ -123,7 +123,7 @@ export function observeConsensus(
   gauge('log_under_repair', '1 while this node does not vote, because its log was damaged.', () =>
     Number(sequencer.isUnderRepair),
   );
-  gauge('log_space_refused', '1 while the disk gives the log no more space.', () =>
+  gauge('log_space_refused', '1 while the disk has no more space for the log.', () =>
     Number(sequencer.log.spaceError !== undefined),
   );
   counter('entries_committed', 'Entries committed.', () => counters.entriesCommitted);
@@ -154,7 +154,7 @@ export function observeConsensus(
   );
   counter(
     'pulls_served',
-    'Answered requests of storages for entries that they missed.',
+    'Requests from storages for missed entries that this node has answered.',
     () => counters.pullsServed,
   );
   counter(
@@ -181,7 +181,7 @@ export function observeConsensus(
   metrics.observe(
     'counter',
     'kvstore_raft_messages_dropped_total',
-    'Messages between consensus processes that were not taken, by reason.',
+    'Messages between consensus processes that were rejected, by reason.',
     () =>
       Object.entries<number>({ ...sequencer.dropped }).map(([reason, value]) => ({
         labels: { ...labels, reason },

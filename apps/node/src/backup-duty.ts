@@ -99,7 +99,7 @@ export class BackupDuty {
     const { node, cluster, clock, log } = this.#options;
     if (!this.isRunning) {
       this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
-      log.event('error', 'the backup service has ended, and the node goes on', {
+      log.event('error', 'the backup service has ended, and the node keeps running', {
         consequence: 'no backups are made until it starts again, here or on another node',
         again_in_ms: RETRY_MS,
       });

@@ -19,7 +19,7 @@ const ROUTE = '/api/v1/admin/status';
 /** Exponential backoff between attempts. */
 const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
 const LINES_MAX = 50;
-const REMEDY = 'name a node of this cluster that runs by --join, or the addresses by --peers';
+const REMEDY = 'name a running node of this cluster with --join, or the addresses with --peers';
 
 /** Resolves when all nodes are reached. */
 export async function findMovedNodes(
@@ -68,7 +68,7 @@ async function fetchEndpoints(
     const { status, body, problem } = await askGateway(config, url);
     if (status !== 200) return problem;
     const { cluster, groups } = JSON.parse(body) as ClusterStatus;
-    if (cluster !== config.cluster) return `it is not of the cluster ${config.cluster}`;
+    if (cluster !== config.cluster) return `it does not belong to the cluster ${config.cluster}`;
     for (const { node, address } of groups.flatMap(({ members }) => members)) {
       const endpoint = parseHostPort(address ?? '');
       if (endpoint === undefined) continue;

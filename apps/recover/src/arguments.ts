@@ -10,7 +10,7 @@ For a cluster that has lost most of its nodes for ever. Makes a new cluster of o
 Without --yes it only says what that data has, and what may be missing. The old data is kept.
 
   --data-dir <folder>   the data_dir of the node: has a folder like node-1 or standalone (default ./data)
-  --from <folder>       which one, if there are several
+  --from <folder>       the node's folder to use, if there are several
   --without-log         uses only what storage has, if the log is damaged
   --older-copy          the data was put back from a copy or a snapshot: skips the revisions of later writes
   --member              for kvstore consensus and storage, Docker Compose or Kubernetes, in place of kvstore start

@@ -34,7 +34,7 @@ export function explainError(error: unknown, folder: string): unknown {
     return new StartError(
       'DATA_DIR_DAMAGED',
       `the log in ${folder} cannot be used: ${error.message}`,
-      'Use the data of another node, or --without-log, which keeps what storage has and says up to when that is.',
+      'Use the data of another node, or --without-log, which keeps what storage has and reports how recent that is.',
       error,
     );
   }

@@ -99,7 +99,7 @@ function logText(found: Found, rest: Applied | undefined): string {
   const count = rest.entries === 1 ? '1 entry' : `${rest.entries} entries`;
   return (
     `${count} beyond that, up to ${stateText(found)}. All are kept: they may have been acknowledged, ` +
-    'though some may be of writes that failed'
+    'though some may be from writes that failed'
   );
 }
 

@@ -41,7 +41,7 @@ export async function findSurvivor(dataDir: string, from: string | undefined): P
     throw new StartError(
       'CONFIGURATION',
       `${dataDir} has the data of several nodes (${folders.join(', ')})`,
-      'If a majority of them is whole, start the cluster as it is. Otherwise choose one with --from.',
+      'If a majority of them is intact, start the cluster as it is. Otherwise choose one with --from.',
     );
   }
   return survivorIn(dataDir, folder);
@@ -117,7 +117,7 @@ function namesIn(dataDir: string): readonly string[] {
 
 function nothingIn(dataDir: string): StartError {
   const remedy = hasData(dataDir)
-    ? `It is that of one node: name the folder above it, --data-dir ${dirname(dataDir)}.`
+    ? `This is the folder of one node: name the folder above it, --data-dir ${dirname(dataDir)}.`
     : 'Name the one that has a folder like node-1 or standalone: --data-dir DIR.';
   return new StartError('CONFIGURATION', `${dataDir} is not a data directory`, remedy);
 }

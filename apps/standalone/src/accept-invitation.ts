@@ -40,7 +40,7 @@ const QUIET_MS = 3_000;
 const NAME_A_NODE = 'Name a node that runs, or a gateway of its cluster, by --join.';
 const START_AGAIN =
   'Start this node again when `kvstore status` shows that the cluster is healthy.';
-const NAME_THE_TOKEN = 'Name the file with the token of the cluster by --auth-token-file.';
+const NAME_THE_TOKEN = 'Pass the token file of the cluster with --auth-token-file.';
 
 /** Why a gateway has not let this node in yet. */
 interface NotYet {
@@ -146,8 +146,8 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
   if (!isLoopback(own) || isLoopback(withoutBrackets(new URL(address).hostname))) return;
   throw new StartError(
     'CONFIGURATION',
-    `this node listens on ${own} only, where those of other machines cannot reach it`,
-    'Name an address of this machine by --host, or by --link-host if clients shall not reach it there.',
+    `this node listens on ${own} only, where nodes on other machines cannot reach it`,
+    'Name an address of this machine with --host, or with --link-host if clients should not reach it there.',
   );
 }
 

@@ -46,7 +46,7 @@ async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
   try {
     await grow(config);
   } catch (error) {
-    log.event('error', 'this node cannot become a member of a cluster, and goes on alone', {
+    log.event('error', 'this node cannot become a member of a cluster, and continues alone', {
       cause: error instanceof Error ? error.message : String(error),
     });
   }

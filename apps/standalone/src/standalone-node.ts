@@ -202,7 +202,7 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
         RESTART_DELAY_MS,
       );
     }
-    const detail = 'This node becomes the first member of a cluster. Ask again in some seconds.';
+    const detail = 'This node becomes the first member of a cluster. Ask again in a few seconds.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   };
 }

@@ -56,12 +56,12 @@ function observeValueFiles(
   gauge('value_file_bytes', 'Bytes of these files.', () => read().valueFiles.bytes);
   gauge(
     'value_bytes',
-    'Bytes of the values in these files, uncompressed.',
+    'Bytes of the values in value files, uncompressed.',
     () => read().valueFiles.valueBytes,
   );
   gauge(
     'value_needed_bytes',
-    'Bytes of the values in these files that are still needed.',
+    'Bytes of the values in value files that are still needed.',
     () => read().valueFiles.neededBytes,
   );
 }

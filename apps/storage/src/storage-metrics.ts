@@ -21,7 +21,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   gauge('revision', 'Revision of the store.', () => replica.status().revision);
   gauge(
     'feature_level',
-    'What the state may hold: it rises once every process of the cluster is new enough.',
+    'Feature level of the state: it rises once every process of the cluster is new enough.',
     () => replica.status().featureLevel ?? 1,
   );
   gauge(
@@ -31,7 +31,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   gauge(
     'oldest_revision_timestamp_seconds',
-    'When the oldest readable revision came, as Unix time; 0 while nothing was dropped.',
+    'When the oldest readable revision was written, as Unix time; 0 while nothing was dropped.',
     () => (replica.status().history?.oldestAt ?? 0) / 1_000,
   );
   gauge(

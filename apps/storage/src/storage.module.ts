@@ -266,7 +266,7 @@ function handleNotice(
     case 'differing':
       log.event('warn', 'some storage has other data than the others: each compares its own now', {
         consequence: 'the one that differs from a majority says so, and is rebuilt',
-        remedy: 'none; when it happens again, look at its disk and memory',
+        remedy: 'none; if it happens again, look at its disk and memory',
       });
       return;
     case 'no-majority':

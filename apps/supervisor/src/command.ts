@@ -114,7 +114,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
 const ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../../../dist/package' : '../../..', import.meta.url),
 );
-const TLS_ENDS = 'remove the folder tls in its data directory to end that';
+const TLS_ENDS = 'remove the folder tls in its data directory to turn TLS off';
 const RESTART_MS = 120_000;
 const NOT_READY = 2;
 const NO_CLUSTER = 3;

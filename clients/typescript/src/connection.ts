@@ -125,8 +125,12 @@ export class Connection {
     if (this.#socket !== undefined) return this.#socket;
     const found: typeof WebSocket | undefined = this.#webSocket ?? globalThis.WebSocket;
     if (found === undefined) {
-      const remedy = "use Node.js from 22 on, or give the client the WebSocket of the package 'ws'";
-      throw new KvError('UNIMPLEMENTED', `a watch needs WebSocket, which is not here: ${remedy}`);
+      const remedy =
+        "use Node.js 22 or later, or give the client the WebSocket of the package 'ws'";
+      throw new KvError(
+        'UNIMPLEMENTED',
+        `a watch needs WebSocket, which is not available here: ${remedy}`,
+      );
     }
     this.#socket = new WatchSocket(this.transport, found, this.#token);
     return this.#socket;

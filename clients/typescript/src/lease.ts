@@ -78,7 +78,7 @@ export class Lease implements AsyncDisposable {
       );
     const ttl_seconds = wholeSeconds(ttl);
     if (marginMs > ttl_seconds * 500) {
-      const message = `the time to stop, ${margin}, is at most half of the time to live, ${ttl}`;
+      const message = `the time to stop, ${margin}, must be at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);
     }
     const client = keepAlive === 'connection' ? connect?.() : undefined;

@@ -65,7 +65,7 @@ export async function traverse(
   checkOptions(options, TRAVERSE_RULES);
   const { follow, depth, limit, prefix } = options;
   // In a request, 0 would mean the highest.
-  if (depth === 0 || limit === 0) throw invalid('depth and limit are at least 1');
+  if (depth === 0 || limit === 0) throw invalid('depth and limit must be at least 1');
   const request = {
     index,
     start: textsOf(start, 'the start'),

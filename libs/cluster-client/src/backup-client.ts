@@ -97,6 +97,6 @@ export class BackupClient {
 function backsUpAnotherStore(backup: string): Failure {
   return failure(
     'UNAVAILABLE',
-    `The backup service ${backup} backs up another store of the same name, and follows this one when that has been silent for ${CLUSTER_FORGOTTEN_MS / 1_000} s. Try again then. If both stores run, stop the one that was started by mistake.`,
+    `The backup service ${backup} backs up another store of the same name, and switches to this store when the other has been silent for ${CLUSTER_FORGOTTEN_MS / 1_000} s. Try again then. If both stores run, stop the one that was started by mistake.`,
   );
 }

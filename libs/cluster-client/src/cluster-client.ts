@@ -372,9 +372,9 @@ export class ClusterClient implements KvClient, FeedSource {
         : 'not connected to a nats-server';
     }
     if (this.#routing.leader === undefined) {
-      return this.#routing.conflict ?? 'no leader has been heard of';
+      return this.#routing.conflict ?? 'no leader is known';
     }
-    if (this.#routing.home === undefined) return 'no healthy storage has been heard of';
+    if (this.#routing.home === undefined) return 'no healthy storage is known';
     if (this.#writer.session !== undefined) return undefined;
     return this.#writer.refusal ?? 'the session is not registered yet';
   }

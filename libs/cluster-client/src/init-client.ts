@@ -62,6 +62,6 @@ function notYet(missing: readonly string[]): Failure {
   const detail =
     missing.length === 0
       ? 'The nodes are still starting. Ask again.'
-      : `No store is founded while ${missing.toSorted().join(', ')} may have the data of one. Start every node, and ask again.`;
+      : `No store is founded while ${missing.toSorted().join(', ')} may have the data of an existing store. Start every node, and ask again.`;
   return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
 }

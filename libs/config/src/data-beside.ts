@@ -31,7 +31,7 @@ export function dataBeside(dataDir: string, folder: string): string | undefined 
   const members = memberFolders(dataDir);
   if (members.length === 0) return undefined;
   return (
-    `${dataDir} also has the data of a cluster (${members.join(', ')}), which one node alone does not serve: ` +
+    `${dataDir} also has the data of a cluster (${members.join(', ')}), which a standalone node does not serve: ` +
     `\`${programLine(process.env, 'cluster')}\` does`
   );
 }

@@ -37,7 +37,9 @@ export class RecordWindow {
     if (decoded.kind !== 'incomplete') return decoded;
     await this.#fill(offset, decoded.bytes);
     const whole = decodeRecord(this.#bytes, 0, this.#fingerprint);
-    return whole.kind === 'incomplete' ? { kind: 'bad', reason: 'the file ends within it' } : whole;
+    return whole.kind === 'incomplete'
+      ? { kind: 'bad', reason: 'the file ends within the record' }
+      : whole;
   }
 
   /**

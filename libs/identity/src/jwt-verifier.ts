@@ -137,7 +137,7 @@ export class JwtVerifier {
       read: () => readKeySet(path),
       isSame: isSameKeySet,
       onChange: (keys) => this.#take(keys),
-      unusable: 'the file with the keys for tokens cannot be used: they stay as they were',
+      unusable: 'the file with the keys for tokens cannot be used: the previous keys stay in use',
       log,
       shutdown,
       lookMs,

@@ -21,7 +21,7 @@ export function keySetIn(bytes: Uint8Array): KeySet {
     throw new DecodeError('it describes a provider, whose keys are at its jwks_uri');
   }
   if (!isRecord(set) || !Array.isArray(set['keys'])) {
-    throw new DecodeError('it is no JWKS: it has no list "keys"');
+    throw new DecodeError('it is not a JWKS: it has no list "keys"');
   }
   const keys = set['keys'].flatMap(usableKey);
   if (keys.length === 0) throw new DecodeError('it has no public key that can check signatures');

@@ -27,7 +27,7 @@ export class BindNames {
     if (!this.isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
       throw new StartError(
         'CONFIGURATION',
-        `ldap.user_dn has no ${PLACE}, or is no DN and no logon name`,
+        `ldap.user_dn has no ${PLACE}, or is neither a DN nor a logon name`,
         `Write it as uid=${PLACE},ou=people,dc=example,dc=org, as ${PLACE}@example.org, or as EXAMPLE\\${PLACE}.`,
       );
     }

@@ -27,7 +27,7 @@ const BY_CODE: Readonly<Record<DiskError['code'], DiskRemedy>> = {
   DISK_FULL: full('Free space on the disk of data_dir.'),
   NOT_WRITABLE: unusable('Give this user write permission on the data directory'),
   NO_RESOURCES: other(
-    'Look whether another program has its files open, and whether this machine has memory and file descriptors left.',
+    'Check whether another program has its files open, and whether this machine has memory and file descriptors left.',
   ),
   NOT_FOUND: other('Check the disk of data_dir.'),
   EXISTS: other('Check the disk of data_dir.'),

@@ -217,7 +217,7 @@ export class Calls {
     crashIfInvariant(error);
     const fields = { operation, request_id: requestId, err: error };
     this.#parts.log.event('error', 'request failed', fields);
-    return failure('INTERNAL', 'An unexpected error; the request id finds it in the log.');
+    return failure('INTERNAL', 'An unexpected error; search the log for the request id.');
   }
 
   #traced<Result>(call: TraceableCall, work: (trace: Trace | undefined) => Result): Result {

@@ -32,7 +32,11 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   const chain = await readCertificates(cert);
   const own = await readKey(key);
   if (!chain[0].checkPrivateKey(own)) {
-    throw fault(key, `is not the key of ${cert.path}`, 'Name the key that was made with it.');
+    throw fault(
+      key,
+      `is not the key of ${cert.path}`,
+      'Name the key that belongs to the certificate.',
+    );
   }
   const identity = {
     cert: chain.map(String).join(''),
@@ -43,7 +47,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   try {
     createSecureContext({ cert: identity.cert, key: identity.key });
   } catch (error) {
-    const remedy = 'Make one with a key of P-256, or of 2048 bits of RSA.';
+    const remedy = 'Create one with a P-256 or 2048-bit RSA key.';
     throw fault(cert, `is too weak for TLS (${errorCode(error)})`, remedy, error);
   }
   return identity;

@@ -62,7 +62,7 @@ export async function readKey(file: NamedFile): Promise<KeyObject> {
     throw fault(file, 'has no private key', 'Name the file with the key.');
   }
   if (block !== undefined && /\bENCRYPTED\b/.test(block.pem)) {
-    const remedy = `Save it without: openssl pkey -in ${file.path} -out server.key`;
+    const remedy = `Save it without the passphrase: openssl pkey -in ${file.path} -out server.key`;
     throw fault(file, 'is encrypted with a passphrase', remedy);
   }
   try {

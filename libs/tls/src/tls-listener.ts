@@ -152,7 +152,7 @@ function refusalOf(error: Error): Omit<Refusal, 'address'> {
     case 'ERR_SSL_HTTP_REQUEST':
       return { cause: 'plain-http', detail: 'the client speaks HTTP without TLS: use https://' };
     case 'ERR_SSL_UNSUPPORTED_PROTOCOL':
-      return { cause: 'version', detail: 'the client does not know TLS 1.3' };
+      return { cause: 'version', detail: 'the client does not support TLS 1.3' };
     default:
       return { cause: 'handshake', detail: error.message };
   }

@@ -83,7 +83,11 @@ main.on('message', (message: ToExport) => {
   taken.forEach(record);
   const lost = message.spans.length - taken.length;
   if (lost > 0) {
-    tell({ kind: 'loss', lost, cause: 'the receiver takes them more slowly than they come' });
+    tell({
+      kind: 'loss',
+      lost,
+      cause: 'the receiver accepts spans more slowly than they are produced',
+    });
   }
 });
 

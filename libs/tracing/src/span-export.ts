@@ -38,7 +38,7 @@ export class SpanExport {
     const tell = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
         cause: last?.cause,
-        consequence: 'traces are incomplete; requests are served as always',
+        consequence: 'traces are incomplete; requests are served normally',
         remedy: last?.isNotFound === true ? pathHint(receiver) : REMEDY,
       });
     });

@@ -38,7 +38,7 @@ export function certificates(words: readonly string[]): string {
     if (error instanceof StartError) throw new CommandError(`${error.message}. ${error.remedy}`);
     const code = systemCodeOf(error);
     if (code === undefined) throw error;
-    throw new CommandError(`cannot use ${to} (${code}): name another folder by --to`);
+    throw new CommandError(`cannot use ${to} (${code}): choose another folder with --to`);
   }
 }
 

@@ -14,7 +14,7 @@ export class Output {
 
   constructor(form = 'table') {
     if (form !== 'json' && form !== 'table') {
-      throw new UsageError(`-o is json or table, not ${JSON.stringify(form)}`);
+      throw new UsageError(`-o must be json or table, not ${JSON.stringify(form)}`);
     }
     this.isJson = form === 'json';
   }

@@ -13,11 +13,11 @@ export type Security = Partial<Pick<Identity, 'ca' | 'cert' | 'key'>>;
 export const SECURITY_OPTIONS: Options = {
   'ca-file': {
     value: 'FILE',
-    text: 'certificate authority of the store, else KVSTORE_CA_FILE',
+    text: 'certificate authority of the store; default: KVSTORE_CA_FILE',
   },
   'cert-file': {
     value: 'FILE',
-    text: 'client certificate, if the store requires one, else KVSTORE_CERT_FILE',
+    text: 'client certificate, if the store requires one; default: KVSTORE_CERT_FILE',
   },
   'key-file': { value: 'FILE', text: 'its private key, else KVSTORE_KEY_FILE' },
 };

@@ -18,21 +18,28 @@ import { tokenSource } from './store-token.ts';
 export const SESSION_OPTIONS: Options = {
   endpoints: {
     value: 'ADDRESS,…',
-    text: 'gateways of the store, else KVSTORE_ENDPOINTS, else http://127.0.0.1:8080',
+    text: 'gateways of the store; default: KVSTORE_ENDPOINTS, then http://127.0.0.1:8080',
   },
-  namespace: { value: 'NAME', short: 'n', text: 'else KVSTORE_NAMESPACE, else default' },
+  namespace: {
+    value: 'NAME',
+    short: 'n',
+    text: 'namespace of the keys; default: KVSTORE_NAMESPACE, then default',
+  },
   'token-file': {
     value: 'FILE',
-    text: 'of a store that asks for a token, else KVSTORE_TOKEN_FILE, else KVSTORE_AUTH_TOKEN_FILE',
+    text: 'file with the access token; default: KVSTORE_TOKEN_FILE, then KVSTORE_AUTH_TOKEN_FILE',
     excludes: ['user', 'password-file'],
   },
-  user: { value: 'NAME', text: 'of a store with users, else KVSTORE_USER' },
+  user: { value: 'NAME', text: 'user to log in as; default: KVSTORE_USER' },
   'password-file': {
     value: 'FILE',
-    text: 'with its password, else KVSTORE_PASSWORD_FILE, else KVSTORE_PASSWORD',
+    text: 'file with the password; default: KVSTORE_PASSWORD_FILE, then KVSTORE_PASSWORD',
   },
   ...SECURITY_OPTIONS,
-  timeout: { value: 'DURATION', text: 'for each request with its retries, 10s by default' },
+  timeout: {
+    value: 'DURATION',
+    text: 'time limit for each request, including retries; default: 10s',
+  },
   output: { value: 'json|table', short: 'o', text: 'json: one line for each result' },
 };
 

@@ -11,6 +11,6 @@ export function parseSize(size: string, argument: string): number {
   const bytes = power === 0 ? exact : Math.floor(exact);
   if (Number.isSafeInteger(bytes)) return bytes;
   throw new UsageError(
-    `${argument} is a size such as 4096, 500MB or 1.5GB, not ${JSON.stringify(size)}`,
+    `${argument} must be a size such as 4096, 500MB or 1.5GB, not ${JSON.stringify(size)}`,
   );
 }

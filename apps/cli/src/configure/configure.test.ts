@@ -221,7 +221,7 @@ test.each([
   [[...THREE, 'gateway-1=10.0.0.9'], 'gateway-1 is the gateway beside a node'],
   [[...THREE, '--cluster', 'My Shop'], 'cannot be called "My Shop"'],
   [[...THREE, '--nats-port', '0'], '"0" is not a port'],
-  [[...THREE, '--layout', 'node'], 'there is no layout "node", but services and nodes'],
+  [[...THREE, '--layout', 'node'], 'there is no layout "node"; the layouts are services and nodes'],
   [[...THREE, '--ssl'], 'there is no option --ssl'],
   [[...THREE, '--cluster', ''], '--cluster is empty'],
   [[...THREE, '--layout', 'nodes', '--layout', 'services'], '--layout is given twice'],
@@ -238,6 +238,8 @@ test('the name of a node that has left is not used again, nor another name for t
   run(...THREE);
   run('--without', 'node-3');
   expect(() => run('node-3=10.0.0.3')).toThrow('node-3 has left the cluster permanently');
-  expect(() => run('--without', 'node-5')).toThrow('there is no node-5, but node-1, node-2');
+  expect(() => run('--without', 'node-5')).toThrow(
+    'there is no node-5; the cluster has node-1, node-2',
+  );
   expect(() => run('--cluster', 'other')).toThrow('has the files of the cluster kvstore');
 });

@@ -48,7 +48,7 @@ A cluster without NATS, for kvstore start. Name each machine by its IP address o
   --secure                  with TLS, an administrator, encryption at rest and encrypted backups; later runs keep it
   --backup-folder <path>    a network folder for the backups, which every machine mounts
   --backup-bucket <name>    or a bucket in S3
-  --backup-prefix <path>    where in the bucket
+  --backup-prefix <path>    the path of the backups within the bucket
   --backup-region <name>    the region of the bucket
   --backup-endpoint <url>   an S3 server that is not Amazon's
 
@@ -62,8 +62,8 @@ A cluster on NATS:
   --backup <name>       the node, or the gateway without one, on whose machine backups are made
   --token               the gateways ask for a token, which is generated in secrets/auth-token
   --tls                 TLS for clients and between the machines; later runs renew the certificates, which last a year
-  --nats-port <port>    of the nats-servers, for the processes (default 4222)
-  --route-port <port>   of the nats-servers, for each other (default 6222)
+  --nats-port <port>    client port of the nats-servers (default 4222)
+  --route-port <port>   port on which the nats-servers connect to each other (default 6222)
 `;
 
 const VALUE = { value: 'VALUE' };
@@ -94,13 +94,13 @@ export function configure(words: readonly string[]): string {
   if (before !== undefined && 'secure' in before) return configureSecure(given, to, before);
   if (!given.has('secure')) return configureOnNats(given, to, before);
   if (before === undefined) return configureSecure(given, to);
-  throw new UsageError(`${to} has the files of a cluster on NATS: name another folder by --to`);
+  throw new UsageError(`${to} has the files of a cluster on NATS: choose another folder with --to`);
 }
 
 function configureSecure(given: Arguments, to: string, before?: SecurePlan): string {
   const unused = given.options.find((name) => name in NATS_OPTIONS);
   if (unused !== undefined) {
-    throw new UsageError(`--${unused} is for a cluster on NATS, not one of --secure: leave it out`);
+    throw new UsageError(`--${unused} is for a cluster on NATS, not for --secure: leave it out`);
   }
   const plan = planOf(given, clusterOf(given, to, before?.cluster), before);
   return writeFolders(to, plan, before === undefined);
@@ -141,7 +141,7 @@ function clusterOf(given: Arguments, to: string, cluster: string | undefined): s
   const named = given.text('cluster') ?? cluster ?? 'kvstore';
   if (cluster !== undefined && named !== cluster) {
     throw new UsageError(
-      `${to} has the files of the cluster ${cluster}: name another folder by --to`,
+      `${to} has the files of the cluster ${cluster}: choose another folder with --to`,
     );
   }
   if (!isSubjectToken(named)) {
@@ -155,7 +155,7 @@ function clusterOf(given: Arguments, to: string, cluster: string | undefined): s
 function layoutOf(value: string): Layout {
   const layout = LAYOUTS.find((each) => each === value);
   if (layout !== undefined) return layout;
-  throw new UsageError(`there is no layout "${value}", but ${LAYOUTS.join(' and ')}`);
+  throw new UsageError(`there is no layout "${value}"; the layouts are ${LAYOUTS.join(' and ')}`);
 }
 
 function portOf(value: string | undefined, known: number): number {

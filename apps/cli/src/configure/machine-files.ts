@@ -14,7 +14,7 @@ const GROUP = 'g0';
 const ROUTES = 'route';
 /** Twice the `event_log_size` of the processes, which have the default. */
 const FILE_STORE_BYTES = 1024 ** 3;
-const WRITTEN_BY = '`kvstore configure`, which writes it again';
+const WRITTEN_BY = '`kvstore configure`, which overwrites it';
 
 export interface Secrets {
   /** Generated when there is none yet. */

@@ -75,7 +75,7 @@ export function without(machines: Machines, names: readonly string[]): Machines 
   const known = [...Object.keys(machines.nodes), ...Object.keys(machines.gateways)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    throw new UsageError(`there is no ${unknown}, but ${known.join(', ')}`);
+    throw new UsageError(`there is no ${unknown}; the cluster has ${known.join(', ')}`);
   }
   const left = (all: Readonly<Record<string, string>>) =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !names.includes(name)));
@@ -116,7 +116,7 @@ function checked(machines: Machines): Machines {
     );
   }
   if (backup !== undefined && all.every((each) => each.backup === undefined)) {
-    throw new UsageError(`there is no ${backup} to make backups: name another by --backup`);
+    throw new UsageError(`there is no ${backup} to make backups: name another with --backup`);
   }
   for (const [place, { address, node, gateway }] of all.entries()) {
     const other = all.slice(0, place).find((each) => each.address === address);

@@ -18,7 +18,8 @@ export function logArchiveEvent(log: EventLog, event: ArchiverEvent): void {
       log.event('warn', message, {
         code: event.error,
         cause: event.detail,
-        consequence: 'the archive goes on, but older streams are not deleted, and JetStream grows',
+        consequence:
+          'the archive continues, but older streams are not deleted, and JetStream grows',
         ...(event.error === StreamErrorKind.denied && {
           remedy: `${GIVE_RIGHTS} ${DELETE_RIGHTS}`,
         }),

@@ -11,7 +11,7 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
         consequence: notice.isFollowed
           ? 'whatever was due in between has expired; new TTLs count from now'
           : 'it keeps jumping: keys may expire early until it stops',
-        remedy: 'none when it was once; else have the clocks synchronized (NTP)',
+        remedy: 'none if it happened once; otherwise synchronize the clocks (NTP)',
       });
       return;
     case 'clocks-behind':
@@ -19,7 +19,7 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
         cause: 'the clocks of a majority were set',
         consequence:
           'a time to live takes up to a ninth longer until the clock has caught up, and does not pass while the store is down',
-        remedy: 'none when the time is right now; else have the clocks synchronized (NTP)',
+        remedy: 'none if the time is correct now; otherwise synchronize the clocks (NTP)',
       });
       return;
     case 'clock-skew': {

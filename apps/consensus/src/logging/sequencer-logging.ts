@@ -88,11 +88,15 @@ export function logSequencerNotice(
       return;
     }
     case 'overtaken':
-      log.event('warn', `the log no longer begins where ${readerOf(notice)} has to read on`, {
-        index: notice.needs,
-        first_index: notice.beginsAt,
-        consequence: consequenceOf(notice),
-      });
+      log.event(
+        'warn',
+        `the log no longer has the entries that ${readerOf(notice)} has to read next`,
+        {
+          index: notice.needs,
+          first_index: notice.beginsAt,
+          consequence: consequenceOf(notice),
+        },
+      );
       return;
     case 'log-full':
       log.event('error', 'the log has reached its size limit: writes are refused', {
@@ -177,7 +181,7 @@ function consequenceOf({ reader }: Overtaken): string {
     case 'archive':
       return 'it begins a new epoch';
     case 'backup':
-      return 'what lies between cannot be restored; it makes a new backup';
+      return 'the time in between cannot be restored; it makes a new backup';
     case 'consensus':
       return 'its log restarts from the base';
     case 'storage':

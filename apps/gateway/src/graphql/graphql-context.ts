@@ -16,7 +16,7 @@ import { ValueRoom } from './value-room.ts';
 /** How many fields of a document call the store at a time, because an answer may have 4 MiB. */
 const RUNNING_MAX = 16;
 
-const LATE = 'The time of the document was over before this field ran.';
+const LATE = 'The document timed out before this field ran.';
 
 /** The endpoint of each operation, made when it is first used. */
 export class Endpoints {

@@ -20,7 +20,7 @@ type Finding = Omit<InputWarning, 'path'>;
 
 const WARNINGS_MAX = 20;
 const UNCHECKED = 'the write does not check this condition';
-const UNBOUNDED = 'the delete is not limited by it';
+const UNBOUNDED = 'the delete is not limited by this member';
 
 /** By mutation, the members that restrict its write, and the effect if one has no value. */
 const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -111,7 +111,7 @@ export function readMessage<Message>(bytes: Buffer, decode: (bytes: Buffer) => M
     return decode(bytes);
   } catch (error) {
     if (error instanceof FieldError) refuse(error.message);
-    if (error instanceof DecodeError) refuse('The message is not what this method takes.');
+    if (error instanceof DecodeError) refuse('The message is not a valid request for this method.');
     throw error;
   }
 }

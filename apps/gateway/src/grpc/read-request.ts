@@ -5,7 +5,7 @@ import { DecodeError } from '@kvstore/std';
 
 const NO_MESSAGE: Status = {
   code: GrpcStatus.invalidArgument,
-  message: 'The message is not what this method takes.',
+  message: 'The message is not a valid request for this method.',
 };
 
 /** Undefined: the message was invalid and the call was refused. */

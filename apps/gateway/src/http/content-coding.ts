@@ -58,7 +58,7 @@ export async function decompressedFor(
 ): Promise<KvEntry> {
   const { contentEncoding: coding, ...plain } = entry;
   if (coding === undefined || acceptsToken(accepted, coding)) return entry;
-  if (!isContentCoding(coding)) throw notOffered(coding, 'is packed in an unknown way');
+  if (!isContentCoding(coding)) throw notOffered(coding, 'is compressed in an unknown way');
   let frames = 0;
   const afterFrame = (): void => {
     if (++frames > ZSTD_FRAMES_MAX) throw new Error('too many frames');

@@ -117,7 +117,7 @@ export class GatewayTls {
       onChange: (identity) => tls.#replace(identity),
       onInForce: (identity) => {
         const until = new Date(identity.validToMs).toISOString();
-        log.event('info', `the certificate has changed: it is good until ${until}`, {});
+        log.event('info', `the certificate has changed: it is valid until ${until}`, {});
       },
       unusable: 'the files of tls cannot be used: the certificate stays as it was',
       log,

@@ -55,11 +55,11 @@ export function parseOptions(
   const [time, backup] = [given.text('time'), given.text('backup')];
   if (time !== undefined && !isTime(time)) {
     throw new UsageError(
-      `--time is a time with its zone, such as 2026-12-23T02:00:00Z, not ${time}`,
+      `--time must be a time with its zone, such as 2026-12-23T02:00:00Z, not ${time}`,
     );
   }
   if (backup !== undefined && !BACKUP_ID.test(backup)) {
-    throw new UsageError(`--backup is an id such as 20261223T020000Z-1042, not ${backup}`);
+    throw new UsageError(`--backup must be an id such as 20261223T020000Z-1042, not ${backup}`);
   }
   const flags = NODE_FLAGS.filter((name) => given.has(name));
   return {

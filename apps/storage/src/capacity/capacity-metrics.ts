@@ -27,12 +27,12 @@ export function observeCapacity(metrics: MetricRegistry, read: () => readonly Ca
     );
   gauge(
     'used_ratio',
-    'Part of a resource that this node uses: of its disk (storage), or of the request rate that it can serve (requests).',
+    'Fraction of a resource that this node uses: of its disk (storage), or of the request rate that it can serve (requests).',
     ({ used, limit }) => used / limit,
   );
   gauge(
     'projected_ratio',
-    'The same at the end of the projection; NaN while growth is not known.',
+    'Fraction of a resource in use at the end of the projection; NaN while growth is not known.',
     ({ projection, limit }) => (projection?.used ?? Number.NaN) / limit,
   );
   gauge(

@@ -74,7 +74,7 @@ export class UsageHistory {
 
 function daysIn(text: string): readonly Day[] {
   const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
-  if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it has no format ${FORMAT}`);
+  if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it is not in format ${FORMAT}`);
   let beforeMs = -DAY_MS;
   return days.slice(-DAYS_MAX).map((day: Readonly<Record<string, unknown>>) => {
     const atMs = amountOf(day['at_ms']);

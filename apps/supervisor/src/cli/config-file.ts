@@ -99,7 +99,7 @@ function tlsOf(
   const hasOwn = isSecure && tlsCaFile === undefined;
   if (client === undefined && needsClientCertificate && !hasOwn) {
     throw new CommandError(
-      'the gateways ask for a certificate, and this command has to ask them, too: name one that they accept by KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
+      'the gateways ask for a certificate, and this command has to connect to them too: name one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
     );
   }
   return {

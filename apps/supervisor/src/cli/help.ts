@@ -3,20 +3,23 @@ import { programLine } from '@kvstore/std';
 import { defaultLayout, type Environment } from './arguments.ts';
 
 const COMMANDS = [
-  ['[FLAGS]', 'a cluster in the foreground; Ctrl-C stops it'],
-  ['start|stop NAME', 'one process of the running cluster'],
-  ['status', 'its processes'],
-  ['wait [NAME…]', 'until the cluster is ready, or these nodes and processes'],
-  ['members', 'its members, as its leader knows them'],
-  ['adopt', 'the data of one node alone becomes that of a cluster'],
-  ['add [NODE]', 'a new member; returns when it votes'],
-  ['remove NODE', 'a member leaves for good; its data is kept aside'],
-  ['add gateway', 'one more gateway; returns when it is ready'],
-  ['remove gateway-2', 'a gateway ends, and clients are sent elsewhere first'],
-  ['replace NODE', 'a new member for one that is lost'],
-  ['transfer NODE', 'that member leads'],
-  ['priority NODE N', 'the member with the highest one leads, once it has kept up for 30 s'],
-  ['upgrade', 'its processes are replaced by those of this version, one after another'],
+  ['[FLAGS]', 'runs a cluster in the foreground; Ctrl-C stops it'],
+  ['start|stop NAME', 'starts or stops one process of the running cluster'],
+  ['status', 'lists the processes'],
+  ['wait [NAME…]', 'waits until the cluster, or the named nodes and processes, are ready'],
+  ['members', 'lists the members, as the leader sees them'],
+  ['adopt', 'turns the data of a standalone node into a cluster'],
+  ['add [NODE]', 'adds a member; returns when it votes'],
+  ['remove NODE', 'removes a member permanently; its data is moved aside'],
+  ['add gateway', 'adds a gateway; returns when it is ready'],
+  ['remove gateway-2', 'removes a gateway, after sending its clients elsewhere'],
+  ['replace NODE', 'replaces a lost member with a new one'],
+  ['transfer NODE', 'makes that member the leader'],
+  [
+    'priority NODE N',
+    'sets a priority; the member with the highest leads once it has kept up for 30 s',
+  ],
+  ['upgrade', 'restarts the processes with this version, one at a time'],
 ] as const;
 
 export function helpOf(env: Environment): string {
@@ -27,21 +30,21 @@ export function helpOf(env: Environment): string {
   --layout L        services: gateways, consensus and storages are processes of their own; nodes: one process
                     for each node, which answers one client sooner. The data is the same (${defaultLayout(env)})
   --nodes N         members: 1, 3, 5 or 7 (3)
-  --gateways N      gateways, 1 to 16 (1); of --layout nodes, every node has one
+  --gateways N      gateways, 1 to 16 (1); with --layout nodes, every node has one
   --nats N          nats-servers, up to 5; nodes need none (services: 1, nodes: 0)
-  --no-restart      a process that ends stays dead
+  --no-restart      does not restart a process that exits
   --tls             TLS on all ports but those of metrics, and between the processes; later starts keep it
   --encryption-key-file F
                     KVSTORE_ENCRYPTION_KEY_FILE, the master key of encryption at rest; every start needs it
   --data-dir D      KVSTORE_DATA_DIR, where everything is kept (./data)
   --cluster NAME    KVSTORE_CLUSTER, the name of the cluster (dev)
-  --http-port P     KVSTORE_HTTP_PORT, of the first gateway; the next one has P + 1 (8080)
-  --grpc-port P     KVSTORE_GRPC_PORT, likewise (9090)
-  --etcd-port P     KVSTORE_ETCD_PORT, likewise: serves etcd's API (off)
-  --metrics-port P  KVSTORE_METRICS_PORT, likewise; consensus and storage follow (2112)
-  --nats-port P     of the first nats-server (4222)
+  --http-port P     KVSTORE_HTTP_PORT, REST port of the first gateway; the next one has P + 1 (8080)
+  --grpc-port P     KVSTORE_GRPC_PORT, gRPC port of the first gateway (9090)
+  --etcd-port P     KVSTORE_ETCD_PORT, port of the first gateway for etcd's API (off)
+  --metrics-port P  KVSTORE_METRICS_PORT, metrics port of the first gateway; consensus and storage follow (2112)
+  --nats-port P     port of the first nats-server (4222)
 
-  --timeout S       of wait, and of each step of upgrade, in seconds (120)
+  --timeout S       time limit for wait, and for each step of upgrade, in seconds (120)
 
 A port of 0 gives every process a free one; cluster.json in the data directory has them all.
 The other options of ${programLine(env, 'start')} go to every process as variables, e.g. KVSTORE_CORS_ORIGINS.

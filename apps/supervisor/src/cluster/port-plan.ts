@@ -210,7 +210,7 @@ export async function laterGatewayPorts(
     const isTaken = taken.has(port) || port > PORT_MAX;
     if (!isTaken && (await fault({ port, process, flag, host })) === undefined) continue;
     throw new CommandError(
-      `${process} would get port ${port}, which is not free: stop what has it, or add another one by its name`,
+      `${process} would get port ${port}, which is not free: stop the process that uses it, or add another one by its name`,
     );
   }
   const own = { number, http, grpc, etcd };

@@ -59,7 +59,7 @@ export async function addGateway(
 export async function removeGateway(commands: GatewayCommands, name: string): Promise<void> {
   const names = await commands.gateways();
   if (names.includes(name) && names.length > 1) {
-    commands.progress(`${name} answers 503 to /readyz, and ends in a few seconds`);
+    commands.progress(`${name} answers 503 to /readyz, and stops in a few seconds`);
   }
   await commands.removeGateway(name);
   commands.progress(`${name} has ended`);

@@ -212,7 +212,7 @@ async function untilVoter({ admin, progress }: MemberCommands, node: string): Pr
     }
     if (performance.now() - movedAt > STALL_MS_MAX) {
       throw new CommandError(
-        `${node} is a learner and gets no further: see its log; it votes as soon as it has caught up`,
+        `${node} is a learner and makes no progress: see its log; it votes as soon as it has caught up`,
       );
     }
     await pause(POLL_MS);

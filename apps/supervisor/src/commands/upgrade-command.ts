@@ -69,7 +69,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
     await commands.status();
   if (level === undefined) {
     throw new CommandError(
-      'the processes were started again, and are still of the release: the cluster runs from another checkout, so update that one and run the command there',
+      'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',
     );
   }
   commands.progress('every process is of this version');

@@ -268,7 +268,7 @@ function readAnswer<Result>(
 
 function foreignAnswer({ status, text }: Answer, { url }: Endpoint): string {
   const shown = text.trim().slice(0, 100);
-  return `${url} answered ${status}, which is not of the store: ${JSON.stringify(shown)}`;
+  return `${url} answered ${status}, which did not come from the store: ${JSON.stringify(shown)}`;
 }
 
 function sendMs({ body = '' }: HttpCall): number {
@@ -294,7 +294,7 @@ function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError
 
 function unanswered(thrown: unknown, { url }: Endpoint, writes: boolean, isOver: boolean): KvError {
   const cause = innermost(thrown as SystemError);
-  const reason = isOver ? 'within the time of the call' : `(${cause.code ?? cause.message})`;
+  const reason = isOver ? 'within the timeout of the call' : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
   // Nothing was sent then.
   const isRefused = cause.code === 'ECONNREFUSED';

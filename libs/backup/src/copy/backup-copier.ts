@@ -283,7 +283,7 @@ export class BackupCopier {
     if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
       throw new BackupError(
         'TARGET_INVALID',
-        `${target.name} is the destination of the backups itself`,
+        `${target.name} is already the primary backup destination`,
         'Set backup.copy_to to another folder, bucket or prefix.',
       );
     }
@@ -292,7 +292,7 @@ export class BackupCopier {
     if (last !== undefined && (await ancestryOf(last, this.#options)) === 'foreign') {
       throw new BackupError(
         'FOREIGN_LOG',
-        `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was put back, or a copy of it runs`,
+        `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was rolled back, or a copy of it is running`,
         'Keep that folder under another path, or set backup.copy_to to another place.',
       );
     }

@@ -63,7 +63,7 @@ export class BackupRecords {
       throw new BackupError(
         'NOT_FOUND',
         `${missing.length} files of the backup ${record.id} are gone from ${this.#folder.target.name}`,
-        'Make the backup again. Look for what else removes objects there, such as a rule for their age.',
+        'Make the backup again. Look for what else removes objects there, such as a lifecycle rule.',
       );
     }
     await this.#folder.writeJson(recordName(record.id), record, this.#folder.key);

@@ -189,7 +189,7 @@ export async function uploadValue(
     const { chunks } = await write(client, chunk, 'upload');
     // An earlier chunk was late, e.g. after a leader change. The whole value is sent again.
     if (chunks <= n) {
-      const why = 'the cluster took the chunks of a value out of their order';
+      const why = 'the cluster took the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', why, 'Restore again.');
     }
   };

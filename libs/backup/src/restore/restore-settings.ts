@@ -36,7 +36,7 @@ export async function restoreSettings(
   }
   throw new BackupError(
     'CHANGED',
-    'the access rules of the cluster change all the time',
+    'the access rules of the cluster keep changing',
     'Stop what changes them, and restore again.',
   );
 }

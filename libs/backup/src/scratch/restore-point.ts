@@ -39,7 +39,7 @@ export function expectNotSkipped(
   const { oldest } = machine.retained;
   if (wanted >= oldest) return;
   throw outOfRange(
-    `there is no revision ${wanted}: after revision ${before} the cluster was restored, and went on at ${oldest}`,
+    `there is no revision ${wanted}: after revision ${before} the cluster was restored, and continued at ${oldest}`,
     `Restore up to revision ${before}, or from ${oldest} on.`,
   );
 }
@@ -72,7 +72,7 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
   const { oldest, oldestAt } = machine.retained;
   if (time < oldestAt) {
     throw outOfRange(
-      `the scratch store has gone on to ${iso(machine.logTime)}, and has no history of ${iso(time)}`,
+      `the scratch store has advanced to ${iso(machine.logTime)}, and has no history of ${iso(time)}`,
       'Restore into another folder.',
     );
   }

@@ -38,7 +38,7 @@ async function receiveAgain(snapshot: Incoming, file: number, read: ReadFile): P
     await write(snapshot, file, read, 0);
     if (await snapshot.finish(file)) return;
   }
-  throw damaged(sha256, 'it has other content than its name says');
+  throw damaged(sha256, 'its content does not match its name');
 }
 
 async function write(

@@ -87,7 +87,7 @@ async function endOf({ log }: Repository, piece: LogPiece): Promise<LogPosition>
   if (end?.index === piece.last) return end;
   throw new BackupError(
     'DAMAGED',
-    `${name} does not end with the entry of its name`,
+    `${name} does not end with the entry that its name states`,
     'It is archived again.',
   );
 }

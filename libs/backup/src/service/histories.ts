@@ -211,8 +211,8 @@ export class Histories {
     await this.readForks();
     const why =
       parent.end?.ancestry === 'foreign'
-        ? `ends with entry ${parent.end.index} of another log: the data directory was put back, or a copy of it runs`
-        : 'has another writer, and nothing shows that it is of this log';
+        ? `ends with entry ${parent.end.index} of another log: the data directory was rolled back, or a copy of it is running`
+        : 'has another writer, and nothing shows that it belongs to this log';
     const where = parent.writer ? ` (last written at ${parent.writer.location})` : '';
     this.#report(
       new BackupError(

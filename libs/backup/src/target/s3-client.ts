@@ -114,6 +114,6 @@ function checkedUrl(endpoint: string): URL {
   throw new BackupError(
     'TARGET_INVALID',
     `${JSON.stringify(endpoint)} is not a valid S3 endpoint`,
-    'Give it as https://HOST or https://HOST:PORT, and the credentials by themselves.',
+    'Give it as https://HOST or https://HOST:PORT, and the credentials separately.',
   );
 }

@@ -174,7 +174,7 @@ class S3Target implements BackupTarget {
 
   /** Why an error: a backup that is missing in a listing would lose its files. */
   #listsBadly(how: string): BackupError {
-    const remedy = 'Use a bucket of a general purpose, and a server that lists as S3 does.';
+    const remedy = 'Use a general purpose bucket, and a server that lists as S3 does.';
     return new BackupError('TARGET_INVALID', `${this.name}: ${how}`, remedy);
   }
 }

@@ -244,6 +244,6 @@ export function tooManyWatchers(): Failure {
 }
 
 export function stalledReader(): Failure {
-  const detail = `the client has read nothing for ${STALLED_MS_MAX / 1_000} s, or the watch has waited that long for memory; watch again from the last revision that came`;
+  const detail = `the client has read nothing for ${STALLED_MS_MAX / 1_000} s, or the watch has waited that long for memory; watch again from the last revision received`;
   return failure('OVERLOADED', detail);
 }

@@ -35,7 +35,7 @@ function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels
   observe('limit', 'Keys or bytes that a namespace may hold.', ({ limits }) => limits);
   observe(
     'used',
-    'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
+    'Keys or bytes of a namespace that has a quota, including uploads in progress.',
     ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
   );
 }

@@ -233,7 +233,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #headers(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    if ((id & 1) === 0) throw protocolError('HEADERS of no stream of a client');
+    if ((id & 1) === 0) throw protocolError('HEADERS on a stream that a client cannot open');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
       to = end - paddingOf(bytes, start, end);

@@ -43,7 +43,10 @@ export class HeaderBlock {
 
   add(streamId: number, part: Buffer): void {
     if (streamId !== this.#streamId) {
-      throw new ConnectionError(ErrorCode.protocolError, 'CONTINUATION of no open header block');
+      throw new ConnectionError(
+        ErrorCode.protocolError,
+        'CONTINUATION without an open header block',
+      );
     }
     if (++this.#frames > this.#limits.continuationsMax) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, 'too many CONTINUATION frames');

@@ -63,7 +63,7 @@ export function checkRequestFields(fields: readonly HeaderField[]): FieldsCheck 
     if (FORBIDDEN.test(value)) return malformed(name, 'has a value that HTTP/2 does not allow');
     if (name.startsWith(':')) {
       if (regular || !PSEUDO.has(name) || pseudo.has(name)) {
-        return malformed(name, 'is unknown, or not in its place');
+        return malformed(name, 'is unknown, or out of order');
       }
       pseudo.add(name);
       continue;

@@ -72,7 +72,7 @@ function failureOf(error: Error): Failure {
     case 'HPE_INVALID_URL':
       return failure(
         'INVALID_ARGUMENT',
-        'The URL is not well-formed: what is not ASCII must be percent-encoded UTF-8.',
+        'The URL is not well-formed: non-ASCII characters must be percent-encoded UTF-8.',
       );
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       return failure(

@@ -120,7 +120,7 @@ function failureOfStatus(status: number): Failure {
   if (status >= 400 && status < 500) {
     return failure('INVALID_ARGUMENT', 'The request is malformed.');
   }
-  return failure('INTERNAL', 'An unexpected error; the request id finds it in the log.');
+  return failure('INTERNAL', 'An unexpected error; search the log for the request id.');
 }
 
 function pathOf(url: string): string {

@@ -100,7 +100,7 @@ export class DiskReport {
     if (refuses) {
       this.#log.event('error', `the disk of ${this.#path} takes no more data: ${refusal}`, {
         consequence:
-          'reads go on; writes are refused when the room that is left for them is used up',
+          'reads continue; writes are refused when the room that is left for them is used up',
         remedy: remedyFor(refusal),
       });
     } else {
@@ -113,7 +113,7 @@ function remedyFor(refusal: string): string {
   if (/EMFILE|ENFILE/.test(refusal))
     return 'raise the limit of open files, e.g. with ulimit -n 4096';
   if (/ENOSPC|EDQUOT|SQLITE_FULL/.test(refusal)) {
-    return 'free space on this disk, or enlarge it: writes then go on by themselves';
+    return 'free space on this disk, or enlarge it: writes then resume automatically';
   }
   return 'fix the cause named in the message: the write is retried automatically';
 }

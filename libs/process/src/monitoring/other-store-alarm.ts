@@ -35,7 +35,7 @@ export class OtherStoreAlarm {
     this.#nowMs = nowMs;
     metrics.gauge(
       'kvstore_other_store_seen',
-      '1 if another store with the same cluster name was heard within the last minute.',
+      '1 if another store with the same cluster name was detected within the last minute.',
       () => Number(this.isRaised),
     );
   }

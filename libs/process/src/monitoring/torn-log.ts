@@ -10,6 +10,6 @@ export function logTornTail(
     bytes,
     cause: 'the machine or the process ended while it was written, or it was damaged right after',
     consequence:
-      'in a cluster, this member votes only for one that has the record, until every voter has answered',
+      'in a cluster, this member votes only for a candidate that has the record, until every voter has answered',
   });
 }

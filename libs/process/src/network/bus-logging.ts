@@ -56,7 +56,7 @@ export function logBusEvent(log: EventLog, lane: keyof Lanes, event: BusEvent): 
       log.event('warn', 'NATS: slow', {
         lane,
         bytes: event.waitingBytes,
-        consequence: 'messages are dropped until the nats-server has taken what waits',
+        consequence: 'messages are dropped until the nats-server has read the pending ones',
         remedy: 'look at the load of the nats-server, and at the network between',
       });
       return;

@@ -55,7 +55,7 @@ const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
   },
   silent: {
     cause: 'the other process does not acknowledge messages',
-    remedy: `${NONE}; else check at its load, and at the network between`,
+    remedy: `${NONE}; else check its load and the network`,
   },
 };
 

@@ -43,7 +43,8 @@ export async function openNatsTls(
 ): Promise<ReadTls | undefined> {
   if (caFile === undefined && certFile === undefined && keyFile === undefined) return undefined;
   if (caFile === undefined) {
-    const remedy = 'Name the file with the authority that has signed those of the nats-servers.';
+    const remedy =
+      'Name the file with the authority that has signed the certificates of the nats-servers.';
     throw new StartError('CONFIGURATION', 'nats_tls has no ca_file', remedy);
   }
   if ((certFile === undefined) !== (keyFile === undefined)) {

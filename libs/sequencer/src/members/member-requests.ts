@@ -194,7 +194,7 @@ export class MemberRequests {
     if (hello.clusterId === undefined) return hello.disk;
     return failure(
       'INVALID_ARGUMENT',
-      `The disk of ${node} has been a member's already: keep its data directory, and start the node with another, empty one.`,
+      `The disk of ${node} was already used by a member: keep its data directory, and start the node with another, empty one.`,
     );
   }
 

@@ -68,7 +68,7 @@ function stepToAdd(configuration: Configuration, node: NodeId, disk: string | un
   if (configuration.removed.includes(node)) {
     return failure(
       'INVALID_ARGUMENT',
-      `${node} was removed, and an id never returns: add the node under another name.`,
+      `${node} was removed, and an id cannot be reused: add the node under another name.`,
     );
   }
   if (disk === undefined) return { kind: 'greet' };
@@ -80,7 +80,7 @@ function stepToRemove({ voters }: Configuration, node: NodeId, status: RaftStatu
   if (!voters.includes(node)) return remove;
   const stay = voters.filter((voter) => voter !== node);
   if (stay.length === 0) {
-    return failure('INVALID_ARGUMENT', `${node} is the only voter: a cluster has at least one.`);
+    return failure('INVALID_ARGUMENT', `${node} is the only voter: a cluster needs at least one.`);
   }
   return lackOfMajority(stay, `Without ${node}`, status) ?? remove;
 }
@@ -141,7 +141,7 @@ export function busy(detail: string): Failure {
 export function storagesBehind({ changePoint }: RaftStatus): Failure {
   return failure(
     'CONDITION_FAILED',
-    `Too few storages of the voters there would be hold everything up to entry ${changePoint}.`,
+    `Too few storages of the resulting voters hold everything up to entry ${changePoint}.`,
     { retryAfterMs: RETRY_AFTER_MS, extra: { reason: STORAGES_BEHIND } },
   );
 }
@@ -159,7 +159,7 @@ export function refusalOf(
     case 'transferring':
       return 'later';
     case 'invalid':
-      return failure('INVALID_ARGUMENT', 'The cluster has as many members as it can have.');
+      return failure('INVALID_ARGUMENT', 'The cluster already has the maximum number of members.');
     case 'storages-behind':
       return reason;
     case 'log-behind':

@@ -135,7 +135,7 @@ export function decodeMessage(bytes: Uint8Array): TaggedMessage {
   const wallMs = reader.u64();
   if (reader.u8() !== FORMAT) throw new DecodeError('unknown format of a raft message');
   const restMs = reader.u16();
-  if (restMs > REST_MS) throw new DecodeError('a leader that rests for too long');
+  if (restMs > REST_MS) throw new DecodeError('the rest period of a leader is too long');
   const kind = reader.u8();
   const address = { from: decodeNode(reader), to: decodeNode(reader), term: term(reader.u64()) };
   const message = decodeFields(reader, kind, address);

@@ -102,7 +102,7 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   const name = usernameFault(username);
   if (name !== undefined) return name;
   if (!AUTH_METHODS.includes(method)) {
-    return `has the auth_method ${quoted(method)}, which is none of ${AUTH_METHODS.join(', ')}`;
+    return `has the auth_method ${quoted(method)}, which is not one of ${AUTH_METHODS.join(', ')}`;
   }
   const missing = user.roles.find((role) => !roles.has(role));
   if (missing !== undefined) return `has the role ${quoted(missing)}, which does not exist`;
@@ -126,7 +126,7 @@ export function limitsFault(limits: { readonly [Name in keyof UserLimits]: unkno
 }
 
 function usernameFault(username: string): string | undefined {
-  if (RESERVED.has(username)) return 'has a name that the store uses itself';
+  if (RESERVED.has(username)) return 'has a name that is reserved by the store';
   return isUsername(username) ? undefined : `has an invalid name: use ${USERNAME_FORM}`;
 }
 

@@ -170,7 +170,8 @@ export class Access implements AccessView {
     if (revision <= this.revision) return;
     this.#rules = new Rules(revision, document);
     if (this.#rules.isUnreadable) {
-      const remedy = 'upgrade this gateway; until then only auth_token_file lets requests in';
+      const remedy =
+        'upgrade this gateway; until then only the token in auth_token_file is accepted';
       this.#log.event('error', 'the access rules are of a newer version', { remedy });
     }
     for (const listener of this.#listeners) listener();

@@ -58,5 +58,5 @@ function keysOf(text: string): KeyRange {
 function unknown(text: string, part: string, known: readonly string[]): string {
   const nearest = nearestName(part, known);
   const hint = nearest === undefined ? '' : `; the nearest is "${nearest}"`;
-  return `"${text}" has "${part}" where one of ${known.join(', ')} belongs${hint}`;
+  return `"${text}" has "${part}" where one of ${known.join(', ')} is expected${hint}`;
 }

@@ -135,7 +135,7 @@ function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
   const { limitBytes, neededBytes } = storage.memory;
   if (limitBytes >= neededBytes) return undefined;
   return {
-    evidence: `the limit is ${sizeText(limitBytes)}, but the process and the sizes that are set need ${sizeText(neededBytes)}: it may be killed`,
+    evidence: `the limit is ${sizeText(limitBytes)}, but the process and the configured sizes need ${sizeText(neededBytes)}: it may be killed`,
     ...moreMemory(HEADROOM * neededBytes),
   };
 }

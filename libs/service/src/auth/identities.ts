@@ -51,7 +51,7 @@ const MISSING = failure(
 );
 const UNREADABLE = failure(
   'UNAUTHENTICATED',
-  'The Authorization is neither Basic, with a username and a password, nor Bearer, with a JWT.',
+  'The Authorization header is neither Basic, with a username and a password, nor Bearer, with a JWT.',
 );
 const NAMELESS = failure(
   'UNAUTHENTICATED',

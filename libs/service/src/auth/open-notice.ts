@@ -21,7 +21,7 @@ interface Parts {
 export function noticeIfOpen({ authenticator, host, isIsolated, log, health, known }: Parts): void {
   if (isLoopback(host)) return;
   const fault = `whoever reaches ${host} may read and change everything`;
-  const remedy = `make users, or set auth_token_file to a file with a token, as ${manualPage('operate/security')} says`;
+  const remedy = `create users, or set auth_token_file to a file with a token, as ${manualPage('operate/security')} says`;
   health.addNote('access', () => (authenticator.isOpen ? `${fault}: ${remedy}` : undefined));
   known
     .then(() => {

@@ -17,7 +17,10 @@ const SPACE = 0x20;
 
 const SEND = 'send Authorization: Bearer TOKEN, with the token of this store.';
 const MISSING = failure('UNAUTHENTICATED', `The request has no token: ${SEND}`);
-const OTHER_SCHEME = failure('UNAUTHENTICATED', `The Authorization is not a bearer token: ${SEND}`);
+const OTHER_SCHEME = failure(
+  'UNAUTHENTICATED',
+  `The Authorization header is not a bearer token: ${SEND}`,
+);
 const UNKNOWN = failure(
   'UNAUTHENTICATED',
   'The token is not valid for this store, or has been replaced: compare it with the file that auth_token_file names.',

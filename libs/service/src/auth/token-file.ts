@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DecodeError, tokensIn } from '@kvstore/std';
 
-const REMEDY = 'Write a token into it, such as `openssl rand -hex 32` makes.';
+const REMEDY = 'Write a token into it, such as the output of `openssl rand -hex 32`.';
 
 /** Rejects with a `StartError`, which never reveals the content of the file. */
 export async function readTokens(path: string): Promise<readonly string[]> {

@@ -194,7 +194,7 @@ function checkOperations(operations: readonly Operation[]): Failure | undefined 
       return { ...refusal, detail: `Operation ${place}: ${refusal.detail}` };
     }
     if (operation.kind === 'get' || earlier[place] === -1) continue;
-    const detail = `Operations ${earlier[place]} and ${place} write the same key: a transaction writes a key once.`;
+    const detail = `Operations ${earlier[place]} and ${place} write the same key: a transaction may write a key only once.`;
     return failure('INVALID_ARGUMENT', detail);
   }
   return undefined;

@@ -62,7 +62,7 @@ export function inOrder(tags: readonly Tag[]): readonly Tag[] {
 export function checkLeaseTtl(ttlMs: number): Failure | undefined {
   const { leaseTtlMsMin: min, leaseTtlMsMax: max } = Limits;
   if (Number.isSafeInteger(ttlMs) && ttlMs >= min && ttlMs <= max) return undefined;
-  return invalid('A lease lives for 1 second to 24 hours.');
+  return invalid('The time to live of a lease must be 1 second to 24 hours.');
 }
 
 export function checkTimeout(timeoutMs: number): Failure | undefined {
@@ -84,7 +84,7 @@ export function checkConditions(conditions: readonly Condition[]): Failure | und
   for (const condition of conditions) {
     if (!('revisions' in condition)) continue;
     if (condition.revisions.length > Limits.conditionRevisionsMax) {
-      return invalid(`A condition names at most ${Limits.conditionRevisionsMax} revisions.`);
+      return invalid(`A condition may name at most ${Limits.conditionRevisionsMax} revisions.`);
     }
   }
   return undefined;

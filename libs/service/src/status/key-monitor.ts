@@ -25,7 +25,7 @@ export function monitorMasterKeys(
     if (found !== undefined && found !== mismatch) {
       log.event('warn', found, {
         consequence: 'a member that falls behind cannot read the snapshots of the others',
-        remedy: 'give all the same key, and list the other one in encryption.previous',
+        remedy: 'give all members the same key, and list the other one in encryption.previous',
       });
     }
     mismatch = found;

@@ -91,7 +91,7 @@ export function isStoreId(value: unknown): value is string {
 /** The first 13 digits of the cluster's id. Throws `FailureException`. */
 export function clusterOf({ clusterTag }: Cluster): string {
   if (clusterTag !== undefined) return idOf(clusterTag);
-  throw new FailureException(failure('UNAVAILABLE', 'No leader has been heard of.'));
+  throw new FailureException(failure('UNAVAILABLE', 'No leader is known yet.'));
 }
 
 function idOf(clusterTag: number): string {

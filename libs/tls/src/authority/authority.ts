@@ -124,6 +124,6 @@ function save(folder: string, file: string, { cert, key }: KeyPair): void {
 }
 
 function unusable(what: string, folder: string): StartError {
-  const remedy = `Restore it, or remove ${folder} for a new authority, which all clients have to be given.`;
+  const remedy = `Restore it, or remove ${folder} to create a new authority, which all clients must then trust.`;
   return new StartError('CONFIGURATION', what, remedy);
 }

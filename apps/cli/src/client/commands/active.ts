@@ -8,7 +8,7 @@ import { namespaceArgument } from './quotas.ts';
 
 type Active = NonNullable<ReplyOf<'ActiveAdd'>['active']>;
 
-const DEFAULT = 'Without NAMESPACE it is the one of --namespace.';
+const DEFAULT = 'NAMESPACE defaults to the value of --namespace.';
 
 const add: ClientCommand = {
   name: 'active add',

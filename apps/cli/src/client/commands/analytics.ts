@@ -12,9 +12,9 @@ const du: ClientCommand = {
   usage: '[PREFIX]',
   operations: ['Usage'],
   summary: 'Shows the largest folders and keys, at one revision',
-  details: 'A size is that of keys and values, as a quota counts it. History is not included.',
+  details: 'Sizes count keys and values, as quotas do. History is not included.',
   options: {
-    delimiter: { value: 'TEXT', text: 'it ends the name of a folder, / by default' },
+    delimiter: { value: 'TEXT', text: 'separator of folder names, / by default' },
     keys: { text: 'the largest keys, without folders', excludes: ['delimiter'] },
     limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
     revision: REVISION,
@@ -49,7 +49,7 @@ const aggregate: ClientCommand = {
   operations: ['Aggregate'],
   summary: 'Counts and adds up a field of JSON values, at one revision',
   details:
-    'Without options, each value is a number. Keys that are skipped are reported with the reason.',
+    'Without options, each value must be a number. Keys that are skipped are reported with the reason.',
   options: {
     field: { value: 'POINTER', text: 'the number in each value, such as /price' },
     'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
@@ -79,7 +79,7 @@ const top: ClientCommand = {
   summary: 'Shows the keys that were read and written most in the last minute',
   details:
     'Each gateway counts its own requests: name all gateways in --endpoints, and their figures are added up. ' +
-    'Under load they are estimates. Without --namespace it covers all namespaces.',
+    'Under load the figures are estimates. Without --namespace, all namespaces are covered.',
   options: { limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 100` } },
   async run(session, given) {
     const limit = given.number('limit', 1) ?? ROWS_DEFAULT;

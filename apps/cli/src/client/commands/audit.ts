@@ -24,7 +24,7 @@ export const auditVerify: ClientCommand = {
     'audit-key-file': {
       value: 'FILE',
       isRepeatable: true,
-      text: 'audit.key_file or else the cluster secret, once for each key; else KVSTORE_AUDIT_KEY_FILE',
+      text: 'audit.key_file, or else the cluster secret; repeat for each key; default: KVSTORE_AUDIT_KEY_FILE',
     },
     gateway: {
       value: 'NAME',
@@ -40,7 +40,8 @@ export const auditVerify: ClientCommand = {
     const named = keyFilesOf(given);
     const former = named.flatMap(formerSecretsOf).filter((path) => !named.includes(path));
     const secrets = [...named, ...former].map(readSecret);
-    for (const path of former) notice(`${path}, the secret from before a recovery, is a key too`);
+    for (const path of former)
+      notice(`${path}, the secret from before a recovery, is also used as a key`);
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
     // Why in this order: the files then have at least what is anchored, even if a gateway writes and rotates them.
     const anchors = given.has('offline') ? [] : await anchorsOf(session);

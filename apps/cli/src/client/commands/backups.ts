@@ -34,7 +34,7 @@ const list: ClientCommand = {
   usage: '',
   operations: ['BackupList'],
   options: {
-    ranges: { text: 'lists the times that can be restored, and the gaps, in place of the backups' },
+    ranges: { text: 'lists the restorable time ranges and their gaps instead of the backups' },
   },
   async run(session, given) {
     const backups = await backupsOf(session);
@@ -140,7 +140,7 @@ function shownPeriod({ destination, state, from, to, backup }: Period): string {
   if (state === 'gap') {
     return `${destination}: GAP: nothing between ${from} and ${to || 'the next backup'} can be restored`;
   }
-  if (from === to) return `${destination}: can restore the backup ${backup} alone`;
+  if (from === to) return `${destination}: can restore only the backup ${backup}`;
   return `${destination}: can restore from ${from} to ${to}`;
 }
 

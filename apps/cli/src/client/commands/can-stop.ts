@@ -17,7 +17,7 @@ export const canStop: ClientCommand = {
   operations: ['MemberCanStop'],
   details: `The exit code is 0 for yes and ${ExitCode.unmet} for no. Warnings do not change it.`,
   options: {
-    wait: { value: 'DURATION', text: 'ask again for this long, until the answer is yes' },
+    wait: { value: 'DURATION', text: 'keep retrying for this long, until the answer is yes' },
   },
   async run({ kv, output }, given) {
     const [node = ''] = given.words;

@@ -33,7 +33,9 @@ const reseal: ClientCommand = {
   operations: ['EncryptionReseal'],
   summary: 'Encrypts all stored data with the current master key, and waits for it',
   options: {
-    'discard-unarchived': { text: 'also removes old log that no backup service has archived' },
+    'discard-unarchived': {
+      text: 'also removes old log entries that no backup service has archived',
+    },
   },
   async run(session, given) {
     const discards = given.has('discard-unarchived');

@@ -19,12 +19,16 @@ const add: ClientCommand = {
   operations: ['IndexAdd'],
   summary: 'Adds an index on JSON fields or tags, and waits until it is built',
   details:
-    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. nocase:/mail ignores case, and each:/labels indexes the elements of an array. The build goes on if the command is interrupted.',
+    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. nocase:/mail ignores case, and each:/labels indexes the elements of an array. The build continues if the command is interrupted.',
   options: {
-    field: { value: 'FIELD', text: 'what to index; up to three times', isRepeatable: true },
-    prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
+    field: {
+      value: 'FIELD',
+      text: 'field to index; may be given up to three times',
+      isRepeatable: true,
+    },
+    prefix: { value: 'PREFIX', text: 'only keys with this prefix' },
     unique: { text: 'refuse a second key with the same values' },
-    'no-wait': { text: 'return after a few seconds, even if it is not built yet' },
+    'no-wait': { text: 'return after a few seconds, even if the index is not built yet' },
   },
   async run(session, given) {
     const [{ kv }, [name = '']] = [session, given.words];
@@ -65,13 +69,13 @@ const get: ClientCommand = {
 const MATCH_OPTIONS: Options = {
   eq: {
     value: 'VALUE',
-    text: 'of the first field; repeat it for the next ones',
+    text: 'exact value of the first field; repeat for the following fields',
     isRepeatable: true,
     mayBeEmpty: true,
   },
   from: { value: 'VALUE', text: 'the field after these has at least this value' },
-  to: { value: 'VALUE', text: 'it is below this value' },
-  prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
+  to: { value: 'VALUE', text: 'exclusive upper bound of the first field without --eq' },
+  prefix: { value: 'PREFIX', text: 'only keys with this prefix' },
 };
 
 function matchOf(given: Arguments) {
@@ -92,7 +96,10 @@ const watch: ClientCommand = {
     'A key that enters the result or changes in it is a put, and one that leaves it is a delete. The program gets the same input and variables as with `kvstore watch`, and KVSTORE_LEFT=true if the key still exists but no longer matches.',
   options: {
     ...MATCH_OPTIONS,
-    current: { text: 'first the keys that match now, as changes', excludes: ['from-revision'] },
+    current: {
+      text: 'first report the currently matching keys as changes',
+      excludes: ['from-revision'],
+    },
     'from-revision': { value: 'N', text: 'changes above this revision' },
     ...DELIVERY_OPTIONS,
   },

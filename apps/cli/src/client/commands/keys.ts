@@ -39,7 +39,7 @@ const get: ClientCommand = {
   operations: ['Get', 'BatchGet'],
   summary: 'Prints the value of a key',
   details:
-    'The bytes are printed unchanged; only a terminal gets a trailing newline. Several keys, or the keys below a prefix, are a table.',
+    'The bytes are printed unchanged; only a terminal gets a trailing newline. Several keys, or the keys below a prefix, are printed as a table.',
   options: {
     prefix: { text: 'KEY is a prefix: all keys that begin with it' },
     revision: { value: 'N', text: 'as of this revision' },
@@ -91,9 +91,9 @@ const put: ClientCommand = {
   summary: 'Writes keys',
   details: `${VALUE_HELP} Several keys are written independently: txn writes all or none.`,
   options: {
-    ttl: { value: 'DURATION', text: 'the key expires after it: 30s, 15m, 24h, 7d; 0: never' },
+    ttl: { value: 'DURATION', text: 'time to live: 30s, 15m, 24h, 7d; 0 never expires' },
     lease: { value: 'ID', text: 'the key expires with this lease' },
-    tag: { value: 'NAME=TEXT', text: 'may be given several times', isRepeatable: true },
+    tag: { value: 'NAME=TEXT', text: 'sets a tag on the key; may be repeated', isRepeatable: true },
     json: {
       text: 'the values are JSON: false, 5, \'"text"\', \'{"a":1}\'',
       excludes: ['content-type'],
@@ -107,7 +107,7 @@ const put: ClientCommand = {
     const { words } = given;
     if (words.length % 2 === 1) throw new UsageError(`${words.at(-1)} has no value`);
     if (words.filter((word, i) => word === '-' && i % 2 === 1).length > 1) {
-      throw new UsageError('only one value is standard input');
+      throw new UsageError('only one value can come from standard input');
     }
     const [ttl, lease, type] = [
       given.text('ttl'),
@@ -241,7 +241,7 @@ const del: ClientCommand = {
   usage: 'KEY…',
   operations: ['Delete', 'BatchDelete', 'DeleteRange'],
   summary: 'Deletes keys',
-  details: 'A missing key is not an error, unless --strict.',
+  details: 'A missing key is not an error, unless --strict is given.',
   options: {
     prefix: {
       text: 'KEY is a prefix: all keys that begin with it',
@@ -286,7 +286,7 @@ const ttl: ClientCommand = {
   usage: 'KEY [DURATION]',
   operations: ['SetTtl'],
   summary: 'Shows or changes when a key expires',
-  details: 'DURATION counts from now on; none: the key does not expire.',
+  details: 'DURATION counts from now. The value none removes the expiry.',
   async run({ kv, output }, { words: [key = '', duration] }) {
     if (duration !== undefined) {
       const exists = await kv.expire(key, duration === 'none' ? null : durationOf(duration));

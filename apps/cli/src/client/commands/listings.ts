@@ -13,12 +13,12 @@ const ls: ClientCommand = {
   options: {
     long: {
       short: 'l',
-      text: 'also value, version, revision and when the key expires',
+      text: 'also prints the value, version, revision and expiry',
       excludes: ['folders'],
     },
     null: {
       short: '0',
-      text: 'a NUL after each key in place of a line break, for xargs -0',
+      text: 'ends each key with NUL instead of a line break, for xargs -0',
       excludes: ['long', 'count'],
     },
     folders: { text: 'keys with a / after PREFIX are listed once, as a folder' },

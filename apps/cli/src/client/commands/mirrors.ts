@@ -65,10 +65,12 @@ const promote: ClientCommand = {
   usage: '',
   operations: ['MirrorPromote'],
   options: {
-    force: { text: 'do not ask the primary: it is lost, and its last writes may be, too' },
-    incomplete: { text: 'with --force: even within a copy of all keys' },
+    force: {
+      text: 'do not contact the primary, because it is lost; its last writes may be lost too',
+    },
+    incomplete: { text: 'with --force: proceed even while a full copy is in progress' },
     'skip-sinks': { text: 'do not wait for sinks: those with a backlog need a resync afterwards' },
-    'dry-run': { text: 'change nothing, and say what it would wait for or lose now' },
+    'dry-run': { text: 'change nothing, and report what would be waited for or lost' },
   },
   async run(session, given) {
     const request = {
@@ -101,11 +103,16 @@ const exportWrites: ClientCommand = {
   printsTables: false,
   summary: 'Prints the writes of a demoted store that its successor may lack, as JSON lines',
   details:
-    'They are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out. Users and definitions that differ in the other region are named on stderr.',
-  options: { from: { value: 'REVISION', text: 'the first one; else lost_from of mirror status' } },
+    'The lines are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out. Users and definitions that differ in the other region are named on stderr.',
+  options: {
+    from: {
+      value: 'REVISION',
+      text: 'first revision to export; default: lost_from of mirror status',
+    },
+  },
   async run(session, given) {
     if (given.has('namespace')) {
-      throw new UsageError('--namespace has no effect: mirror export has all namespaces');
+      throw new UsageError('--namespace has no effect: mirror export covers all namespaces');
     }
     const { mirror = {} } = await session.kv.call('MirrorStatus', {});
     if (mirror.role !== 'demoted') {

@@ -14,7 +14,7 @@ type Status = ReplyOf<'Status'>;
 type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
 type Amount = number | null | undefined;
 
-const WHOLE = '-o json has all fields of the answer.';
+const WHOLE = '-o json prints all fields of the reply.';
 
 const status: ClientCommand = {
   name: 'status',

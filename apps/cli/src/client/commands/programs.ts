@@ -19,9 +19,9 @@ const env: ClientCommand = {
   name: 'env',
   usage: 'PREFIX -- COMMAND',
   operations: [],
-  summary: 'Starts a program with keys as its variables',
+  summary: 'Starts a program with keys as its environment variables',
   details:
-    'The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys of one name are an error. The key PREFIX itself is left out. Signals and the exit code are those of the program.',
+    'The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals and the exit code are those of the program.',
   emptyWords: () => ['PREFIX'],
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
@@ -120,19 +120,19 @@ const GRACE_MS = 5_000;
 const LOCK_OPTIONS: Options = {
   wait: {
     value: 'DURATION',
-    text: 'how long to wait for the lock; 0: not at all. Without it until it is free',
+    text: 'how long to wait for the lock; 0: do not wait; default: until it is free',
   },
   ttl: {
     value: 'DURATION',
-    text: `how long the lock outlives this command when that is killed, ${TTL} by default`,
+    text: `how long the lock stays held if this command is killed, ${TTL} by default`,
   },
   grace: {
     value: 'DURATION',
-    text: 'between SIGTERM and SIGKILL; by default 5s, or a third of a --ttl below 10s',
+    text: 'delay between SIGTERM and SIGKILL; by default 5s, or a third of a --ttl below 10s',
   },
   value: {
     value: 'TEXT',
-    text: 'what others read of the holder; empty by default',
+    text: 'description of the holder that others can read; empty by default',
     mayBeEmpty: true,
   },
 };
@@ -142,7 +142,7 @@ const lock: ClientCommand = {
   usage: 'NAME -- COMMAND',
   operations: [],
   summary: 'Runs a program while holding a lock',
-  details: `One program at a time holds the lock, across all machines. When the lock is lost, as when the store is out of reach for too long or its key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; else it is that of the program. After a signal, the lock is held until all descendants have ended. KVSTORE_LOCK is the fencing revision, which grows with each holder: the guarded resource can refuse earlier holders.`,
+  details: `One program at a time holds the lock, across all machines. When the lock is lost, for example because the store is unreachable for too long or the lock key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; otherwise it is the exit code of the program. After a signal, the lock is held until all descendants have ended. KVSTORE_LOCK is the fencing revision, which grows with each holder: the guarded resource can refuse earlier holders.`,
   options: LOCK_OPTIONS,
   async run({ kv }, given) {
     const { words, program } = given;

@@ -10,7 +10,7 @@ import { parseSize } from '../size.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
 
-const DEFAULT = 'Without NAMESPACE it is the one of --namespace.';
+const DEFAULT = 'NAMESPACE defaults to the value of --namespace.';
 
 const set: ClientCommand = {
   name: 'quota set',
@@ -20,12 +20,12 @@ const set: ClientCommand = {
   details: `It replaces both limits: one that is not named is lifted. A quota below the present usage deletes nothing. ${DEFAULT}`,
   options: {
     keys: { value: 'NUMBER', text: 'the most keys that it may have' },
-    bytes: { value: 'SIZE', text: 'of its keys and values together, such as 500MB or 1.5GB' },
+    bytes: { value: 'SIZE', text: 'maximum total size of keys and values, such as 500MB or 1.5GB' },
   },
   async run(session, given) {
     const [keys, size] = [given.number('keys'), given.text('bytes')];
     if (keys === undefined && size === undefined) {
-      throw new UsageError('name --keys, --bytes or both; kvstore quota delete lifts a quota');
+      throw new UsageError('name --keys, --bytes or both; kvstore quota delete removes a quota');
     }
     const { quota = {} } = await session.kv.call('QuotaSet', {
       namespace: namespaceArgument(session, given),

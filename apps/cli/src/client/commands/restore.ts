@@ -21,7 +21,7 @@ export const restore: ClientCommand = {
   operations: ['Restore'],
   summary: 'Restores this cluster, or a lost one, to a point in time',
   details:
-    'Without a point it restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty, or --replace is given. The restore continues if this command is interrupted: kvstore backup list shows its progress.',
+    'Without a time or a revision, the command restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty unless --replace is given. The restore continues if this command is interrupted: kvstore backup list shows its progress.',
   options: {
     time: {
       value: 'TIME',
@@ -30,10 +30,10 @@ export const restore: ClientCommand = {
     },
     revision: { value: 'N', text: 'as it was at this revision', excludes: ['backup'] },
     backup: { value: 'ID', text: 'as of this backup' },
-    prefix: { value: 'TEXT', text: 'only keys that begin with it' },
+    prefix: { value: 'TEXT', text: 'only keys with this prefix' },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
     replace: {
-      text: 'removes the keys that are there, except locks and other keys of live leases',
+      text: 'removes the existing keys, except locks and other keys of live leases',
     },
     'no-wait': { text: 'returns once the restore has started', excludes: ['progress'] },
     progress: { text: 'reports progress, even without a terminal' },
@@ -187,7 +187,7 @@ const SETTINGS = {
 } as const;
 const OUTCOMES: Readonly<Record<string, string>> = {
   restored: 'restored from the backup',
-  merged: "restored from the backup, beside the cluster's own",
+  merged: "restored from the backup, in addition to the cluster's own",
   kept: 'the cluster keeps its own',
   skipped: 'in the backup, but not restored',
   none: 'not set in the backup or the cluster',

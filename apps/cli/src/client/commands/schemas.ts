@@ -20,11 +20,11 @@ const set: ClientCommand = {
   usage: 'PREFIX SCHEMA',
   operations: ['SchemaSet'],
   summary: 'Sets the JSON Schema that values under a prefix must match',
-  details: `Stored values stay: kvstore schema check lists those that do not match. ${SCHEMA_HELP}`,
+  details: `Stored values are not changed: kvstore schema check lists those that do not match. ${SCHEMA_HELP}`,
   options: {
     compatibility: {
       value: 'RULE',
-      text: 'backward, forward, full or none, also for later changes; the default is the previous rule, at first backward',
+      text: 'backward, forward, full or none; also applies to later changes; default: the previous rule, initially backward',
     },
     force: { text: 'skips the comparison with the previous version, for this change only' },
     'if-version': {
@@ -53,8 +53,10 @@ const get: ClientCommand = {
   usage: 'PREFIX',
   operations: ['SchemaGet'],
   summary: 'Prints the JSON Schema of a prefix',
-  details: 'With -o json it prints its version and compatibility, too.',
-  options: { version: { value: 'NUMBER', text: 'one of its last ten versions' } },
+  details: 'With -o json, the version and the compatibility rule are printed too.',
+  options: {
+    version: { value: 'NUMBER', text: 'prints this version, which must be one of the last ten' },
+  },
   emptyWords,
   async run({ kv, output }, given) {
     const request = { prefix: given.words[0] ?? '', version: given.number('version') ?? 0 };
@@ -79,7 +81,7 @@ const check: ClientCommand = {
   usage: 'PREFIX [SCHEMA]',
   operations: ['SchemaCheck'],
   summary: 'Lists the stored values that do not match the schema of a prefix, or a proposed one',
-  details: `The exit code is 3 if there are any. ${SCHEMA_HELP}`,
+  details: `The exit code is 3 if any value does not match. ${SCHEMA_HELP}`,
   emptyWords,
   async run({ kv, output }, given) {
     const [prefix = '', source] = given.words;
@@ -106,7 +108,7 @@ const validate: ClientCommand = {
   usage: 'KEY VALUE',
   operations: ['SchemaValidate'],
   summary: 'Validates a value against the schemas of a key, without writing it',
-  details: `The exit code is 3 if it does not match, or if the key has no schema. ${VALUE_HELP}`,
+  details: `The exit code is 3 if the value does not match, or if the key has no schema. ${VALUE_HELP}`,
   emptyWords: () => ['VALUE'],
   async run({ kv, output }, given) {
     const [key = '', source = ''] = given.words;

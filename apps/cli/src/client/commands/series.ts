@@ -30,7 +30,7 @@ import { durationOf, secondsOf } from '../session.ts';
 const TIMES = 'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
 const RETENTION = {
   value: 'DURATION',
-  text: 'how long they are kept, from now on; else they do not expire',
+  text: 'how long the samples are kept, counted from now; default: forever',
 };
 const RANGE = {
   from: { value: 'TIME', text: 'from this time on' },
@@ -39,13 +39,19 @@ const RANGE = {
 const TIME_OPTIONS = {
   'time-unit': {
     value: 'UNIT',
-    text: 'of numbers: s, ms (default), us, ns, date (20261227) or excel',
+    text: 'unit of numeric times: s, ms (default), us, ns, date (20261227) or excel',
   },
-  'time-zone': { value: 'ZONE', text: 'of times without one: UTC, Europe/Berlin or +01:00' },
-  'date-order': { value: 'ORDER', text: 'of dates such as 01/02/2026: dmy or mdy' },
+  'time-zone': {
+    value: 'ZONE',
+    text: 'zone for times that have none: UTC, Europe/Berlin or +01:00',
+  },
+  'date-order': {
+    value: 'ORDER',
+    text: 'order of day and month in dates such as 01/02/2026: dmy or mdy',
+  },
   'repeated-hour': {
     value: 'WHICH',
-    text: 'of a local time that occurs twice: first (summer time) or second',
+    text: 'how to read a local time that occurs twice: first (summer time) or second',
   },
 };
 
@@ -56,7 +62,7 @@ const append: ClientCommand = {
   summary: 'Appends a sample to a time series',
   details: TIMES,
   options: {
-    time: { value: 'TIME', text: 'of the sample, else now' },
+    time: { value: 'TIME', text: 'time of the sample; default: now' },
     retention: RETENTION,
     ...TIME_OPTIONS,
   },
@@ -73,7 +79,7 @@ const importFile: ClientCommand = {
   usage: 'NAME FILE',
   operations: [],
   summary: 'Appends the samples of a file to a time series',
-  details: `FILE, or - for standard input, is CSV with a column of times and one of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. All of it is checked first. ${TIMES}`,
+  details: `FILE, or - for standard input, is CSV with a column of times and one of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIMES}`,
   options: {
     retention: RETENTION,
     'dry-run': {
@@ -81,14 +87,18 @@ const importFile: ClientCommand = {
     },
     'time-column': {
       value: 'COLUMN',
-      text: 'the name or position of the times, or several: DATE,TIME',
+      text: 'name or position of the time column, or of several: DATE,TIME',
     },
-    'value-column': { value: 'COLUMN', text: 'the name or position of the values' },
+    'value-column': { value: 'COLUMN', text: 'name or position of the value column' },
     'series-column': {
       value: 'A,B',
-      text: 'appends each row to the series NAME/LABEL, by these columns',
+      text: 'appends each row to the series NAME/LABEL, with labels from these columns',
     },
-    where: { value: 'COLUMN=TEXT', text: 'takes only the rows with this cell', isRepeatable: true },
+    where: {
+      value: 'COLUMN=TEXT',
+      text: 'imports only the rows where COLUMN equals TEXT',
+      isRepeatable: true,
+    },
     'ignore-labels': { text: 'confirms that rows with different labels belong to one series' },
     unit: { value: 'TEXT', text: 'is dropped from the values, such as °C' },
     missing: {
@@ -97,7 +107,7 @@ const importFile: ClientCommand = {
       isRepeatable: true,
     },
     'skip-empty': { text: 'leaves out rows whose value is empty, NaN, NULL or N/A' },
-    'keep-last': { text: 'of rows with the same millisecond, the last one stays' },
+    'keep-last': { text: 'if rows have the same millisecond, keeps the last one' },
     ...TIME_OPTIONS,
     ...CSV_OPTIONS,
   },
@@ -135,15 +145,15 @@ const get: ClientCommand = {
   details: TIMES,
   options: {
     ...RANGE,
-    since: { value: 'DURATION', text: 'from this long ago on', excludes: ['from'] },
+    since: { value: 'DURATION', text: 'starts this long before now', excludes: ['from'] },
     step: { value: 'DURATION', text: 'the length of a bucket' },
     aggregate: {
       value: 'NAME',
-      text: 'of a bucket: avg (default), min, max, sum, count, first or last',
+      text: 'function for each bucket: avg (default), min, max, sum, count, first or last',
     },
     revision: { value: 'N', text: 'as of this revision' },
     reverse: { text: 'newest first' },
-    limit: { value: 'N', text: 'at most so many samples or buckets' },
+    limit: { value: 'N', text: 'maximum number of samples or buckets' },
     ...TIME_OPTIONS,
   },
   async run({ kv, output }, given) {
@@ -226,7 +236,7 @@ function timesIn(
   });
   if (reader.unused !== undefined) refuse(reader.unused);
   if (reader.doubt !== undefined) onDoubt(reader.doubt);
-  if (reader.hasTruncated) notice('times are cut to whole milliseconds');
+  if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;
 }
 
@@ -278,6 +288,6 @@ function retentionIn(given: Arguments): AppendOptions {
   if (text === undefined) return {};
   const retention = secondsOf(text, '--retention');
   if (retention === 0)
-    throw new UsageError('--retention is at least 1s: leave it out to keep samples');
+    throw new UsageError('--retention must be at least 1s: leave it out to keep samples');
   return { retention };
 }

@@ -8,21 +8,24 @@ import { secondsOf, type Session } from '../session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
-const PREFIX = { value: 'PREFIX', text: 'only keys that begin with it' };
-const ALL = 'Without --namespace and --prefix it has the changes of all namespaces.';
+const PREFIX = { value: 'PREFIX', text: 'only keys with this prefix' };
+const ALL = 'Without --namespace and --prefix, the changes of all namespaces are included.';
 
 const add: ClientCommand = {
   name: 'sink add',
   usage: 'NAME DESTINATION',
   operations: ['SinkAdd'],
   summary: 'Delivers changes to a webhook, JetStream, Kafka or a reader that pulls',
-  details: `DESTINATION is a name of sinks.destinations in the configuration of the gateways, or pull. ${ALL}`,
+  details: `DESTINATION is a name from sinks.destinations in the configuration of the gateways, or pull. ${ALL}`,
   options: {
     prefix: PREFIX,
-    snapshot: { text: 'send the present keys first' },
+    snapshot: { text: 'send the existing keys first' },
     after: { value: 'CURSOR', text: 'begin after this cursor or revision, not now' },
-    'on-gap': { value: 'stop|resync', text: 'if changes are gone before it has delivered them' },
-    reader: { value: 'USER', text: 'of pull: who may read it without cluster:write' },
+    'on-gap': {
+      value: 'stop|resync',
+      text: 'what to do if undelivered changes are no longer available',
+    },
+    reader: { value: 'USER', text: 'user who may read this pull sink without cluster:write' },
   },
   async run(session, given) {
     const [name = '', destination = ''] = given.words;
@@ -64,7 +67,7 @@ const resume: ClientCommand = {
   usage: 'NAME',
   operations: ['SinkResume'],
   options: {
-    resync: { text: 'begin again with reset and the present keys' },
+    resync: { text: 'start over with a reset event and the existing keys' },
     after: { value: 'CURSOR', text: 'skip to after this cursor, event id or revision' },
   },
   async run(session, given) {
@@ -80,13 +83,16 @@ const changes: ClientCommand = {
   usage: '',
   operations: ['Changes'],
   printsTables: false,
-  details: `It prints the page as JSON: pass its \`next\` as --after to continue. ${ALL}`,
+  details: `The page is printed as JSON: pass its \`next\` as --after to continue. ${ALL}`,
   options: {
-    after: { value: 'CURSOR', text: 'a cursor, an event id or a revision; else the present' },
+    after: { value: 'CURSOR', text: 'start after this cursor, event id or revision; default: now' },
     prefix: PREFIX,
-    sink: { value: 'NAME', text: 'a pull sink; --after becomes its cursor' },
-    wait: { value: 'DURATION', text: 'for a change, if there is none; at most 60s' },
-    limit: { value: 'NUMBER', text: 'changes in the page, at most 1000' },
+    sink: { value: 'NAME', text: 'read this pull sink; --after becomes its cursor' },
+    wait: {
+      value: 'DURATION',
+      text: 'how long to wait for a change, if there is none; at most 60s',
+    },
+    limit: { value: 'NUMBER', text: 'maximum number of changes in the page, up to 1000' },
     'large-value': { text: 'with --limit 1: include the value even if it is above 320 KiB' },
   },
   async run(session, given) {

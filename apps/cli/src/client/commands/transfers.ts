@@ -97,18 +97,18 @@ function lineOf(entry: Entry, leftMs: number | undefined): Row {
 }
 
 const CSV_RECORD_OPTIONS: Options = {
-  columns: { value: 'A,B', text: 'stores only these columns of CSV' },
+  columns: { value: 'A,B', text: 'stores only these CSV columns' },
   'text-columns': {
     value: 'A,B',
-    text: 'stores these columns of CSV as strings',
+    text: 'stores these CSV columns as strings',
     isRepeatable: true,
   },
   'number-columns': {
     value: 'A,B',
-    text: 'stores these columns of CSV as numbers',
+    text: 'stores these CSV columns as numbers',
     isRepeatable: true,
   },
-  header: { value: 'A,B', text: 'names the columns of CSV that has no header' },
+  header: { value: 'A,B', text: 'names the columns of a CSV file that has no header' },
   'first-column': {
     value: 'NAME',
     text: 'names the unnamed first column of CSV from pandas or R',
@@ -116,7 +116,7 @@ const CSV_RECORD_OPTIONS: Options = {
   },
   missing: {
     value: 'TEXT',
-    text: 'a cell of CSV that counts as empty, such as NULL',
+    text: 'a CSV cell value that counts as empty, such as NULL',
     isRepeatable: true,
   },
   unit: {
@@ -131,19 +131,19 @@ const importKeys: ClientCommand = {
   name: 'import',
   usage: 'FILE',
   operations: [],
-  summary: 'Writes the keys of a file, or of standard input: -',
+  summary: 'Imports keys from a file, or from standard input (-)',
   details: [
-    'It reads what kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json print, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
     'With --key-column it reads records: CSV with a header, a JSON array of objects, or JSON lines. Each record is stored as JSON. Records are checked before the first write, also those of a pipe.',
     'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
     'When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease are left out. It prints how many keys were written, existed already with --if-absent, and had a lease.',
   ].join('\n'),
   options: {
     ...PROGRESS,
-    prefix: { value: 'TEXT', text: 'is prepended to each key' },
-    'if-absent': { text: 'keys that exist stay as they are' },
+    prefix: { value: 'TEXT', text: 'text to prepend to each key' },
+    'if-absent': { text: 'leaves existing keys unchanged' },
     'dry-run': { text: 'checks the file and shows its first keys, without contacting the store' },
-    format: { value: 'NAME', text: `${FORMATS.join(', ')}; by default the content decides` },
+    format: { value: 'NAME', text: `${FORMATS.join(', ')}; detected from the content by default` },
     'key-column': {
       value: 'NAME',
       text: 'the column, member or JSON pointer of each record that is its key',

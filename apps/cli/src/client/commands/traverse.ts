@@ -16,21 +16,21 @@ export const traverse: ClientCommand = {
   operations: ['Traverse'],
   summary: 'Lists the nodes that can be reached over the edges of an index, breadth first',
   details:
-    'An edge is a key. The first field of INDEX has the node that it leaves, and --follow names the one that it leads to.',
+    'Each key is an edge. The first field of INDEX holds its source node, and --follow names the field with its target node.',
   options: {
     follow: {
       value: 'FIELD',
       text: 'a JSON pointer to a string such as /to, or number:/to, tag:to or each:/to',
     },
-    depth: { value: 'N', text: 'the most edges from a start: 1 to 5, which is the default' },
-    limit: { value: 'N', text: 'the most nodes: 1 to 10000, which is the default' },
+    depth: { value: 'N', text: 'maximum number of edges from a start node: 1 to 5; default: 5' },
+    limit: { value: 'N', text: 'maximum number of nodes: 1 to 10000; default: 10000' },
     eq: {
       value: 'VALUE',
       text: 'only edges with this value in the second field of the index; repeat it for the third',
       isRepeatable: true,
       mayBeEmpty: true,
     },
-    prefix: { value: 'PREFIX', text: 'only edges whose keys begin with it' },
+    prefix: { value: 'PREFIX', text: 'only edges whose keys have this prefix' },
     revision: { value: 'N', text: 'as of this revision' },
   },
   async run({ kv, output }, given) {

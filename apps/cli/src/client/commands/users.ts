@@ -20,11 +20,11 @@ const setLimit: ClientCommand = {
   options: {
     'requests-per-second': {
       value: 'NUMBER',
-      text: 'reads and writes of keys that each gateway serves',
+      text: 'limit on key reads and writes, per gateway',
     },
     'bytes-per-second': {
       value: 'NUMBER',
-      text: 'of values that are written through each gateway',
+      text: 'limit on value bytes written, per gateway',
     },
   },
   async run(session, given) {
@@ -51,19 +51,22 @@ const set: ClientCommand = {
       value: 'NAME',
       text: 'authentication method: password (the default), certificate, jwt or ldap',
     },
-    'new-password-file': { value: 'FILE', text: 'with its password; - reads standard input' },
+    'new-password-file': {
+      value: 'FILE',
+      text: 'file with the new password; - reads standard input',
+    },
     'key-prefix': {
       value: 'TEXT',
-      text: 'its roles apply only to keys with this prefix; in every namespace, without --in-namespace',
+      text: 'restricts the roles to keys with this prefix, in every namespace unless --in-namespace is given',
     },
     'in-namespace': {
       value: 'NAME',
-      text: 'its roles apply only in this namespace; may be repeated',
+      text: 'restricts the roles to this namespace; may be repeated',
       isRepeatable: true,
     },
-    'requests-per-second': { value: 'NUMBER', text: 'that each gateway answers it' },
+    'requests-per-second': { value: 'NUMBER', text: 'limit on requests by this user, per gateway' },
     'bytes-per-second': { value: 'NUMBER', text: 'of values that it writes through each gateway' },
-    watches: { value: 'NUMBER', text: 'that it may have open at each gateway' },
+    watches: { value: 'NUMBER', text: 'limit on open watches of this user, per gateway' },
   },
   async run({ kv, output }, given) {
     const [username = ''] = given.words;
@@ -84,7 +87,7 @@ const set: ClientCommand = {
     });
     if (given.has('key-prefix') && !given.has('in-namespace')) {
       notice(
-        `${username} has this prefix in every namespace. If it may write, it can bypass quotas, schemas and rate limits of a namespace by using a new one: add --in-namespace NAME to prevent that`,
+        `${username} has this prefix in every namespace. If the user may write, it can bypass quotas, schemas and rate limits of a namespace by using a new one: add --in-namespace NAME to prevent that`,
       );
     }
     await output.document({ ...reply });
@@ -151,7 +154,7 @@ const setRole: ClientCommand = {
   operations: ['RoleSet'],
   details:
     'Permissions: kvstore:read, kvstore:write, kvstore:list, cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
-    'kvstore:* is all of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.\n' +
+    'kvstore:* grants every permission of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.\n' +
     'kvstore:*:users/${sub}/* gives each person a folder, by a claim of the login. Use single quotes, or the shell replaces ${sub}.',
   async run({ kv, output }, { words: [role = '', ...permissions] }) {
     const { warnings = [], ...reply } = await kv.call('RoleSet', { role, permissions });

@@ -25,7 +25,7 @@ export const watch: ClientCommand = {
   ].join('\n'),
   options: {
     key: { text: 'PREFIX is one key' },
-    current: { text: 'first the keys that are there, as changes', excludes: ['from'] },
+    current: { text: 'first reports the existing keys as changes', excludes: ['from'] },
     from: { value: 'REVISION', text: 'changes above this revision; 0: from the first one on' },
     ...DELIVERY_OPTIONS,
   },

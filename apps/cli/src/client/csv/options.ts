@@ -30,15 +30,15 @@ export interface CsvOptions {
 }
 
 export const CSV_OPTIONS: Options = {
-  separator: { value: 'CHARACTER', text: 'between the cells of CSV, or the word tab' },
-  decimal: { value: 'MARK', text: 'of the numbers in CSV: point or comma' },
-  encoding: { value: 'NAME', text: 'of CSV, such as windows-1250 or shift_jis' },
-  'skip-lines': { value: 'N', text: 'leaves out so many lines at the start of CSV' },
-  'skip-footer': { value: 'N', text: 'leaves out so many rows at the end of CSV' },
-  'pad-rows': { text: 'fills short rows of CSV with empty cells' },
+  separator: { value: 'CHARACTER', text: 'character between CSV cells, or the word tab' },
+  decimal: { value: 'MARK', text: 'decimal mark of CSV numbers: point or comma' },
+  encoding: { value: 'NAME', text: 'encoding of the CSV file, such as windows-1250 or shift_jis' },
+  'skip-lines': { value: 'N', text: 'skips this many lines at the start of the CSV file' },
+  'skip-footer': { value: 'N', text: 'skips this many rows at the end of the CSV file' },
+  'pad-rows': { text: 'pads short CSV rows with empty cells' },
   quote: {
     value: 'STYLE',
-    text: 'of CSV: double (""), backslash (\\"), none, or escapes (no quotes, but \\t and \\n)',
+    text: 'quoting style of CSV: double (""), backslash (\\"), none, or escapes (no quotes, but \\t and \\n)',
   },
 };
 
@@ -46,7 +46,7 @@ export function csvOptionsOf(given: Arguments): CsvOptions {
   const [separator, encoding] = [given.text('separator'), given.text('encoding')];
   const skipFooter = given.number('skip-footer', 0);
   if ((skipFooter ?? 0) > FOOTER_ROWS_MAX)
-    throw new UsageError(`--skip-footer is at most ${FOOTER_ROWS_MAX}`);
+    throw new UsageError(`--skip-footer must be at most ${FOOTER_ROWS_MAX}`);
   return {
     separator: separator && separatorOf(separator),
     decimal: choiceOf(given, 'decimal', ['point', 'comma']),
@@ -89,7 +89,7 @@ function separatorOf(text: string): string {
   if (text === 'tab' || text === '\\t') return '\t';
   if (/^[^"\r\n]$/u.test(text)) return text;
   throw new UsageError(
-    `--separator is one character other than a quote, or tab, not ${quoted(text)}`,
+    `--separator must be one character other than a quote, or tab, not ${quoted(text)}`,
   );
 }
 

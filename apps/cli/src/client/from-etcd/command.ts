@@ -3,7 +3,7 @@ import { checkWords, type Options, UsageError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 
 const OPTIONS: Options = {
-  follow: { text: 'copies the changes of etcd, too, until you press Enter' },
+  follow: { text: 'keeps copying changes from etcd until you press Enter' },
   'drop-history': { text: 'raises the revision even in a store that is in use' },
   'etcd-user': { value: 'NAME', text: 'a user of etcd that may read all keys' },
   'etcd-password-file': { value: 'FILE', text: 'with its password' },

@@ -117,7 +117,7 @@ export class EtcdCopy {
     }).next();
     if (!first.done) {
       throw unmet(
-        `the key ${quoteKey(first.value.key)} differs between etcd and KVStore. Do not switch: stop what else writes to KVStore, delete what it wrote, then run the import again`,
+        `the key ${quoteKey(first.value.key)} differs between etcd and KVStore. Do not switch: stop whatever else writes to KVStore, delete what it wrote, then run the import again`,
       );
     }
     this.#verified = snapshots;

@@ -101,7 +101,7 @@ export class Migration {
             `${error.message}, ${compactions} times in a row. Let it keep more history, then run the import again`,
           );
         }
-        this.#report.say(`${error.message}: copying the differences at a newer one`);
+        this.#report.say(`${error.message}: copying the differences at a newer revision`);
         this.#needsCopy = true;
       }
     }

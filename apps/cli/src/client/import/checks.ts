@@ -37,7 +37,7 @@ export async function* checked(
     source ??= namespace;
     if (namespace !== undefined && namespace !== source) {
       const cause = target.isNamespaceGiven
-        ? `earlier keys are of ${quoted(source ?? '')}: import each namespace by itself`
+        ? `earlier keys belong to ${quoted(source ?? '')}: import each namespace by itself`
         : 'name the namespace to import into with --namespace';
       throw new Unreadable(place, `the key is of the namespace ${quoted(namespace)}; ${cause}`);
     }

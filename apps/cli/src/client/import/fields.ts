@@ -49,7 +49,7 @@ export class Fields<Name extends string> {
     if (source === undefined) return undefined;
     const digits = /^("?)(\d{1,20})(?:[.]0+)?\1$/.exec(source)?.[2];
     if (digits !== undefined && BigInt(digits) <= UINT64_MAX) return BigInt(digits);
-    return this.wrong(name, 'a whole number of 0 to 2^64-1');
+    return this.wrong(name, 'a whole number from 0 to 2^64-1');
   }
 
   base64(name: Name): Uint8Array | undefined {

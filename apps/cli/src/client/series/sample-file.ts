@@ -136,11 +136,11 @@ class SampleFile {
       }
     }
     if (position === 0 && where.length > 0)
-      throw new UsageError('no row matches --where, which compares whole cells with their case');
+      throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
     const doubts = isCsv ? [swallowed.warning, decimals.warning] : [];
     for (const doubt of [...doubts, sentinel, this.#labels.warning, this.#times.doubt])
       if (doubt !== undefined) warn(doubt);
-    if (this.#times.hasTruncated) warn('times are cut to whole milliseconds');
+    if (this.#times.hasTruncated) warn('times are truncated to whole milliseconds');
     return { decimal: decimals.result(), rowCount: position };
   }
 

@@ -42,7 +42,9 @@ function hostsOf(given: Arguments, known: readonly string[]): readonly string[] 
   const [added, removed] = [given.words.map(hostOf), given.all('without').map(hostOf)];
   const unknown = removed.find((host) => !known.includes(host));
   if (unknown !== undefined) {
-    throw new UsageError(`there is no machine ${unknown}, but ${known.join(', ') || 'none yet'}`);
+    throw new UsageError(
+      `there is no machine ${unknown}; known machines: ${known.join(', ') || 'none yet'}`,
+    );
   }
   const twice = [...added, ...removed].find((host, place, all) => all.indexOf(host) !== place);
   if (twice !== undefined) throw new UsageError(`${twice} is named twice`);

@@ -84,7 +84,7 @@ function report(to: string, { hosts, storage }: SecurePlan, isNew: boolean): str
       : `Mount one network folder at ${storage.folder} on every machine.`,
     'Copy each folder to its machine, and run this in it:',
     '  kvstore start --data-dir /var/lib/kvstore',
-    'Then found the store once, from here:',
+    'Then initialize the store once, from here:',
     `  . ${path('admin.env')}`,
     `  kvstore init --token-file ${path('secrets/auth-token')} --timeout 1m`,
   ];

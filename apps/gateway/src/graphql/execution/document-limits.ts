@@ -209,9 +209,7 @@ class Walk {
     const start = this.#path.indexOf(name);
     if (start !== -1) {
       const cycle = [...this.#path.slice(start), name].map((each) => each.slice(0, 64));
-      throw invalid(
-        `The fragments spread each other in a circle: ${shortened(cycle).join(' → ')}.`,
-      );
+      throw invalid(`The fragments spread each other in a cycle: ${shortened(cycle).join(' → ')}.`);
     }
     this.#path.push(name);
     const isRoot = ROOT_TYPES.includes(fragment.typeCondition.name.value);

@@ -112,7 +112,7 @@ function isNumber({ byName }: MessageSchema, name: string): boolean {
 function numberOf(text = '', name: string): number {
   const value = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(value)) return value;
-  refuse(`The path must have a number of 1 to 2^53-1 for the ${name}.`);
+  refuse(`The path must have a number from 1 to 2^53-1 for the ${name}.`);
 }
 
 function restOfPath(target: string, path: string, field: string): RestOfPath {

@@ -38,10 +38,11 @@ export class WatchSocket implements SocketHandler {
   receive(message: Buffer): void {
     try {
       const { op, id, ...fields } = objectOf(message);
-      if (!isId(id)) refuse(`The id is an integer or a text of 1 to ${ID_LENGTH_MAX} characters.`);
+      if (!isId(id))
+        refuse(`The id must be an integer or a string of 1 to ${ID_LENGTH_MAX} characters.`);
       else if (op === 'subscribe') this.#subscribe(id, fields);
       else if (op === 'unsubscribe') this.#unsubscribe(id, fields);
-      else refuse(`The op is "subscribe" or "unsubscribe", as in ${EXAMPLE}.`);
+      else refuse(`The op must be "subscribe" or "unsubscribe", as in ${EXAMPLE}.`);
     } catch (error) {
       this.#refused(this.#failureOf(error));
     }
@@ -71,7 +72,7 @@ export class WatchSocket implements SocketHandler {
 
   #subscribe(id: SubscriptionId, { values, ...fields }: Readonly<Record<string, unknown>>): void {
     if (this.#subscriptions.has(id)) {
-      refuse(`The id ${JSON.stringify(id)} is that of another subscription on this connection.`);
+      refuse(`The id ${JSON.stringify(id)} is used by another subscription on this connection.`);
     }
     try {
       const { size } = this.#subscriptions;
@@ -123,6 +124,6 @@ function isId(id: unknown): id is SubscriptionId {
 }
 
 function tooMany(): Failure {
-  const detail = `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a longer range with one of them, or open another connection.`;
+  const detail = `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a wider range with one of them, or open another connection.`;
   return failure('INVALID_ARGUMENT', detail, { extra: { limit: SUBSCRIPTIONS_MAX } });
 }

@@ -139,7 +139,8 @@ export class OpenSocket implements WatchConnection {
       return;
     }
     this.#idleTicks = this.#handler?.isIdle === true ? this.#idleTicks + 1 : 0;
-    if (this.#idleTicks >= IDLE_TICKS_MAX) this.close(1000, 'there was no subscription for long');
+    if (this.#idleTicks >= IDLE_TICKS_MAX)
+      this.close(1000, 'there was no subscription for a long time');
     else if (this.isOpen) this.#socket.ping();
   }
 

@@ -21,7 +21,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   const hours = new Set(samples.map(({ time_ms: time }) => Math.floor(time / HOUR_MS)));
   if (hours.size > Limits.seriesHoursMax) {
     const limit = `the limit is ${Limits.seriesHoursMax}: send them in several appends`;
-    refuse(`The samples are of ${hours.size} different hours, ${limit}.`);
+    refuse(`The samples span ${hours.size} different hours, ${limit}.`);
   }
   const replacing = samples.filter((sample) => !sample.keep_others);
   const keeping = samples.filter((sample) => sample.keep_others);

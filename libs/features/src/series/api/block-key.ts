@@ -39,7 +39,7 @@ interface Span {
 export function prefixOf(name: string): string {
   const bytes = Buffer.byteLength(name);
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
-    refuseField(`name has ${bytes} bytes: that of a series has 1 to ${NAME_BYTES_MAX}`);
+    refuseField(`name has ${bytes} bytes: a series name has 1 to ${NAME_BYTES_MAX}`);
   }
   if (`${name}/`.includes(MARK)) refuseField(`name has ${MARK.slice(0, -1)}, which ends a name`);
   return name + MARK;

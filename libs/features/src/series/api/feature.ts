@@ -11,7 +11,7 @@ export const seriesApi = {
       description: 'Append, read and delete samples of time series.',
       after: 'Leases',
     },
-    pathParameters: { 'series/name': 'The name of a series: 1 to 256 bytes. It may have `/`.' },
+    pathParameters: { 'series/name': 'The name of a series: 1 to 256 bytes. It may contain `/`.' },
   },
   traits: {
     SeriesGet: { isLongRunning: true, audit: { subjectOf } },

@@ -155,7 +155,8 @@ async function pullSink(
   steps: SinkRequest,
   { client }: OperationContext,
 ): Promise<Sink> {
-  if (namespace || prefix) refuseField('sink has its own namespace and prefix: give no others');
+  if (namespace || prefix)
+    refuseField('sink has its own namespace and prefix: omit them from the request');
   const found = await steps.find(name);
   const sink = found && decodeSink(found);
   const denied = await client.refusalOfClusterWrite(steps.leftMs);

@@ -49,14 +49,14 @@ export function gapText(name: string, { cursor }: Sink, oldest: number): string 
 }
 
 export function rollbackText(name: string): string {
-  return `A standby has writes that this store has lost, as after a start from an older copy of its disk. The ids of events repeat, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
+  return `A standby has writes that this store has lost, for example after a start from an older copy of its disk. The ids of events repeat, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
 }
 
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored' && isHoldName(name)) {
     const detail =
-      'It held history for a standby. It resumes by itself if that follows this store again, and may be removed.';
+      'It held history for a standby. It resumes by itself if that standby follows this store again, and may be removed.';
     return { state: 'paused', detail };
   }
   if (isPausedByRollback(sink)) return { state: 'paused', detail: rollbackText(name) };

@@ -77,7 +77,7 @@ export function parseCursor(text: string, cluster: string, present: Revision): C
   const revision = Number(digits) as Revision;
   const hasPlace = n !== undefined || run !== undefined;
   if (!isCount(revision) || (hasPlace && of === undefined) || (n !== undefined && revision === 0)) {
-    return invalid('is no cursor: send `next` of a page, the id of a change, or a revision');
+    return invalid('is not a cursor: send `next` of a page, the id of a change, or a revision');
   }
   if (of !== undefined && of !== cluster) {
     return invalid(

@@ -27,7 +27,7 @@ import { TimeLeft } from '../time-left.ts';
 const READS_AT_ONCE = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
-  'The values of these keys pass 3.5 MiB: ask for fewer.',
+  'The values of these keys exceed 3.5 MiB: ask for fewer.',
 );
 
 export const batchPut: Handler<'BatchPut'> = async (request, context) => {

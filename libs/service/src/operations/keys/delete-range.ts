@@ -47,7 +47,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
 /** Reports a partial deletion. The original failure would claim that nothing was written. */
 function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
   const deleted = done.deleted ?? 0;
-  const message = `${deleted} keys are deleted, and others may be left: ask again. ${detail}`;
+  const message = `${deleted} keys are deleted, and others may be left: repeat the request. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
 }
 

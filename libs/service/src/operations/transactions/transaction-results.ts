@@ -17,7 +17,7 @@ import type { DoneOperation } from './transaction-answer.ts';
 const READS_AT_ONCE = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
-  'The values that the transaction reads pass 3.5 MiB: ask for fewer.',
+  'The values that the transaction reads exceed 3.5 MiB: ask for fewer.',
 );
 
 /** Pairs each operation with its result, including the small values that the outcome contains. */

@@ -13,7 +13,7 @@ export class GraphResolver {
   @Query()
   traverse(@Args() args: TraverseArgs, @Context() context: GraphqlContext): Promise<unknown> {
     const limit = args.first ?? PAGE_SIZE;
-    if (limit < 1) refuse('first is at least 1.');
+    if (limit < 1) refuse('first must be at least 1.');
     return context.run('Traverse', { ...args, limit });
   }
 }

@@ -5,7 +5,7 @@ import type { ActiveState } from '@kvstore/state-machine';
 export const JOIN_AGAIN =
   'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
 export const ROLLED_BACK =
-  'this store has lost writes that it had sent, as by a start from an older copy of its disk';
+  'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
 /** A gateway that exchanges makes a step about once a second. */
 const SILENT_MS = 10_000;
 const WAITING =

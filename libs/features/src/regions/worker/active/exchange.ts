@@ -57,7 +57,7 @@ export class Exchange {
     this.skew = new ClockSkew(parts.metrics, parts.log);
     this.#conflicts = parts.metrics.counter(
       'kvstore_gateway_active_conflicts_total',
-      'Writes of the other region that met an unacknowledged write of the same key. Every gateway counts all.',
+      'Writes of the other region that conflicted with an unacknowledged write of the same key. Every gateway reports the full count.',
     );
     parts.metrics.gauge(
       'kvstore_gateway_active_backlog_keys',

@@ -119,7 +119,7 @@ export function positionText({ stamp, key }: ActivePosition): string {
 function parsePosition(text: string): ActivePosition {
   const [, stamp, key] = POSITION.exec(text) ?? [];
   if (!isCount(Number(stamp))) {
-    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page as it came.'));
+    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page unchanged.'));
   }
   return { stamp: Number(stamp), key: key === undefined ? key : Buffer.from(key, 'base64url') };
 }

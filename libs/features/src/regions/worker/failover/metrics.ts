@@ -9,12 +9,8 @@ export interface FailoverHealth {
 export function observeFailover(metrics: MetricRegistry, read: () => FailoverHealth): void {
   const gauge = (name: string, field: keyof FailoverHealth, help: string): void =>
     metrics.gauge(`kvstore_gateway_failover_${name}`, help, () => Number(read()[field]));
-  gauge(
-    'serving',
-    'isServing',
-    '1 while the gateway holds a promise that its region is the primary.',
-  );
-  gauge('peer_ok', 'isPeerOk', '1 if the other region answers, in a role that fits.');
+  gauge('serving', 'isServing', '1 while the gateway holds a lease to serve as the primary.');
+  gauge('peer_ok', 'isPeerOk', '1 if the other region answers and has the expected role.');
   gauge(
     'witness_ok',
     'isWitnessOk',

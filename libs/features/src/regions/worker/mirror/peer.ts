@@ -142,7 +142,7 @@ function failureOf(
   if (status === 404 && code !== 'KEY_NOT_FOUND') {
     return failure(
       'CONDITION_FAILED',
-      `${origin} has no mirrors: upgrade it, or check the address.`,
+      `${origin} does not support mirrors: upgrade it, or check the address.`,
     );
   }
   if (code === undefined || typeof detail !== 'string') {

@@ -136,7 +136,7 @@ async function proofOfRollback(
     return `The source is at revision ${present}, and the mirror has ${copied}: the source has lost writes.`;
   }
   if (!(await isForeign(client, fingerprint, present))) return undefined;
-  return 'The source has lost writes that the mirror has, as by a start from an older copy of its disk.';
+  return 'The source has lost writes that the mirror has, for example by starting from an older copy of its disk.';
 }
 
 /** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */

@@ -49,7 +49,7 @@ async function contactsOf(client: MirrorClient, lineage: number): Promise<NamedC
 
 function rollbackWarning({ name, provedRollback }: NamedContact): string | undefined {
   if (!provedRollback) return undefined;
-  return `The standby ${name} has writes that this store has lost, as after a start from an older copy of its disk. See \`kvstore mirror status\` there, and \`kvstore sink list\` here.`;
+  return `The standby ${name} has writes that this store has lost, for example after a start from an older copy of its disk. See \`kvstore mirror status\` there, and \`kvstore sink list\` here.`;
 }
 
 function levelWarning(
