@@ -9,7 +9,7 @@ test('by default ten thousand keys with values of 128 bytes are written for twen
   });
 });
 
-test('values may have any length between two', () => {
+test('the value size may be a range', () => {
   expect(soakOptions(['--value-bytes', '128-4096']).data.valueBytes).toEqual([128, 4096]);
   expect(() => soakOptions(['--minutes', '0.5'])).toThrow(UsageError);
 });

@@ -55,7 +55,7 @@ test.each([
   ['node', 'serve', [...NEST, 'fastify', 'apps/gateway', 'libs/lsm']],
   ['node', 'consensus-thread', ['libs/raft']],
   ['operator', 'serve', ['jose', '@kubernetes/client-node']],
-])('%s (%s) imports of the large packages only %j', (app, entry, expected) => {
+])('%s (%s) imports only these large packages: %j', (app, entry, expected) => {
   const loaded = loadedBy(app, entry);
   expect(LARGE.filter((name) => loaded.includes(name))).toEqual(expected);
 });

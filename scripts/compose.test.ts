@@ -93,7 +93,7 @@ async function configOf({ environment }: Service) {
   return (outcome as Extract<ConfigOutcome, { readonly kind: 'config' }>).config;
 }
 
-test('it is three nodes, three nats-servers and a gateway, and the others when they are asked for', () => {
+test('the default is three nodes, three nats-servers and a gateway, and other services are optional', () => {
   const numbered = (app: string): readonly string[] => [1, 2, 3].map((i) => `${app}-${i}`);
   expect(Object.keys(services)).toEqual([
     'secrets',
@@ -167,7 +167,7 @@ test('no consensus founds a store by itself, and the gateway does not wait for t
   expect(services['gateway-1']!.depends_on!['init']).toEqual({ condition: 'service_started' });
 });
 
-test('what is mounted exists: a volume that is declared, or a file of the repository', () => {
+test('every mount is a declared volume or a file of the repository', () => {
   const sources = Object.values(services).flatMap((service) =>
     service.volumes.map((mount) => mount.split(':')[0] as string),
   );

@@ -45,7 +45,7 @@ function kvstore(...words: readonly string[]) {
   return { status, out: stdout.trim(), notices: stderr.trim().split('\n').filter(Boolean) };
 }
 
-test.each(['v24.15.0', 'v24.21.0', 'v26.0.0'])('Node.js %s of PATH runs it', (version) => {
+test.each(['v24.15.0', 'v24.21.0', 'v26.0.0'])('Node.js %s from PATH is used', (version) => {
   script('bin/node', nodeOf(version));
   const { status, out, notices } = kvstore('start', '--data-dir', 'a b');
   expect([status, notices]).toEqual([0, []]);
@@ -68,13 +68,13 @@ test.each(['v20.20.2', 'v24.14.9'])('instead of %s the tested release is fetched
   expect(kvstore('start')).toEqual({ ...first, notices: [] });
 });
 
-test('a machine that the tested release has no package for gets another one that fits', () => {
+test('a machine that the tested release has no package for gets another suitable release', () => {
   script('bin/node', nodeOf('v20.20.2'));
   script('bin/npm', npmOf(`case $last in *@${tested}) exit 1 ;; esac`));
   expect(kvstore('start').out).toMatch(/^v24\.15 .* start$/);
 });
 
-test('when it cannot be fetched, the last line says what to do', () => {
+test('when Node.js cannot be fetched, the last line says what to do', () => {
   script('bin/node', nodeOf('v20.20.2'));
   script('bin/npm', 'exit 1');
   const { status, out, notices } = kvstore('start');
@@ -83,7 +83,7 @@ test('when it cannot be fetched, the last line says what to do', () => {
   expect(readdirSync(join(directory, 'package/dist/package'))).toEqual(['dist']);
 });
 
-test('in a shell of Windows, it names WSL 2', () => {
+test('in a Windows shell, the launcher suggests WSL 2', () => {
   script('bin/uname', 'echo MINGW64_NT-10.0');
   const program = join(directory, 'links/kvstore');
   const { status, stderr } = spawnSync(program, { env: { ...env(), OS: 'Windows_NT' } });
@@ -98,7 +98,7 @@ test('a package that was not built says so', () => {
   });
 });
 
-test('it tells the program of the shell of npm that it has to end with, if it runs in its foreground', () => {
+test("a program in the foreground of npm's shell is told to exit with that shell", () => {
   script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || echo "shell $KV_SHELL"`);
   const run = (npm_lifecycle_script: string) => {
     const { pid, stdout } = spawnSync('sh', ['-c', npm_lifecycle_script], {
@@ -114,7 +114,7 @@ test('it tells the program of the shell of npm that it has to end with, if it ru
   expect(kvstore('start').out).toBe('shell');
 });
 
-test('it changes no inherited variable', () => {
+test('the launcher changes no inherited variable', () => {
   const inherited = { version: 'a', node: 'b', program: 'c', package: 'd' };
   const print = 'echo $version $node $program $package';
   script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || ${print}`);
@@ -122,7 +122,7 @@ test('it changes no inherited variable', () => {
   expect(String(stdout)).toBe('a b c d\n');
 });
 
-test('it wants the Node.js that the entry guard wants, and fetches the pinned one', () => {
+test('the launcher requires the same Node.js as the entry guard, and fetches the pinned version', () => {
   const [, major, minor] = /need = \[(\d+), (\d+)\]/.exec(read('scripts/guard.cjs')) ?? [];
   expect(source).toContain(`kv_needed_major=${major} kv_needed_minor=${minor}\n`);
   expect(read('scripts/prepare.mjs')).toContain(

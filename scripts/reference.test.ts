@@ -6,7 +6,7 @@ import { referencePages } from './reference.ts';
 
 afterAll(killLeftoverClusters);
 
-test.each(Object.keys(referencePages))('%s is what the code says', async (path) => {
+test.each(Object.keys(referencePages))('%s matches the code', async (path) => {
   const written = readFileSync(join(import.meta.dirname, '..', path), 'utf8');
   expect((await referencePages[path]!()).trim()).toBe(written.trim());
 });

@@ -4,7 +4,7 @@ import { DataSet } from './data-set.ts';
 const data = new DataSet({ keys: 1_000, valueBytes: [16, 128] });
 const all = Array.from({ length: data.keys }, (_, at) => at);
 
-test('keys sort as their numbers do, with a missing one after each', () => {
+test('keys sort in numeric order, with a missing key after each', () => {
   const keys = all.flatMap((at) => [data.key(at), data.missingKey(at)]);
   expect(keys.toSorted(compareBytes)).toEqual(keys);
   expect(Math.min(...keys.map(({ length }) => length))).toBe(16);

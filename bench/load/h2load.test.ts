@@ -20,6 +20,6 @@ test('an output without a result is an error, not a zero', () => {
   expect(() => parseH2load('could not connect')).toThrow('no result');
 });
 
-test('latencies are those of good requests, in milliseconds', () => {
+test('latencies are those of successful requests, in milliseconds', () => {
   expect(parseLatencies('1795581277265314\t200\t5504\n1\t-1\t9\n2\t503\t9\n')).toEqual([5.504]);
 });

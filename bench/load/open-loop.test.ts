@@ -11,7 +11,7 @@ async function pass(time: VirtualTime, ms: number): Promise<void> {
   }
 }
 
-test('a server that stands still is seen in every request that was due meanwhile', async () => {
+test('a server stall shows in the latency of every request that was due meanwhile', async () => {
   const time = new VirtualTime();
   const answersAtMs: number[] = [];
   const run = runOpenLoop({
@@ -33,7 +33,7 @@ test('a server that stands still is seen in every request that was due meanwhile
   expect(failures).toEqual([]);
 });
 
-test('time in which the generator itself stood still counts, but for what a timer may be late', async () => {
+test('a stall of the generator counts as latency, except for normal timer delay', async () => {
   const time = new VirtualTime();
   const run = runOpenLoop({
     rate: 100,
@@ -48,7 +48,7 @@ test('time in which the generator itself stood still counts, but for what a time
   expect((await run).latencyMs).toEqual([0, 22, 12, 2, 0]);
 });
 
-test('failed requests are told and have no latency', async () => {
+test('failed requests are reported and have no latency', async () => {
   const time = new VirtualTime();
   const run = runOpenLoop({
     rate: 100,

@@ -24,7 +24,7 @@ test('a success that the server did not count as one is a hidden failure', () =>
   expect(hiddenFailures(50, before, { ok: 149, failed: 1 })).toBe(1);
 });
 
-test('requests that were in flight when the generator stopped are no failures', () => {
+test('requests that were in flight when the generator stopped do not count as failures', () => {
   const before = { ok: 100, failed: 0 };
   expect(hiddenFailures(50, before, { ok: 155, failed: 27 })).toBe(0);
 });

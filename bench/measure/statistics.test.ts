@@ -12,7 +12,7 @@ test('percentiles are values that were measured, by nearest rank', () => {
   expect(percentiles([7])).toEqual({ p50: 7, p95: 7, p99: 7 });
 });
 
-test('the tail has the slowest of a thousand', () => {
+test('the tail includes p99.9', () => {
   const values = Array.from({ length: 2_000 }, (_, at) => at + 1);
   expect(tailOf(values)).toEqual({ p50: 1_000, p95: 1_900, p99: 1_980, p999: 1_998 });
 });

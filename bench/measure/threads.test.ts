@@ -5,7 +5,7 @@ function thread(process: string, tid: number, name: string, cpuMicros: number): 
   return { process, tid, name, cpuMicros, wakeUps: 0 };
 }
 
-test('a share is the mean over the processes of a role, and the total has them all', () => {
+test('a share is the mean over the processes of a role, and the total covers all processes', () => {
   const before = [thread('a', 1, 'main', 100), thread('b', 2, 'main', 100)];
   const after = [
     thread('a', 1, 'main', 700),

@@ -54,7 +54,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-test('both pages get every workload of the run, the lost ones too', () => {
+test('both pages get every workload of the run, including those that etcd wins', () => {
   writePages(run, origin, root);
   const page = squeezed('docs/internals/benchmarks.md');
   expect(page).toContain('| `rest-put` | 2,000 | 1,000 | 2.00 (2.00–2.00) | 0.5 / 1.0 |');

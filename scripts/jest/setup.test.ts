@@ -12,7 +12,7 @@ test('handles a rejection later', async () => {
   await expect(refused).rejects.toThrow('expected');
 });`;
 
-test('an uncaught error or a time limit fails its test, and the others go on', async () => {
+test('an uncaught error or a time limit fails its test, and the other tests still run', async () => {
   const { statuses } = await runCases(CASES);
   expect(Object.values(statuses)).toEqual(['failed', 'failed', 'failed', 'failed', 'passed']);
 });

@@ -43,7 +43,7 @@ test('rules and dashboard read metrics that are served', () => {
   expect(families.filter((name) => !served.includes(name))).toEqual([]);
 });
 
-test('the dashboard has the types of Grafana, and a field that it lacks would be seen', () => {
+test("the dashboard matches Grafana's types, and an unknown field is detected", () => {
   const type = "import('@grafana/schema').Dashboard";
   const documents = [dashboard, { ...dashboard, titel: '' }].map((value) => ({ type, value }));
   expect(typeErrors(documents)).toEqual([expect.stringMatching(/^1: .*titel/)]);

@@ -46,15 +46,18 @@ export function testScenarios(layout: Layout, isChosen: (scenario: Scenario) => 
       if (!hasFailed) rmSync(evidence, { recursive: true, force: true });
     });
 
-    test.each(scenarios)('$name loses nothing, doubles nothing and recovers', async (scenario) => {
-      const gapMsMax = Math.max(GAP_MS_MAX, BUSY_FACTOR * scenario.bounds.gapMsMax);
-      for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
-        const { report, failure } = await runUndisturbed(trials, scenario, trial);
-        hasFailed ||= failure !== undefined;
-        expect(failure).toBeUndefined();
-        expect(report.figures.writeGapMs).toBeLessThan(gapMsMax);
-      }
-    });
+    test.each(scenarios)(
+      '$name loses nothing, duplicates nothing and recovers',
+      async (scenario) => {
+        const gapMsMax = Math.max(GAP_MS_MAX, BUSY_FACTOR * scenario.bounds.gapMsMax);
+        for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
+          const { report, failure } = await runUndisturbed(trials, scenario, trial);
+          hasFailed ||= failure !== undefined;
+          expect(failure).toBeUndefined();
+          expect(report.figures.writeGapMs).toBeLessThan(gapMsMax);
+        }
+      },
+    );
   });
 }
 

@@ -49,17 +49,17 @@ test('median, longest gap and longest write are each held to their bound', () =>
   ]);
 });
 
-test('a scenario that may cost no request counts those that failed, and those that are unknown', () => {
+test('a scenario that allows no failed request counts both failed requests and unknown outcomes', () => {
   const bounds = { gapMsMax: 200, failedMax: 0 };
   const { missed } = summarize({ ...scenario, bounds }, [report(90), report(100)]);
   expect(missed).toEqual(['6 failed or unknown > 0']);
 });
 
-test('a violation is told before any bound', () => {
+test('a violation is reported before any missed bound', () => {
   expect(tableRow(summarize(scenario, [report(999, ['lost'])]))).toMatch(/BROKEN in 1$/);
 });
 
-test('the columns of all scenarios stand under their titles', () => {
+test('the columns of all scenarios line up under their titles', () => {
   const end = tableHead().indexOf('verdict');
   for (const each of scenarios) {
     const row = tableRow(summarize({ ...each, bounds: { gapMsMax: 200 } }, [report(90)]));
@@ -67,7 +67,7 @@ test('the columns of all scenarios stand under their titles', () => {
   }
 });
 
-test('--only takes a name or the beginning of several', () => {
+test('--only accepts a name or a prefix', () => {
   const names = (...args: string[]) => parseChaosOptions(args).scenarios.map(({ name }) => name);
   expect(names('--layout', 'nodes')).toHaveLength(scenarios.length);
   expect(names('--layout', 'nodes', '--only', 'busy')).toHaveLength(3);

@@ -82,7 +82,7 @@ test('the health check finds a moved metrics port, and fails when nothing listen
   expect((await engine.run(['docker', 'exec', container, 'sh', '-c', check])).code).toBe(1);
 });
 
-test('the consumer waits for a gateway, and is healthy although it is no server', async () => {
+test('the consumer waits for a gateway, and is healthy although it is not a server', async () => {
   const store = await start([], '--eval', 'setInterval(() => {}, 1000)');
   const consumer = await start([`--network=container:${store}`], 'examples/nest-consumer.mjs');
   await untilHealthy(consumer);

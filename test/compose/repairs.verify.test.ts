@@ -41,7 +41,7 @@ beforeAll(async () => {
 afterAll(() => project?.remove(), ENGINE_TEST_MS);
 
 test(
-  'the cluster starts and serves although one nats-server cannot',
+  'the cluster starts and serves although one nats-server fails to start',
   async () => {
     await project.compose('down');
     await project.inVolume('nats-3', 'mv jetstream kept && touch jetstream');

@@ -112,7 +112,7 @@ const VALUES = {
     expect(kube.kubelet.events.filter((event) => !event.endsWith('-1'))).toEqual([]);
   });
 
-  test('keeps each pod on the member of its volume after a rollback past that', async () => {
+  test('keeps each pod on the member of its volume after a rollback to before the replacement', async () => {
     await kube.plane.run('helm', ['rollback', RELEASE, '1', `--namespace=${NAMESPACE}`]);
     await kube.untilRolledOut(NAMESPACE, NAME);
     expect(kube.kubelet.events).toEqual(rollingUpdateOf(NAME));
@@ -165,7 +165,7 @@ const VALUES = {
     expect((await writers.stop()).writes).toBeGreaterThan(0);
   });
 
-  test('is recovered from the volume of a node that was no founder', async () => {
+  test('is recovered from the volume of a node that was not a founder', async () => {
     const restartPods = () => kubectl('delete', 'pod', `-l=app.kubernetes.io/name=${NAME}`);
     await kv.put('greeting', 'hello');
     await helm('upgrade', { nodeNames, encryption, maintenance: true });

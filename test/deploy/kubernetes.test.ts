@@ -15,7 +15,7 @@ const nodes = manifest<StatefulSet>('StatefulSet').spec!;
 const pod = nodes.template.spec!;
 const [container] = pod.containers;
 
-test('the manifests have the types of Kubernetes, and a field that it lacks would be seen', () => {
+test('the manifests match the Kubernetes types, and an unknown field is detected', () => {
   const misspelt = { ...manifest<Manifest>('StatefulSet'), spec: { ...nodes, replica: 3 } };
   const own = manifests.filter((each) => !isOfCertManager(each));
   const documents = [...own, misspelt].map((value) => {
@@ -26,7 +26,7 @@ test('the manifests have the types of Kubernetes, and a field that it lacks woul
   expect(typeErrors(documents)).toEqual([expect.stringMatching(`^${own.length}: .*replica`)]);
 });
 
-test('selectors find the pods, and names of ports and volumes lead somewhere', () => {
+test('selectors find the pods, and names of ports and volumes resolve', () => {
   const { labels } = nodes.template.metadata!;
   const services = ['kvstore', 'kvstore-client'].map(
     (name) => manifest<Service>('Service', name).spec!,
@@ -49,7 +49,7 @@ test('selectors find the pods, and names of ports and volumes lead somewhere', (
   ]);
 });
 
-test('the certificate of the pods leads to an authority that signs itself', () => {
+test('the certificate of the pods chains to a self-signed authority', () => {
   const { secretName } = pod.volumes!.find(({ name }) => name === 'tls')!.secret!;
   const issuerOf = (secret: string | undefined): OfCertManager => {
     const certificate = manifests

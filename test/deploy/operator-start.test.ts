@@ -19,7 +19,7 @@ test.each([
   [[], /no Kubernetes cluster is configured .* --kubeconfig/],
   [['--kubeconfig=missing'], /cannot load the kubeconfig: ENOENT/],
   [['--kubeconfig=.kube/config'], /cannot use missing: .* Name a file with the token/],
-])('it takes only a kubeconfig that is named: %j', (flags, message) => {
+])('the operator uses only an explicitly named kubeconfig: %j', (flags, message) => {
   mkdirSync(join(home.path, '.kube'), { recursive: true });
   writeFileSync(join(home.path, '.kube/config'), KUBECONFIG);
   const words = [join(root, 'dist/cli/main.js'), ...LINE.split(' '), ...flags];

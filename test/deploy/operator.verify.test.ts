@@ -62,14 +62,14 @@ import { OperatedRelease } from './operated-release.ts';
       );
     });
 
-    test('has five voters after a shrink to three is taken back midway', async () => {
+    test('has five voters after a shrink to three is reverted midway', async () => {
       await release.setSpec({ replicas: 3 });
       await untilEvent(/stop kvstore-4/);
       await release.setSpec({ replicas: 5 });
       await release.untilVoters(1, 2, 3, 4, 6);
     });
 
-    test('shrinks to three during an upgrade: each member goes before its pod, and one pod is down at a time', async () => {
+    test('shrinks to three during an upgrade: each member is removed before its pod, and one pod is down at a time', async () => {
       await release.kv.call('LeaderTransfer', { node: 'node-3' });
       await release.upgrade({ replicas: 5, image: { tag: '2' } });
       await untilEvent(/^stop/);

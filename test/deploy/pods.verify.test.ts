@@ -56,7 +56,7 @@ function until(condition: () => Promise<boolean>): Promise<void> {
   );
 }
 
-test('they found a cluster, make backups, come back at other addresses, and one is replaced', async () => {
+test('the pods form a cluster, make backups, come back at other addresses, and one is replaced', async () => {
   const backups = join(directory.path, 'backups');
   mkdirSync(backups);
   config = config.replace('backup:\n', `backup:\n  storage: { folder: '${backups}' }\n`);
@@ -124,7 +124,7 @@ test.each([
   { founders: 1, replicas: 3, lost: ['kvstore-0'] },
   { founders: 3, replicas: 5, lost: ['kvstore-0', 'kvstore-1'] },
 ])(
-  'founders on empty volumes found no second cluster: %j',
+  'founders on empty volumes do not create a second cluster: %j',
   async ({ founders, replicas, lost }) => {
     await install(founders, replicas);
     await Promise.all(lost.map(loseVolume));

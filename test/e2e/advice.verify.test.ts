@@ -84,7 +84,7 @@ test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async
   await cluster.stop();
 });
 
-test('a storage of the release is named as unchecked', async () => {
+test('a storage of an earlier release is named as unchecked', async () => {
   const current = ['gateway-1', 'consensus-1'];
   const { cluster } = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1, current });
   await eventually('it is named', async () => {

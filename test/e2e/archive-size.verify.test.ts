@@ -39,7 +39,7 @@ afterAll(async () => {
 const snapshots = (name: string): Promise<number> =>
   cluster.metric(name, 'kvstore_storage_snapshots_received_total', 'outcome="installed"');
 
-test('a storage that was away while the epoch changed reads on from the former stream into the next', async () => {
+test('a storage that was away while the epoch changed continues from the former stream into the next', async () => {
   const target = cluster.names('storage').at(-1) as string;
   await key.withoutLoss(async () => {
     const epoch = await key.untilArchived();
@@ -58,7 +58,7 @@ test('a storage that was away while the epoch changed reads on from the former s
   expect(await cluster.metric(target, 'kvstore_storage_archive_reads_total')).toBeGreaterThan(0);
 });
 
-test('of what was written no more than event_log_size stays', async () => {
+test('the archive keeps no more than event_log_size', async () => {
   await key.withoutLoss(async () => key.writeUntil((await key.untilArchived()) + 2));
   expect(key.bytes).toBeGreaterThan(1.3 * EVENT_LOG_BYTES);
   await eventually('the older streams are gone', () => key.archiveBytes() <= EVENT_LOG_BYTES);

@@ -68,7 +68,7 @@ longTest()('files from before a recovery verify after the old data is deleted', 
   });
 });
 
-test('a node anchors its audit file in the store, so that a cut tail is found', async () => {
+test('a node anchors its audit file in the store, so that truncation is detected', async () => {
   configure([{ type: 'file', path: 'logs/audit.log' }]);
   const node = await NodeProcess.start({ dataDir: folder });
   const kv = new KvClient(node.rest, { timeout: '60s' });

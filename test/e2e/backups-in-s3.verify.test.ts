@@ -110,7 +110,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await target.close();
   });
 
-  test('a time and 20 revisions come back as the writers were told', async () => {
+  test('restores to a time and to 20 revisions match what was acknowledged to the writers', async () => {
     const old = await startCluster('old', LAYOUTS.services);
     await backup(old, 'now');
     const writes = (writers = new RecordedWriters(old.http[0]!));

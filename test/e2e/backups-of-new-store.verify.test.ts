@@ -24,7 +24,7 @@ function filesIn(folder: string): Record<string, string> {
   return Object.fromEntries(files.map((file) => [file, readFileSync(file, 'base64')]));
 }
 
-test('both follow the new store, which gets its own users and backups, and restores the old one', async () => {
+test('the gateway and the backup service follow the new store, which gets its own users and backups, and restores the old one', async () => {
   const nats = await NatsServer.start({ jetstream: true });
   const port = await freePort();
   const http = `http://127.0.0.1:${port}`;

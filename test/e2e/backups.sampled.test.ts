@@ -49,7 +49,7 @@ async function put(http: string, key: string, value: string | Buffer): Promise<v
   if (!answer.ok) throw new Error(await answer.text());
 }
 
-test('one node backs itself up, encrypted, and goes on after a start', async () => {
+test('one node backs itself up, encrypted, and continues after a restart', async () => {
   const env = {
     KVSTORE_BACKUP_FOLDER: folder,
     KVSTORE_BACKUP_KEY: Buffer.alloc(32, 7).toString('base64'),
@@ -130,7 +130,7 @@ longTest()('a bucket that cannot be opened fails backups, and the node serves', 
   expect(backup(node.rest, 'now')).toMatchObject({ status: 1, stderr });
 });
 
-test('without a place for backups a command says at once how to name one', async () => {
+test('without a backup destination, a command says at once how to configure one', async () => {
   const node = await NodeProcess.start({ dataDir: directory.path });
   const beganMs = performance.now();
   // A command that repeats its request takes so long.
@@ -161,7 +161,7 @@ test.each([
   expect(output.trim().split('\n')).toHaveLength(1);
 });
 
-test('the options stand in the configuration file as the specification has them', async () => {
+test('the backup options can be set in the configuration file', async () => {
   writeFileSync(
     join(directory.path, 'kvstore.yaml'),
     [

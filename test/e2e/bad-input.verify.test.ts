@@ -182,7 +182,7 @@ describe('a process starts and takes no part', () => {
     expect(consensus.isRunning).toBe(true);
   });
 
-  test('as a cluster of its own, by itself: nobody follows it, and with the others configured it stays out', async () => {
+  test('as a cluster of its own, by itself: no process follows it, and with the others configured it stays out', async () => {
     const sole = { ...away(), KVSTORE_INITIAL_CLUSTER: 'node-3' };
     const refusing = launch('consensus', 'node-3', sole);
     await refusing.untilLogged('another disk had this name');
@@ -206,7 +206,7 @@ describe('a process starts and takes no part', () => {
     await counter.advance();
   });
 
-  test('with the directory of a cluster of the same name that was founded apart: nobody takes its frames', async () => {
+  test('with the directory of a cluster of the same name that was founded separately: its frames are rejected', async () => {
     const from = join(directory.path, 'node-3');
     const to = join(elsewhere.path, 'node-3');
     mkdirSync(to);
@@ -227,7 +227,7 @@ describe('a process starts and takes no part', () => {
   });
 });
 
-test('random bytes, forged, foreign, cut, damaged and repeated frames on every subject change nothing', async () => {
+test('random bytes, forged, foreign, truncated, damaged and repeated frames on every subject change nothing', async () => {
   const random = new SeededRandom(Number(process.env['SEED'] ?? 1));
   const secret = encodeUtf8(readFileSync(join(directory.path, 'cluster-secret'), 'utf8'));
   const subjects = everySubject();

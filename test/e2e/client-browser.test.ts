@@ -29,7 +29,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     directory.remove();
   });
 
-  test('it writes, reads, watches and locks', async () => {
+  test('the client writes, reads, watches and locks', async () => {
     const origin = `http://127.0.0.1:${(page.address() as AddressInfo).port}`;
     const env = { KVSTORE_CORS_ORIGINS: origin };
     const node = await NodeProcess.start({ dataDir: directory.path, env });

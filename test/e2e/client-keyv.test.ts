@@ -98,7 +98,7 @@ describe.each([
     expect(await renamed.get('k')).toBe('of a');
   });
 
-  test('many keys are one request', async () => {
+  test('many keys share one request', async () => {
     let requests = 0;
     const counting: typeof fetch = (...asked) => {
       requests++;
@@ -116,7 +116,7 @@ describe.each([
     expect(requests).toBe(2);
   });
 
-  test('what has ended is gone from the store', async () => {
+  test('an expired entry is removed from the store', async () => {
     const keyv = new Keyv({ store: store(), namespace: 'ends' });
     await keyv.set('short', 1, 50);
     await keyv.set('long', 1, 60_000);
@@ -128,7 +128,7 @@ describe.each([
     expect(endsIn).toBeLessThan(62_000);
   });
 
-  test('a store that does not answer is told of', async () => {
+  test('a store that does not answer is reported', async () => {
     const gone = new KvClient('127.0.0.1:9', {
       retry: false,
       fetch: () => Promise.reject(new Error('gone')),

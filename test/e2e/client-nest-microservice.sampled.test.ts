@@ -86,7 +86,7 @@ test('changes wait for the service, come in order, and are acknowledged only aft
   expect(seen).toEqual(['put orders/1', 'put orders/2', 'delete orders/1']);
 });
 
-test('a reset of all namespaces reaches the handler of one, before its keys', async () => {
+test('a reset of all namespaces reaches a handler of a single namespace, before its keys', async () => {
   await kv.namespace('stock').put('a', '');
   await kv.call('SinkAdd', { name: 'all', destination: 'pull', snapshot: true });
   const seen: unknown[] = [];
@@ -99,7 +99,7 @@ test('a pattern with a wildcard is refused, because it would match no key', asyn
   await expect(serve({ sink: 'all' }, 'shop/users/*', () => 0)).rejects.toThrow(/no wildcard/);
 });
 
-test('of instances with a lock one reads, and another continues after it', async () => {
+test('with a lock, only one instance reads, and another takes over after it', async () => {
   const options = { sink: 'shared', lock: 'shared-consumer' };
   const jobs = kv.namespace('jobs');
   await kv.call('SinkAdd', { name: 'shared', destination: 'pull', only_namespace: 'jobs' });

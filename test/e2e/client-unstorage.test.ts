@@ -22,7 +22,7 @@ afterAll(async () => {
   directory.remove();
 });
 
-test('an item is there from its set to its removal', async () => {
+test('an item exists from when it is set until it is removed', async () => {
   expect(await storage.hasItem('s1:a')).toBe(false);
   expect(await storage.getItem('s1:a')).toBeNull();
   await storage.setItem('s1:a', 'text');
@@ -33,7 +33,7 @@ test('an item is there from its set to its removal', async () => {
 });
 
 test.each([0, false, true, null, 'text', '', { json: [1] }, ['é']])(
-  '%j comes back',
+  '%j round-trips',
   async (value) => {
     await storage.setItem('any', value);
     expect(await storage.getItem('any')).toEqual(value);
@@ -47,7 +47,7 @@ test('bytes come back as they were', async () => {
   expect(await storage.getItemRaw('none')).toBeNull();
 });
 
-test('keys are those of the base, to a depth', async () => {
+test('keys are listed below a base, up to a depth', async () => {
   const keys = ['a', 'b:c', 'b:d:e', 'bc'];
   await storage.setItems(keys.map((key) => ({ key, value: key })));
   expect(await storage.getKeys()).toEqual(keys);
@@ -72,7 +72,7 @@ test('clear leaves what is not below its base', async () => {
   expect(await client.count()).toBe(1);
 });
 
-test('an item ends with its time to live', async () => {
+test('an item expires after its time to live', async () => {
   await storage.setItem('long', 'x', { ttl: 60 });
   await storage.setItem('short', 'x', { ttl: 0.1 });
   const meta = await storage.getMeta('long');
@@ -83,7 +83,7 @@ test('an item ends with its time to live', async () => {
   expect(await storage.getKeys()).toEqual(['long']);
 });
 
-test('changes that others make are told', async () => {
+test('changes that others make are reported', async () => {
   const told: string[] = [];
   const stop = await storage.watch((event, key) => told.push(`${event} ${key}`));
   const other = createStorage({ driver: kvstore({ endpoints: [node.rest], base: 'app:' }) });

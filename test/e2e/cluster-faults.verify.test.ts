@@ -84,7 +84,7 @@ test('batches from before and after a flush are answered from the session table 
   }
 });
 
-test('the stream of the log deleted under load is written anew in the next epoch, and nothing else notices', async () => {
+test('the stream of the log deleted under load is rewritten in the next epoch, and nothing else notices', async () => {
   const ask = async (call: 'INFO' | 'DELETE', epoch: number): Promise<StreamAnswer> => {
     const subject = `$JS.API.STREAM.${call}.${logStreamName('dev', 'g0', epoch)}`;
     const answer = await admin.request(subject, new Uint8Array(0), 2_000);

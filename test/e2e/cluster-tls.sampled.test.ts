@@ -88,7 +88,7 @@ longTest()(
   },
 );
 
-test('a cluster of one process for each node speaks it, too', async () => {
+test('a cluster of one process for each node uses TLS, too', async () => {
   const cluster = await launch('--tls', '--layout', 'nodes');
   await tryAsPrinted(cluster);
   expect(await read(cluster)).toBe('hello');

@@ -47,7 +47,7 @@ test('eight processes lose nothing and apply nothing twice, whichever of them is
   expect(await cluster.stop()).toBe(0);
 });
 
-test('the logs of running processes are rotated, and they go on in the new ones', async () => {
+test('the logs of running processes are rotated, and logging continues in the new files', async () => {
   const cluster = await ClusterProcess.start({
     dataDir: directory.path,
     args: ['--layout', 'nodes', '--nodes', '1', '--nats', '1', '--no-restart'],

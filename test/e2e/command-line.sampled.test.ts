@@ -251,7 +251,7 @@ test('a program does not inherit KV_SHELL, and a variable that is not UTF-8 is a
   expect(seen.notices.endsWith('not UTF-8 in V\n')).toBe(process.platform === 'linux');
 });
 
-test('a reader that has gone is no error', async () => {
+test('a closed output pipe is not an error', async () => {
   await Promise.all(Array.from({ length: 3_000 }, (_, i) => kv.put(`key-${i}`, 'x'.repeat(200))));
   const pipe = `set -o pipefail; "$0" "$1" export | head -n 1`;
   const { status, stdout, stderr } = spawnSync(
@@ -388,7 +388,7 @@ linuxTest('when the key of a lock is deleted, all descendants end', async () => 
   expect(seen.notices).toMatch(/^kvstore: the lock job was lost: /m);
 });
 
-test('what a program leaves at a normal exit runs on, and the lock is free', async () => {
+test("child processes keep running after a program's normal exit, and the lock is released", async () => {
   const { code, out } = kvstore([
     'lock',
     'job',
@@ -444,7 +444,7 @@ function writeSignalEcho(names: readonly string[]): void {
   );
 }
 
-test('every signal that can be passed on is', async () => {
+test('every signal that can be forwarded is forwarded', async () => {
   const names = 'USR1 USR2 HUP INT QUIT ALRM WINCH TSTP TTIN TTOU CONT URG ABRT'.split(' ');
   writeSignalEcho(names);
   await kv.put('app/a', '');
@@ -534,7 +534,7 @@ linuxTest('a word that is not UTF-8 is refused', async () => {
   expect(seen.notices).toContain('is not UTF-8');
 });
 
-test('keys go into a file and back with all that they have', async () => {
+test('keys go into a file and back with all their attributes', async () => {
   await kv.put('a/text', 'é\n');
   await kv.put('a/bytes', Uint8Array.of(0, 255), { tags: { b: 'c' } });
   await kv.put('a/json', { x: [1] }, { ttl: '1h' });

@@ -103,7 +103,7 @@ test('a changed value is found, and its storage rebuilt while the others serve',
   );
 });
 
-test('without a majority none serves, until an operator has chosen', async () => {
+test('without a majority no storage serves, until an operator has chosen', async () => {
   const [chosen = '', ...others] = storages;
   await spoil(others[0] as string, 'a wrong value');
   await spoil(others[1] as string, 'a third value');

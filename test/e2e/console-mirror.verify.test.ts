@@ -20,7 +20,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
       directory.remove();
     });
 
-    test('it shows role, lag and changes, why it does not copy, and what a forced promotion may have lost', async () => {
+    test('the console shows role, lag and changes, why the standby does not copy, and what a forced promotion may have lost', async () => {
       const [primary, standby] = await startRegions(directory.path);
       await standby.mirror('follow');
       browser = await Browser.start();

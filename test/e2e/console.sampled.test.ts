@@ -73,7 +73,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('members');
   });
 
-  test('an edit that meets another one changes nothing, until the user has seen that one', async () => {
+  test('a conflicting edit changes nothing until the user has seen the other edit', async () => {
     const options = { tags: { team: 'blue' }, ttl: '1h', contentType: 'text/csv' } as const;
     await kv.put('config', 'size,1\r\ncolour,red\r\n', { ...options, contentType: 'text/plain' });
     await page.openKey('config');

@@ -47,7 +47,7 @@ async function put(cluster: ClusterProcess, key: string): Promise<number> {
   return (await fetch(url, { method: 'PUT', body: VALUE })).status;
 }
 
-test('a leader with a full disk hands over before a write fails, also beside a process of the release', async () => {
+test('a leader with a full disk hands over before a write fails, also with a process of an earlier release', async () => {
   giveSmallDisks('node-1');
   const current = ['gateway-1', 'consensus-1', 'consensus-2', 'storage-1', 'storage-2'];
   const { cluster } = await MixedCluster.start(directory.path, { gateways: 1, current });
@@ -63,7 +63,7 @@ test('a leader with a full disk hands over before a write fails, also beside a p
   cluster.expectAllRun();
 });
 
-test('when all disks are full, nobody else is elected, and writes go on when there is space', async () => {
+test('when all disks are full, the leader does not change, and writes resume when there is space', async () => {
   const nodes = ['node-1', 'node-2', 'node-3'];
   giveSmallDisks(...nodes);
   const cluster = await ClusterProcess.start({ dataDir: directory.path });

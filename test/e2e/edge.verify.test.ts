@@ -51,7 +51,7 @@ afterAll(async () => {
   directory.remove();
 });
 
-test('it serves and is watched while it is cut off, also after a restart, and reports its age', async () => {
+test('an edge serves reads and watches while it is cut off, also after a restart, and reports its age', async () => {
   const options = { dataDir: folder('cut-off'), args: protectedEdge('app/') };
   await put('app/a', '1');
   proxy.refuse();
@@ -137,7 +137,7 @@ test.each<[string, () => readonly string[], RegExp]>([
     () => [...protectedEdge('a'), '--mirror-ca-file', 'none'],
     /mirror.ca_file: cannot read/,
   ],
-])('it does not start with %s', async (_, args, says) => {
+])('an edge does not start with %s', async (_, args, says) => {
   const { code, output } = await NodeProcess.startFails({
     dataDir: folder('refused'),
     args: args(),
@@ -145,7 +145,7 @@ test.each<[string, () => readonly string[], RegExp]>([
   expect([code === 0, output]).toEqual([false, expect.stringMatching(says)]);
 });
 
-test('it does not start on a store with keys, which stay', async () => {
+test('an edge does not start on a store with keys, and leaves them intact', async () => {
   const dataDir = folder('used');
   const used = await NodeProcess.start({ dataDir });
   await fetch(used.url('own'), { method: 'PUT', body: 'v' });

@@ -266,7 +266,7 @@ describe.each(SEEDS)('SEED=%d', (seed) => {
     }
   });
 
-  test('dumps of etcd and Consul are written whole, and refused when they are cut', async () => {
+  test('dumps of etcd and Consul are written whole, and refused when they are truncated', async () => {
     const own = diceOf(5);
     const plain = [{ key: 'not empty', value: Buffer.from('1') }, ...small].map(
       ({ key, value }) => ({ key, value, contentType: BYTES }),

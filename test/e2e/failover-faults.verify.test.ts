@@ -133,7 +133,7 @@ test.each([
   ['the standby from the witness', false, false, true],
   ['the witness from both', false, true, true],
   ['the standby from both', true, false, true],
-])('writes go on after a cut of %s', async (_title, regions, ofPrimary, ofStandby) => {
+])('writes continue after a cut of %s', async (_title, regions, ofPrimary, ofStandby) => {
   if (regions) sites.cutRegions();
   if (ofPrimary) sites.cutWitness(primary);
   if (ofStandby) sites.cutWitness(sites.other(primary));

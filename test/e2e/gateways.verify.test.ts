@@ -5,7 +5,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-test('a gateway joins a running cluster, and leaves it gently', async () => {
+test('a gateway joins a running cluster, and leaves it gracefully', async () => {
   const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--nodes', '1'] });
   const added = await cluster.command('add', 'gateway');
   expect(added).toMatchObject({ code: 0, output: expect.stringContaining('gateway-2 is ready') });

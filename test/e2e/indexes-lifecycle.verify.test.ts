@@ -115,7 +115,7 @@ async function run(url: string, command: string, ...words: readonly string[]): P
   return result.output;
 }
 
-test('indexes on arrays and without case agree with a model through restores and switches', async () => {
+test('array indexes and case-insensitive indexes agree with a model through restores and switches', async () => {
   await forSeeds(1, async (dice) => {
     const base = mkdtempSync(join(directory.path, 'seed-'));
     const folder = (name: string): string => {

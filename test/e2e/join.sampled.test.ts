@@ -42,7 +42,7 @@ async function untilVoters(node: NodeProcess, count: number): Promise<void> {
   });
 }
 
-test('a node becomes a cluster of three with all that it holds, and each starts again without a word', async () => {
+test('a node becomes a cluster of three with all its data, and each node restarts without arguments', async () => {
   const first = await start('a');
   const once = { 'idempotency-key': 'the same' };
   const written = await put(first, 'counter', '1', once);

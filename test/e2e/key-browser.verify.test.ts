@@ -167,7 +167,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     });
   });
 
-  test('a draft outlasts navigation, still meets a conflict, and is dropped only after a question', async () => {
+  test('a draft survives navigation, still detects a conflict, and is dropped only after confirmation', async () => {
     await page.open(gateway, '#keys?key=users/0000001');
     await page.fill('Value', 'draft');
     await page.click('0000002');
@@ -257,7 +257,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await expectInert();
   });
 
-  test('a folder is deleted after a question, and nothing beside it', async () => {
+  test('a folder is deleted after confirmation, and nothing outside it', async () => {
     await kv.put('sessions', 'stays');
     await page.open(gateway, '#keys?prefix=sessions/');
     await page.click('Delete folder');

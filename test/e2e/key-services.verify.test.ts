@@ -220,7 +220,7 @@ withVault.each(EACH_LAYOUT)(
 );
 
 test(
-  'a start ends with one line if the key service never answers',
+  'startup fails with a one-line error if the key service never answers',
   async () => {
     const silent = createServer((socket) => socket.resume().on('error', () => undefined));
     await once(silent.listen(0, '127.0.0.1'), 'listening');

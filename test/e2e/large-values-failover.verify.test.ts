@@ -6,7 +6,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
-  '%s: a value of 16 MiB comes back byte for byte, over a change of the leader',
+  '%s: a value of 16 MiB comes back byte for byte, across a leader change',
   async (_layout, flags) => {
     const cluster = await ClusterProcess.start({
       dataDir: directory.path,

@@ -51,7 +51,7 @@ test.each(EACH_LAYOUT)(
 );
 
 test.each(EACH_LAYOUT)(
-  '%s: with --tls, links speak it with the certificates of the processes',
+  '%s: with --tls, links use TLS with the certificates of the processes',
   async (_layout, flags) => {
     const cluster = ClusterProcess.launch({
       dataDir: directory.path,

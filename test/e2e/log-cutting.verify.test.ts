@@ -77,7 +77,7 @@ test('a storage that lost its disk is filled from the archive, where the log doe
   expect(await snapshots(target)).toBe(0);
 });
 
-test('without that archive it takes a snapshot', async () => {
+test('without that archive the storage takes a snapshot', async () => {
   const admin = await becomeAdmin(cluster, directory.path);
   const stream = logStreamName('dev', 'g0', 1);
   const answer = await admin.request(`$JS.API.STREAM.DELETE.${stream}`, new Uint8Array(0), 2_000);

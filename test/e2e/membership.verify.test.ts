@@ -81,7 +81,7 @@ test('a disk that is lost before its node has begun never begins under that name
   expect(await voters()).toEqual(['node-1', 'node-3', 'node-4']);
 });
 
-test('leadership is given away, and the leader can be removed', async () => {
+test('leadership is transferred, and the leader can be removed', async () => {
   await command('transfer', 'node-4');
   expect(cluster.member(await cluster.leader()).node).toBe('node-4');
   await command('add');
@@ -91,7 +91,7 @@ test('leadership is given away, and the leader can be removed', async () => {
   await cluster.untilEqual();
 });
 
-test('a priority says when it acts, also against a transfer, and then it does', async () => {
+test('setting a priority reports when it takes effect, even against a transfer, and it then does', async () => {
   const leader = cluster.member(await cluster.leader()).node;
   const [preferred] = (await voters()).filter((node) => node !== leader);
   expect(await command('priority', preferred!, '5')).toMatch(
@@ -110,7 +110,7 @@ test('a priority says when it acts, also against a transfer, and then it does', 
   await command('priority', preferred!, '0');
 });
 
-test('the next start has the members of now', async () => {
+test('the next start has the current members', async () => {
   const counter = new Counter(cluster, 'after the next start');
   await cluster.stop();
   cluster = await ClusterProcess.start({ dataDir: directory.path });

@@ -40,6 +40,6 @@ test('nest build makes the program of a service', () => {
 test.each([
   ...['gateway', 'consensus', 'storage', 'backup', 'node'].map((app) => [app, `node apps/${app}/`]),
   ['standalone', 'npm start'],
-])('nest start %s runs it', async (app, command) => {
+])('nest start %s runs the service', async (app, command) => {
   expect(await nest('start', app, '--', '--help')).toContain(`Usage: ${command}`);
 });

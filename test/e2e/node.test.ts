@@ -74,7 +74,7 @@ describe('one durable node', () => {
     expect((await gone.json()) as Problem).toMatchObject({ code: 'KEY_NOT_FOUND', status: 404 });
   });
 
-  test('stops in good order on SIGTERM, with everything flushed, and is the same cluster afterwards', async () => {
+  test('stops gracefully on SIGTERM, with everything flushed, and is the same cluster afterwards', async () => {
     await fetch(node.url('a'), { method: 'PUT', body: 'one' });
     const before = await status();
     expect(before.groups[0]?.leader).toBe('node-1');
@@ -126,7 +126,7 @@ describe('one durable node', () => {
     expect((await fetch(node.url('counter'))).headers.get('kv-version')).toBe('1');
   });
 
-  test('says that it lives, that it is ready, and what it measures', async () => {
+  test('serves liveness, readiness and metrics', async () => {
     expect((await fetch(`${node.rest}/livez`)).status).toBe(200);
     expect((await fetch(`${node.rest}/readyz?verbose`)).status).toBe(200);
     await fetch(node.url('a'), { method: 'PUT', body: 'one' });

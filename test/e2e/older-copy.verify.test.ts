@@ -64,7 +64,7 @@ async function followsAgain(): Promise<boolean> {
   return member?.healthy === true && last === group?.commit_index;
 }
 
-test('it does not help to elect a member that lacks what it has forgotten', async () => {
+test('a rolled-back node does not help to elect a member that lacks the entries it has lost', async () => {
   await put('before');
   await stop(2);
   copy(2);

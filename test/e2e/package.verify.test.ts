@@ -94,7 +94,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
   }, INSTALL_MS);
   afterAll(killLeftovers);
 
-  test('it is one package and two addons, without sources and tests, in at most 50 MB', () => {
+  test('the installation is one package and two addons, without sources and tests, in at most 50 MB', () => {
     const installed = readdirSync(join(project, 'node_modules'));
     expect(installed.filter((name) => !/^[.@]/.test(name))).toEqual([
       'kvstore',
@@ -113,7 +113,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(50e6);
   });
 
-  test('it has the manual with working links, and prints every page that a message names', async () => {
+  test('the package has the manual with working links, and prints every page that a message names', async () => {
     const installed = join(project, 'node_modules/kvstore');
     const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
     expect(brokenLinks(installed, files)).toEqual([]);
@@ -139,7 +139,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
           rmSync(join(project, left), { recursive: true, force: true });
       });
 
-      test('it has every service of a cluster', async () => {
+      test('the package has every service of a cluster', async () => {
         for (const service of ['consensus', 'storage', 'gateway']) {
           const help = await run(project, 'node_modules/.bin/kvstore', service, '--help');
           expect(help).toContain(`Usage: kvstore ${service} [options]`);
@@ -149,7 +149,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
         ).toContain('machines/10.0.0.1');
       });
 
-      test('its code finds the addons that compress', async () => {
+      test('the package finds its compression addons', async () => {
         const code = join(project, 'node_modules/kvstore/dist/package/libs/sqlite/src');
         const load = `['snappy', 'lz4-napi'].map((name) => typeof require(name).compressSync).join()`;
         expect(await run(code, 'node', '-p', load)).toBe('function,function\n');
@@ -268,7 +268,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
         expect(await again.stop()).toBe(0);
       });
 
-      test('the signal that ends npx, or npm start of the project, ends the node in good order', async () => {
+      test('the signal that ends npx, or npm start of the project, stops the node gracefully', async () => {
         writeFileSync(join(project, 'package.json'), '{ "scripts": { "start": "kvstore start" } }');
         for (const program of [
           ['npx', '--no-install', 'kvstore', 'start'] as const,

@@ -85,7 +85,7 @@ async function untilRebuilt(): Promise<void> {
   await values.expectThere();
 }
 
-test('a storage whose disk is lost is filled again by the log, while writes go on', async () => {
+test('a storage whose disk is lost is filled again by the log, while writes continue', async () => {
   await cluster.kill(target);
   rmSync(join(folder(), 'g0'), { recursive: true });
   await counter.advanceDuring(
@@ -115,7 +115,7 @@ test('a flipped byte in a segment sets the data aside, and a snapshot takes its 
   expect(cluster.log(target)).toContain('holds a snapshot of');
 });
 
-test('the source killed during the transfer: another one takes over, or the log', async () => {
+test('if the source is killed during the transfer, another source or the log takes over', async () => {
   await damage();
   const sent = await Promise.all(
     sources.map(async (name) => [await metric(name, 'snapshots_held'), name] as const),
@@ -138,7 +138,7 @@ test('the source killed during the transfer: another one takes over, or the log'
   await eventually('what an earlier fence kept is gone', () => asides().length === 1);
 });
 
-test('the receiver killed during the transfer: it goes on when it is started again', async () => {
+test('if the receiver is killed during the transfer, it resumes after a restart', async () => {
   await damage();
   await cluster.kill(target);
   await counter.advance(3);

@@ -53,7 +53,7 @@ async function copiesMore(standby: Region): Promise<void> {
   );
 }
 
-test('each transaction arrives once and whole, while either side is killed and the way is cut', async () => {
+test('each transaction arrives once and whole, while either side is killed and the connection is cut', async () => {
   const [primary, standby] = await startRegions(directory.path);
   await standby.mirror('follow');
   await standby.catchUp();
@@ -104,7 +104,7 @@ test('between clusters of both layouts, another gateway takes over from one that
   expect(await counted(standby)).toBe(await counted(primary));
 }, 150_000);
 
-test('a standby refuses a restore, and does not copy one of its primary', async () => {
+test('a standby refuses a restore, and does not copy a restore of its primary', async () => {
   const withBackups = (name: string) => {
     mkdirSync(join(directory.path, name));
     return { env: { KVSTORE_BACKUP_FOLDER: join(directory.path, name) } };

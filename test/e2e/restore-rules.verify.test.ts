@@ -57,7 +57,7 @@ test('a term that has moved out of the range refuses the restore before any chan
   expect(await restore('--prefix', 'u/')).toMatchObject({ code: 0 });
 });
 
-test('an element of an array that has moved out of the range, in another case, refuses it too', async () => {
+test('an element of an array that has moved out of the range, in a different letter case, also refuses the restore', async () => {
   await kv.addIndex('mails', { prefix: 'm/', fields: ['each:nocase:/mails'], unique: true });
   await kv.put('m/a/1', { mails: ['a', 'Moved', 'moved'] });
   await backUp();

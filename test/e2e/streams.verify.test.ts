@@ -102,7 +102,7 @@ test('a million keys are streamed in bounded memory, each once and in order', as
   await inBoundedMemory(async () => expectAll(await open()));
 }, 600_000);
 
-test('a reader that takes nothing holds back the storage, and gets the rest later', async () => {
+test('a stalled reader holds back the storage, and gets the rest later', async () => {
   await inBoundedMemory(async () => {
     const before = bytesReadByGateway();
     const stream = await open();
@@ -114,7 +114,7 @@ test('a reader that takes nothing holds back the storage, and gets the rest late
   });
 }, 600_000);
 
-test('a reader that goes away in the middle ends the reading', async () => {
+test('reading stops when the reader disconnects midway', async () => {
   const before = bytesReadByGateway();
   const stream = await open();
   for (let taken = 0; taken < 10 * 2 ** 20;) {

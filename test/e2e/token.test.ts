@@ -38,7 +38,7 @@ async function change(text: string, expected: Readonly<Record<string, number>>):
   }
 }
 
-test('a client without the token is told so at once, and many calls together too', async () => {
+test('a client without the token is refused at once, also for many concurrent calls', async () => {
   const kv = new KvClient(node.rest);
   const all = await Promise.allSettled(Array.from({ length: 20 }, (_, i) => kv.get(`k${i}`)));
   for (const each of all) {
@@ -48,7 +48,7 @@ test('a client without the token is told so at once, and many calls together too
   await kv.close();
 });
 
-test('a watch goes on when its token is changed, and ends when there is no other', async () => {
+test('a watch continues when its token is rotated, and ends when no valid token is left', async () => {
   let token = ONE;
   const kv = new KvClient(node.rest, { token: () => token });
   const constant = new KvClient(node.rest, { token: ONE });
@@ -69,7 +69,7 @@ test('a watch goes on when its token is changed, and ends when there is no other
   await change(`${ONE}\n`, { [ONE]: 200 });
 });
 
-test('what the function for the token throws is what the call throws', async () => {
+test('a call throws the error of the token function', async () => {
   const why = new Error('the vault is closed');
   const kv = new KvClient(node.rest, { token: () => Promise.reject(why) });
   await expect(kv.get('a')).rejects.toBe(why);

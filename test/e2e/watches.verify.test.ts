@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 test.each(eachLayout({ inCi: 'nodes' }))(
-  '%s: every watcher is told what the history has, through a dozen kills',
+  '%s: every watcher receives exactly the history, through a dozen kills',
   async (_layout, flags) => {
     const args = ['--no-restart', ...flags];
     const cluster = await ClusterProcess.start({ dataDir: directory.path, args });

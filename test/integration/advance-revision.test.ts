@@ -26,7 +26,7 @@ afterEach(async () => {
 const revisions = (): readonly (number | undefined)[] =>
   cluster.nodes.map((node) => cluster.member(node).replica.status().revision);
 
-test('every member goes on from there, also after a restart', async () => {
+test('every member continues from the new revision, also after a restart', async () => {
   const [client, other] = clients;
   await client.write(put('k', 'old'), WAIT_MS);
   expect(await client.advanceRevision(TO, WAIT_MS)).toMatchObject({

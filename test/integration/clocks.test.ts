@@ -67,7 +67,7 @@ const kindOf = async (client: ClusterClient, key: string): Promise<string> =>
   (await client.get(get(key), 5_000)).kind;
 
 test.each([1, 3])(
-  'of %i members: what is written for an hour after a jump of two lives through a restart',
+  'with %i members, a key written with a one-hour TTL after a two-hour jump survives a restart',
   async (members) => {
     const clocks = new Clocks(members);
     const client = await clocks.start();
@@ -91,7 +91,7 @@ test.each([1, 3])(
   },
 );
 
-test('one wrong clock among three moves nothing, also that of the leader', async () => {
+test("one wrong clock among three has no effect, even if it is the leader's", async () => {
   const clocks = new Clocks(3);
   const client = await clocks.start();
   await putFor(client, 'before', HOUR);
@@ -107,7 +107,7 @@ test('one wrong clock among three moves nothing, also that of the leader', async
   await clocks.stop();
 });
 
-test('clocks that are set back: what is written next still lives for its time', async () => {
+test('after clocks are set back, a new key still lives for its TTL', async () => {
   const clocks = new Clocks(1);
   const client = await clocks.start();
   const { createdAt } = await putFor(client, 'before', HOUR);
@@ -122,7 +122,7 @@ test('clocks that are set back: what is written next still lives for its time', 
   await clocks.stop();
 });
 
-test('leaders whose clocks differ go on where the one before stood', async () => {
+test("a leader with a different clock continues from the previous leader's log time", async () => {
   const clocks = new Clocks(3);
   const { cluster } = clocks;
   for (const [place, node] of cluster.nodes.entries()) clocks.jump(place * 10 * MINUTE, [node]);

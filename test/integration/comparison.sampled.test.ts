@@ -84,7 +84,7 @@ test('equal storages compare everything while entries come, and find nothing', a
 });
 
 test.each(['beside the leader', 'elsewhere'])(
-  'a storage %s with one other byte is rebuilt from the others',
+  'a storage %s with one changed byte is rebuilt from the others',
   async (where) => {
     const isBeside = where === 'beside the leader';
     const wrong = nodes.find((node) => (node === cluster.leader) === isBeside) as NodeId;

@@ -49,7 +49,7 @@ async function startOn(root: string): Promise<LocalCluster> {
   return cluster;
 }
 
-test('a retry with the same session and batch applies nothing twice on what a kill left', async () => {
+test('a retry with the same session and batch applies nothing twice after a kill', async () => {
   const directory = temporaryDirectory();
   let root = join(directory.path, 'run-0');
   let cluster = await startOn(root);

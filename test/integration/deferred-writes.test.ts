@@ -24,7 +24,7 @@ afterAll(async () => {
   expect(cluster.failures).toEqual([]);
 });
 
-test('deferred writes are applied once and in order, and a write of another key passes them', async () => {
+test('deferred writes are applied once and in order, and a write of another key overtakes them', async () => {
   await cluster.startAll();
   const client = cluster.client();
   expect(await client.raiseLevel(TIMEOUT_MS)).toBeUndefined();

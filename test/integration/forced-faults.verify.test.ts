@@ -250,7 +250,7 @@ describe('a data connection is dead while the one for votes and heartbeats lives
   };
 
   test.each(['both', 'to-server', 'to-client'] as const)(
-    'of the leader (%s), with nothing under way: another one leads within four seconds',
+    'of the leader (%s), with nothing in flight: another one leads within four seconds',
     async (direction) => {
       const { proxyOf } = await proxied('consensus');
       const leader = await cluster.untilLed();
@@ -333,7 +333,7 @@ describe('a follower is cut off from NATS and comes back', () => {
   }
 
   test.each(['both', 'to-server', 'to-client'] as const)(
-    '(%s): nobody is elected, and writes are not held up',
+    '(%s): there is no election, and writes are not held up',
     async (direction) => {
       // Why again: a machine that stalls for as long as an election timeout does so without any fault.
       for (let trial = 1; await cutOff(direction); trial++) {

@@ -62,7 +62,7 @@ async function entries(client: ClusterClient, by: 'index' | 'range', at: IndexQu
   return found;
 }
 
-test('a build goes on while clients write and the leader restarts, and no replica is fenced', async () => {
+test('a build continues while clients write and the leader restarts, and no replica is fenced', async () => {
   const dice = new Dice(1);
   const value = () => `{"n":${100 + dice.below(900)}}`;
   const puts = Array.from({ length: KEYS }, (_, n) => put(`k${n}`, value()));
@@ -99,7 +99,7 @@ test('a build goes on while clients write and the leader restarts, and no replic
   expect(fences).toEqual([0, 0, 0]);
 });
 
-test('of many writers of one value through several gateways, one succeeds', async () => {
+test('only one of many writers of the same unique value succeeds, across several gateways', async () => {
   const namespace = 'unique';
   await add(namespace, true);
   const results = await Promise.all(

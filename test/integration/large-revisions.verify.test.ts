@@ -56,7 +56,7 @@ function put(n: number, lease: bigint): NestedOperation {
   };
 }
 
-test('100,000 keys go in one revision, by a delete or with their lease, and one more is refused', async () => {
+test('100,000 keys are removed in one revision, by a delete or with their lease, and one more is refused', async () => {
   await cluster.startAll();
   const client = cluster.client();
   const write = async (request: WriteRequest) => {

@@ -70,7 +70,7 @@ const untilAll = (what: Partial<Staged>): Promise<void> =>
     ),
   );
 
-test('the client tells of each write when it was sent and answered', async () => {
+test('the client reports when each write was sent and answered', async () => {
   const decided: unknown[] = [];
   client.onDecided = ({ kind }, sentMs, answeredMs) => decided.push([kind, answeredMs >= sentMs]);
   await upload(1);
@@ -88,7 +88,7 @@ test('an upload that is not completed is gone after an hour', async () => {
   await untilAll({ uploads: 0, bytes: 0, chunks: 0 });
 });
 
-test('the chunks of a value that was replaced or deleted go with its history', async () => {
+test('the chunks of a value that was replaced or deleted are removed with its history', async () => {
   for (const key of ['replaced', 'deleted', 'stays']) {
     const chunks = { upload: await upload(2), count: 2, bytes: 2 * CHUNK.length };
     const value = { ...put(key, ''), value: new Uint8Array(0), chunks, checksum: 1 };

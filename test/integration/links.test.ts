@@ -69,7 +69,7 @@ afterEach(async () => {
 });
 
 test.each<ProxyDirection>(['to-server', 'to-client', 'both'])(
-  'all links at once that pass nothing (%s) cost no election and no write, until they are given up and after',
+  'blocking all links at once (%s) causes no election and loses no write, before or after they are dropped',
   async (direction) => {
     await cluster.startAll();
     const client = cluster.client();

@@ -93,7 +93,7 @@ function follower(leader: NodeId | undefined): NodeId {
   return cluster.nodes.find((node) => node !== leader) as NodeId;
 }
 
-test('a member that is added learns, then votes; one that is removed is gone for good', async () => {
+test('an added member is a learner and then a voter, and a removed member cannot return', async () => {
   expect(rolesOf(await members({ kind: 'list' }))).toEqual([
     'node-1 voter',
     'node-2 voter',
@@ -114,7 +114,7 @@ test('a member that is added learns, then votes; one that is removed is gone for
   );
 });
 
-test('a new member has everything that was written before and while it came', async () => {
+test('a new member has everything that was written before and while it joined', async () => {
   let written = 0;
   let stop = false;
   const writing = (async () => {
@@ -143,7 +143,7 @@ test('a new member has everything that was written before and while it came', as
   }
 });
 
-test('storages flush for who comes and goes, and do not wait until a memtable is full', async () => {
+test('storages flush when a member joins or leaves, and do not wait until a memtable is full', async () => {
   expect(await client.write(put('a', 'b'), WAIT_MS)).toMatchObject({ kind: 'decided' });
   const { leader } = await members({ kind: 'list' });
   const [ahead, behind] = cluster.nodes.filter((node) => node !== leader) as [NodeId, NodeId];
@@ -191,7 +191,7 @@ test('a member that comes when the log was cut gets its base from the leader and
   });
 });
 
-test('the leader can be removed: somebody else leads, and says so', async () => {
+test('the leader can be removed: another member leads, and says so', async () => {
   const { leader } = await members({ kind: 'list' });
   await cluster.start(n4);
   await members({ kind: 'add', node: n4 });
@@ -202,7 +202,7 @@ test('the leader can be removed: somebody else leads, and says so', async () => 
   expect(await client.write(put('a', 'b'), WAIT_MS)).toMatchObject({ kind: 'decided' });
 });
 
-test('leadership moves to whom it is given, and asking twice is harmless', async () => {
+test('leadership moves to the requested member, and asking twice is harmless', async () => {
   for (let i = 0; i < 5; i += 1) {
     const to = follower((await members({ kind: 'list' })).leader);
     expect((await members({ kind: 'transfer', node: to })).leader).toBe(to);
@@ -210,7 +210,7 @@ test('leadership moves to whom it is given, and asking twice is harmless', async
   }
 });
 
-test('what cannot be is refused with the reason, and changes nothing', async () => {
+test('an impossible change is refused with the reason, and changes nothing', async () => {
   const before = await members({ kind: 'list' });
   const refused = async (request: MemberRequest, code: string, detail: RegExp): Promise<void> => {
     const answer = await ask(request);
@@ -232,7 +232,7 @@ test('a node is not added before it has checked the master key', async () => {
   expect(rolesOf(await members({ kind: 'list' }))).toHaveLength(3);
 });
 
-test('a change that would leave a majority to a dead voter is refused', async () => {
+test('a change that would make the majority depend on a dead voter is refused', async () => {
   const { leader } = await members({ kind: 'list' });
   const [dead, alive] = cluster.nodes.filter((node) => node !== leader) as [NodeId, NodeId];
   await cluster.stop(dead);
@@ -259,7 +259,7 @@ test('a learner that is not there is not promoted, and says what is missing', as
   await members({ kind: 'remove', node: n4 });
 });
 
-test('without a majority nothing is changed, and it is not called done', async () => {
+test('without a majority nothing is changed, and no success is reported', async () => {
   const { leader } = await members({ kind: 'list' });
   const others = cluster.nodes.filter((node) => node !== leader);
   for (const node of others) await cluster.stop(node);

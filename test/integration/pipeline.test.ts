@@ -144,7 +144,7 @@ describe('one member', () => {
     log.setCapacity(Number.POSITIVE_INFINITY);
   });
 
-  test('a store that stalls under load delays writes and goes on where it stood', async () => {
+  test('a store that stalls under load delays writes and resumes where it stopped', async () => {
     const store = stores.of(cluster.nodes[0]!);
     for (let round = 0; round < 5; round++) {
       store.setStalled(true);
@@ -160,7 +160,7 @@ describe('one member', () => {
     expect(await client.get(get('s0'), 1_000)).toMatchObject({ entry: { version: 5 } });
   });
 
-  test('outcomes that are larger than what was asked fit their frames', async () => {
+  test('outcomes that are larger than their requests fit their frames', async () => {
     const success = Array.from({ length: 512 }, (_, i) => ({
       kind: 'add' as const,
       key: Buffer.from([97 + (i % 26), 97 + Math.floor(i / 26)]),
@@ -301,7 +301,7 @@ describe('three members', () => {
     expect(cluster.failures).toEqual([]);
   });
 
-  test('one that starts late gets the log from the first entry of a leader that has restarted', async () => {
+  test('a member that starts late gets the log from the first entry of a leader that has restarted', async () => {
     const cluster = new LocalCluster({ members: 3, openStores: lastingStores() });
     const [first, second, late] = cluster.nodes as [NodeId, NodeId, NodeId];
     await cluster.start(first);

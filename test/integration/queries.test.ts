@@ -117,7 +117,7 @@ test('a page has what was acknowledged before, a history every version, a count 
   ]);
 });
 
-test('a revision above the present one is refused, and what waits for one has its deadline', async () => {
+test('a revision above the present one is refused, and a query that waits for one times out', async () => {
   await client.write(put('a', '1'), 5_000);
   const at = { revision: 99 as ReadPoint['revision'], logTime: undefined };
   const future = await client.query(range({ at }), LINEARIZABLE, 5_000);
@@ -138,7 +138,7 @@ test('a revision above the present one is refused, and what waits for one has it
   expect(behind).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
 });
 
-test('over a bus that loses and doubles, a listing has all that was acknowledged before it', async () => {
+test('over a bus that drops and duplicates messages, a listing has all that was acknowledged before it', async () => {
   const random = new SeededRandom(5);
   let isLossy = false;
   const lossy = (_subject: string, deliver: () => void): void => {

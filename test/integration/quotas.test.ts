@@ -74,7 +74,7 @@ test('64 writers send four times the quota, and usage never exceeds it', async (
   expect(await usageOf(namespace)).toMatchObject({ keys: 64, bytes: 64 * 100 });
 });
 
-test('a large value of unknown size is refused at its first chunk too many, and frees its room', async () => {
+test('a large value of unknown size is refused at the first chunk above the quota, and frees its room', async () => {
   const namespace = 'large';
   await limit(namespace, 300_000);
   const parts = (async function* () {

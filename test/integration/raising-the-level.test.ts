@@ -25,7 +25,7 @@ const levels = (): readonly (number | undefined)[] =>
 const reached = (clients: readonly ClusterClient[]) => (): boolean =>
   clients.every((client) => client.featureLevel === FEATURE_LEVEL);
 
-test('gateways that begin together raise it, and a later one gets its session at once', async () => {
+test('gateways that start together raise the level, and a later one gets its session at once', async () => {
   await cluster.startAll();
   const first = [cluster.client(), cluster.client(), cluster.client()];
   await eventually('they know the level', reached(first));
@@ -36,7 +36,7 @@ test('gateways that begin together raise it, and a later one gets its session at
   await eventually('everywhere', () => levels().every((level) => level === FEATURE_LEVEL));
 });
 
-test('a registration whose outcome is lost does not hold it back until its session expires', async () => {
+test('a registration whose outcome is lost does not hold the level back until its session expires', async () => {
   await cluster.startAll();
   const { cluster: name, group } = cluster.identity;
   const outcomes = new Subjects(name, group).gatewayOutcomes('gateway-1');
@@ -46,7 +46,7 @@ test('a registration whose outcome is lost does not hold it back until its sessi
   expect(sent).toBeGreaterThan(1);
 });
 
-test('a member that is down holds it back by name, whoever leads, until it is there', async () => {
+test('a member that is down holds the level back until it returns, and is named under any leader', async () => {
   const [down, ...up] = cluster.nodes as [NodeId, ...NodeId[]];
   for (const node of up) await cluster.start(node);
   const client = cluster.client(up[0]);

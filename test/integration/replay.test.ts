@@ -23,7 +23,7 @@ const NUM_MEMTABLES = 2;
 /** Of one entry, with what belongs to it: it may fill a memtable beyond its size. */
 const ENTRY_BYTES_MAX = 400 * KIB;
 
-test('a log that holds many memtables is replayed with no more of them alive than a run has', async () => {
+test('a log that holds many memtables is replayed with no more live memtables than in normal operation', async () => {
   let log = new MemoryLogStore();
   let hardStates = new MemoryHardState();
   let files = new MemoryEngineFiles();

@@ -57,7 +57,7 @@ async function setSchema(namespace: string, version: number): Promise<void> {
   expect(done).toMatchObject({ kind: 'definition-changed' });
 }
 
-test('while a schema changes, each write is judged by one that was in force during it', async () => {
+test('while a schema changes, each write is validated by a version that was in force during the write', async () => {
   const namespace = 'changing';
   await setSchema(namespace, 1);
   /** The last version whose change has begun, and the last one that was acknowledged. */

@@ -72,7 +72,7 @@ async function expectWhole(): Promise<void> {
   expect(cluster.storage(third).replica.received.outcomes.get('installed')).toBe(1);
 }
 
-test('the source is killed: the other one gives it, and writes go on', async () => {
+test('if the source is killed, the other storage sends the snapshot, and writes continue', async () => {
   await cluster.startStorage(third);
   let killed: NodeId | undefined;
   atPiece(3, (source) => {
@@ -91,7 +91,7 @@ test('the source is killed: the other one gives it, and writes go on', async () 
   for (const { replica } of cluster.storages) expect(replica.status().keys).toBe(VALUES + 3);
 });
 
-test('the receiver is killed: it goes on where it stood', async () => {
+test('if the receiver is killed, it resumes where it stopped', async () => {
   await cluster.startStorage(third);
   let killed = false;
   atPiece(4, () => {
@@ -105,7 +105,7 @@ test('the receiver is killed: it goes on where it stood', async () => {
   expect(received.bytes).toBeLessThan(VALUES * VALUE_BYTES - 2 * 256 * 1024);
 });
 
-test('the consensus of a majority is killed: it is installed when they are back', async () => {
+test('if a majority of consensus processes is killed, the snapshot is installed when they return', async () => {
   await cluster.startStorage(third);
   let killed = false;
   atPiece(2, () => {

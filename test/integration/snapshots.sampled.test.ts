@@ -163,7 +163,7 @@ describe('on stores in memory', () => {
     await untilEqual();
   });
 
-  test('an empty storage beside logs that were cut does so, too, and batches stay exactly once', async () => {
+  test('an empty storage takes a snapshot if the logs were cut, and batches still apply exactly once', async () => {
     await overtake();
     stores.delete(n3);
     await cluster.start(n3);
@@ -178,7 +178,7 @@ describe('on stores in memory', () => {
     expect(status(n3).revision).toBe(written);
   });
 
-  test('an empty storage takes the log as long as it is whole', async () => {
+  test('an empty storage replays the log as long as the log is complete', async () => {
     await start(open, { cutPeriodMs: 3_600_000 });
     await write(5);
     await cluster.stop(n3);
@@ -189,7 +189,7 @@ describe('on stores in memory', () => {
     expect(outcomes(n3)).toEqual({});
   });
 
-  test('while it receives, the log is held for it; a source that goes silent is replaced by another', async () => {
+  test('the log is held for a storage that receives a snapshot, and a silent source is replaced', async () => {
     await overtake();
     let pieces = 0;
     let silent: string | undefined;
@@ -208,7 +208,7 @@ describe('on stores in memory', () => {
     await expectAllReadable(n3);
   });
 
-  test('without anybody who has what it needs it waits, and says so', async () => {
+  test('a storage without a suitable source waits, and reports that', async () => {
     await overtake();
     delivery = (subject, deliver) => {
       if (!subject.endsWith('beacon')) deliver();
@@ -242,7 +242,7 @@ describe('on stores in memory', () => {
     await expectAllReadable(n3);
   });
 
-  test('damage that is found while it serves fences the storage, and the home moves away', async () => {
+  test('damage that is found while serving fences the storage, and the home moves away', async () => {
     await start(open);
     await write(5);
     await untilEqual();
@@ -267,7 +267,7 @@ describe('on stores in memory', () => {
     await expectAllReadable(n1);
   });
 
-  test('a failure that is no damage stops the process', async () => {
+  test('a failure that is not damage stops the process', async () => {
     await start(open);
     await write(1);
     await untilEqual();

@@ -20,7 +20,7 @@ function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   return eventually(what, () => condition().catch(() => false), SETTLE_MS);
 }
 
-test('it skips the revisions and warns of ids, and no id returns once the upgrade is finished', async () => {
+test('the restore skips the revisions and warns of ids, and no id returns once the upgrade is finished', async () => {
   const [lost, older, newer] = await Machine.three(directory.path);
   const released = releasedPackage('2176e1d4');
   const backups = { KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups') };

@@ -91,7 +91,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
   }, LONG_MS);
   afterAll(() => store.close());
 
-  test('all are TypeScript', () => {
+  test('all examples are TypeScript', () => {
     expect(examples.filter(({ language }) => language !== 'ts')).toEqual([]);
     expect(examples.map(({ file }) => file)).toEqual(expect.arrayContaining(['app', 'app.test']));
   });

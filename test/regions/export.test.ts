@@ -4,7 +4,7 @@ import { Site } from './site.ts';
 
 afterEach(() => Region.closeAll());
 
-test('it has every version of the large values of keys that are not UTF-8', async () => {
+test('the export has every version of the large values of keys that are not UTF-8', async () => {
   const region = await Region.start();
   await region.call('PUT', 'keys/small', 'v');
   const put = (key: string, bytes: number) => ({

@@ -9,7 +9,7 @@ import { releasedNode } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
-test('the release names the newer format and changes nothing; the key then opens it', async () => {
+test('the release names the newer format and changes nothing; the key then opens the directory', async () => {
   const dataDir = directory.path;
   const key = join(dataDir, 'master.key');
   writeFileSync(key, randomBytes(32).toString('base64'), { mode: 0o600 });

@@ -53,7 +53,7 @@ test('no file has plain text, and the content is the same', async () => {
   await store.close();
 });
 
-test('the release refuses it as that of a newer version, and leaves it as it is', () => {
+test('the release refuses the store as too new, and leaves it unchanged', () => {
   const files = filesBelow(storage);
   const main = releasedMain('540eda48');
   const ports = { KVSTORE_HTTP_PORT: '0', KVSTORE_GRPC_PORT: '0', KVSTORE_METRICS_PORT: '0' };

@@ -16,7 +16,7 @@ afterEach(async () => {
   await TcpProxy.closeAll();
 });
 
-test('its gateway refuses options and counts, and its index answers counts after the upgrade', async () => {
+test('a 0.2.0 gateway refuses options and counts, and its index answers counts after the upgrade', async () => {
   const dataDir = directory.path;
   const old = await NodeProcess.start({ dataDir, program: releasedNode('2176e1d4') });
   let kv = clientOf(old.rest);
@@ -41,7 +41,7 @@ test('its gateway refuses options and counts, and its index answers counts after
   });
 }, 120_000);
 
-test('its standby asks for an upgrade and is not promoted, until the index is removed', async () => {
+test('a 0.2.0 standby asks for an upgrade and is not promoted, until the index is removed', async () => {
   const [primary, standby] = await startRegions(directory.path, [
     {},
     { main: releasedMain('2176e1d4') },

@@ -31,7 +31,7 @@ function untilWritten(node: NodeProcess, key: string): Promise<unknown> {
   return eventually(`${key} is written`, async () => (await put()).ok);
 }
 
-test('links are plain beside a node of the release, and never again after its upgrade', async () => {
+test('links are unencrypted while a node of the release runs, and never again after its upgrade', async () => {
   const first = await start('a', true);
   const second = await start('b', true, '--join', first.rest);
   await eventually('both vote', async () => {

@@ -7,7 +7,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-test('a cluster that is upgraded in part is taken back, with all that was written', async () => {
+test('a partly upgraded cluster is rolled back without losing a write', async () => {
   const mixed = await MixedCluster.start(directory.path);
   const { cluster } = mixed;
   const writers = new NumberedWriters(cluster);

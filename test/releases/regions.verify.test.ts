@@ -29,7 +29,7 @@ async function kvstore({ url }: Region, command: string): Promise<string> {
 }
 
 test.each(RELEASES_WITH_DEFINITIONS)(
-  '%s: they switch in both directions with a unique index, and each yields to a forced promotion',
+  '%s: the regions switch in both directions with a unique index, and each yields to a forced promotion',
   async (release) => {
     const [old, current] = await startMixed(release, 'standby');
     for (let batch = 0; batch < 40; batch++) {
@@ -121,7 +121,7 @@ test.each(RELEASES_WITH_DEFINITIONS)(
 );
 
 test.each(RELEASES_WITH_DEFINITIONS)(
-  '%s: they exchange an active-active namespace, also after a restart',
+  '%s: the regions exchange an active-active namespace, also after a restart',
   async (release) => {
     const regions = await startMixed(release, 'active');
     for (const region of regions) await kvstore(region, 'active add default');

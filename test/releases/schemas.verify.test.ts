@@ -30,7 +30,7 @@ function setSchema(kv: KvClient, prefix: string, schema: object) {
   return kv.call('SchemaSet', { prefix, schema: JSON.stringify(schema) });
 }
 
-test('its schemas stay in force, and the values that it let pass are restored', async () => {
+test('schemas of 0.2.0 stay in force, and the values that it let pass are restored', async () => {
   const old = await start('a', released());
   await setSchema(old.kv, 'days/', {
     $schema: 'http://json-schema.org/draft-07/schema#',
@@ -68,7 +68,7 @@ test('its schemas stay in force, and the values that it let pass are restored', 
   await expect(kv.put('new/a', 1.5)).rejects.toMatchObject(VIOLATION);
 });
 
-test('beside one of its nodes, only a schema that it can enforce is stored', async () => {
+test('while a 0.2.0 node runs, only a schema that it can enforce is stored', async () => {
   const old = await start('a', released());
   const { kv } = await start('b', { args: ['--join', old.node.rest] });
   await eventually(
@@ -84,7 +84,7 @@ test('beside one of its nodes, only a schema that it can enforce is stored', asy
   await expect(old.kv.put('n/a', 1.5)).rejects.toMatchObject(VIOLATION);
 });
 
-test('as a standby it waits while there is a schema that it cannot enforce', async () => {
+test('a 0.2.0 standby waits while there is a schema that it cannot enforce', async () => {
   const [primary, standby] = await startRegions(directory.path, [
     {},
     { main: releasedMain('2176e1d4') },

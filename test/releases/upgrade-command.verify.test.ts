@@ -64,7 +64,7 @@ test('from 66b2b92, under its own supervisor: nothing is lost or applied twice',
   expect((await fetch(`${cluster.http[0]}/api/v1/keys`)).status).toBe(200);
 });
 
-test('from another build of nodes: it waits for a whole cluster, and a second time does nothing', async () => {
+test('from another build of nodes: the upgrade waits for a healthy cluster, and a second run does nothing', async () => {
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'nodes'),
     args: ['--layout', 'nodes'],
@@ -85,7 +85,7 @@ test('from another build of nodes: it waits for a whole cluster, and a second ti
   expect(pidsOf(cluster)).toEqual(upgraded);
 });
 
-test('a build that does not start reaches one node alone, and the next upgrade mends it', async () => {
+test('a build that does not start reaches only one node, and the next upgrade repairs it', async () => {
   const dataDir = join(directory.path, 'broken');
   const cluster = await ClusterProcess.start({ dataDir });
   const main = anotherBuild();

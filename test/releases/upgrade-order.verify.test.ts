@@ -61,7 +61,7 @@ test.each([
   });
 });
 
-test('half of it is upgraded, taken back and upgraded again, with kills; then there is no way back', async () => {
+test('half of the cluster is upgraded, rolled back and upgraded again, with kills; after that a rollback is impossible', async () => {
   const writers = new NumberedWriters(cluster, CLIENTS);
   const half = ['storage-1', 'consensus-1', 'consensus-2', 'gateway-2'];
   for (const build of ['current', 'released', 'current'] as const) {

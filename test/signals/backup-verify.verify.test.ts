@@ -29,7 +29,7 @@ async function expectFailure(node: NodeProcess, code: string): Promise<void> {
 test.each([
   ['first', 'the log is archived again'],
   ['second', 'the backups are copied again'],
-])('it fails while the %s destination is read-only or full', async (name, line) => {
+])('verification fails while the %s destination is read-only or full', async (name, line) => {
   for (const each of ['first', 'second']) mkdirSync(path(each));
   const disk = mountTmpfs(path(name), 'size=8m');
   try {
@@ -61,7 +61,7 @@ test.each([
   }
 });
 
-test('it fails while there is no room for the trial restore', async () => {
+test('verification fails while there is no room for the trial restore', async () => {
   mkdirSync(path('first'));
   const node = await startNode({
     dataDir: path('node'),

@@ -39,7 +39,7 @@ function argumentsOf(command: string): readonly string[] {
 }
 
 test(
-  'no invariant breaks, every fault is injected, and two runs of a seed leave one trace',
+  'no invariant breaks, every fault is injected, and two runs of a seed leave the same trace',
   async () => {
     const { status, result } = await simulate(
       '--seed',

@@ -131,7 +131,7 @@ test('the limit of watches counts those of all threads', async () => {
   await eventually('the watch is released', async () => (await watch(threads[3])) === 200);
 });
 
-test('max_connections counts those of all threads', async () => {
+test('max_connections counts the connections of all threads', async () => {
   await start({ connection_pool: { max_connections: THREADS } });
   await expect(connectToEach()).rejects.toThrow(/ECONNRESET|EPIPE|hang up/);
 });
@@ -192,7 +192,7 @@ test("etcd's token and its space alarm hold on every thread", async () => {
   expect(await etcd[2].text('GET /metrics')).toContain('etcd_server_leader_changes_seen_total 1');
 });
 
-test('a changed role, limit or user holds on every thread when its answer comes', async () => {
+test('a changed role, limit or user applies on every thread by the time the change is acknowledged', async () => {
   await start();
   await addUser('ann');
   const read = () => statuses('GET /api/v1/keys/a?consistency=eventual', as('ann'));
@@ -209,7 +209,7 @@ test('a changed role, limit or user holds on every thread when its answer comes'
   expect(await statuses('POST /graphql', request)).toEqual(everywhere(401));
 });
 
-test('a withdrawn JWT key and a replaced token end on every thread', async () => {
+test('a withdrawn JWT key and a replaced token are rejected on every thread', async () => {
   const newKey = () => {
     const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const keys = replaceFile(

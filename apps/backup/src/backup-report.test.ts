@@ -18,7 +18,7 @@ function opened(service: object): OpenedService {
   } as unknown as OpenedService;
 }
 
-test('while the target does not answer, the backups that are known are listed with the trouble', async () => {
+test('while the target does not answer, the known backups are listed together with the error', async () => {
   const service = { list: () => Promise.reject(gone), lastList, state: idle };
   expect(await answerBackupRequest(opened(service), { kind: 'list' })).toMatchObject({
     backups: [{ id: '20261223T020000Z-7' }],
@@ -26,7 +26,7 @@ test('while the target does not answer, the backups that are known are listed wi
   });
 });
 
-test('a job that ends while the list is read still runs, because the list may lack its backup', async () => {
+test('a job that ends while the list is read is still reported as running, because the list may lack its backup', async () => {
   const service = {
     state: { ...idle, running: { kind: 'backup', sinceMs: 0 } },
     list: () => {

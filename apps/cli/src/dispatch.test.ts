@@ -16,7 +16,7 @@ async function type(line: string, names = ['start', 'get']) {
   return seen;
 }
 
-test('a command gets the words after its name, also those that the program has itself', async () => {
+test('a command gets all arguments after its name, including options that the program itself has', async () => {
   expect(await type('start --http-port 0 --help')).toEqual({
     ran: ['start --http-port 0 --help'],
     out: '',
@@ -38,7 +38,7 @@ test('--version prints the version alone', async () => {
   expect((await type('--version')).out).toMatch(/^\d+\.\d+\.\d+\n$/);
 });
 
-test('no command shows the help, one that does not exist the nearest, and both fail', async () => {
+test('a missing command shows the help, an unknown one suggests the nearest, and both fail', async () => {
   const none = await type('');
   expect(none).toMatchObject({ ran: [], out: '', failed: true });
   expect(none.notice).toBe((await type('--help')).out);

@@ -15,7 +15,7 @@ const started = (env: NodeJS.ProcessEnv) => {
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
-test('it ends in good order, once, when the shell of npm has ended', () => {
+test("the process shuts down gracefully, once, when npm's shell exits", () => {
   const { self, killed } = started({ KV_SHELL: '6' });
   jest.advanceTimersByTime(10_000);
   expect(killed).toEqual([]);
@@ -24,7 +24,7 @@ test('it ends in good order, once, when the shell of npm has ended', () => {
   expect(killed).toEqual(['SIGTERM 7']);
 });
 
-test('without such a shell it outlives whoever has started it', () => {
+test('without an npm shell, the process outlives its parent', () => {
   for (const env of [{}, { KV_SHELL: '' }]) {
     const { self, killed } = started(env);
     self.ppid = 1;

@@ -21,7 +21,7 @@ function observed(role: string) {
   return { log, series };
 }
 
-test('the leader tells how far each follower is behind, and others nothing', () => {
+test('only the leader reports how far each follower lags', () => {
   const name = 'kvstore_raft_follower_lag_entries';
   expect(observed('leader').series(name)).toEqual([
     { labels: { group: 'g0', follower: 'node-2' }, value: 0 },
@@ -30,7 +30,7 @@ test('the leader tells how far each follower is behind, and others nothing', () 
   expect(observed('follower').series(name)).toEqual([]);
 });
 
-test('the leader tells which process of a member it does not hear, and whose clock is off', () => {
+test('the leader reports silent member processes and skewed clocks', () => {
   const { series } = observed('leader');
   const values = series('kvstore_raft_member_silent')?.map(({ labels, ...rest }) => [
     labels['part'],

@@ -48,7 +48,7 @@ test('a member that has forgotten its votes is to be replaced, never restored', 
   });
 });
 
-test('a single member has only copies to go back to', async () => {
+test('a damaged single member is advised to restore from a copy', async () => {
   const disk = damaged(await written());
   await expect(open(disk, { nodes: [n1] })).rejects.toMatchObject({
     code: 'DATA_DIR_DAMAGED',
@@ -56,7 +56,7 @@ test('a single member has only copies to go back to', async () => {
   });
 });
 
-test('files of another cluster are not damage to be mended', async () => {
+test('files of another cluster are not reported as damage to repair', async () => {
   await expect(open(await written(), { cluster: 'other' })).rejects.toMatchObject({
     message: expect.stringContaining('another cluster'),
     remedy: expect.stringContaining('its own data directory'),

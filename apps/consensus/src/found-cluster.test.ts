@@ -114,7 +114,7 @@ const begun = (disk: string, more: Partial<MemberHello> = {}): MemberHello => ({
 test.each([
   ['that is listed among those it asks', [n1!, n2!, n3!, n4!]],
   ['that is not', [n1!, n2!, n3!]],
-])('the first start of an admitted node %s is without any configuration', async (_, nodes) => {
+])('the first start of an admitted node %s has no configuration', async (_, nodes) => {
   const { consensus, context } = await open(n4!, nodes);
   const { disk } = context.directory.identity;
   answer(n1!, begun('disk-1', { admitted: { [n4!]: disk } }));
@@ -131,7 +131,7 @@ test.each([
   await again.consensus.sequencer?.stop();
 });
 
-test('a founder that comes late, after members changed, votes among the founders', async () => {
+test('a founder that starts late, after members changed, votes among the founders', async () => {
   const { consensus, context } = await open(n3!, [n1!, n2!, n3!, n4!]);
   const told = { ...founders, [n3!]: context.directory.identity.disk };
   answer(n1!, begun('disk-1', { clusterId: clusterIdOf(told), founders: told }));
@@ -141,7 +141,7 @@ test('a founder that comes late, after members changed, votes among the founders
   await sequencer.stop();
 });
 
-test('the founders of a cluster vote among themselves, and no other member votes before', async () => {
+test('the founders become the voters, and a member cannot begin before they are known', async () => {
   const { consensus, context } = await open(n1!, [n1!, n2!]);
   expect(() => consensus.begin()).toThrow('a member begins when its founders are known');
   answer(n2!, { disk: 'disk-2', clusterId: undefined, founders: undefined });
@@ -183,7 +183,7 @@ describe('with peers that are not in initial_cluster', () => {
     return Object.keys(context.directory.identity.founders ?? {});
   }
 
-  test('a sole founder founds alone when all of them are empty', async () => {
+  test('a sole founder founds alone when all peers are empty', async () => {
     expect(await foundersAfter(20_000, [n1!], five.slice(0, 3))).toEqual([n1]);
   });
 
@@ -196,12 +196,12 @@ describe('with peers that are not in initial_cluster', () => {
     expect(await foundersAfter(ms, five.slice(0, count), five)).toEqual(expected);
   });
 
-  test('three of five found nothing once a peer has reported a cluster, even if it goes down', async () => {
+  test('three of five nodes do not found a cluster once a peer has reported a cluster, even if it goes down', async () => {
     answer(n4!, begun('disk-4'), 1);
     expect(await foundersAfter(60_000, five.slice(0, 3), five)).toEqual([]);
   });
 
-  test('a new node is admitted through one of them', async () => {
+  test('a new node is admitted through one of the peers', async () => {
     const joining = await open(n5!, [n1!]);
     answer(n4!, begun('disk-4', { admitted: { [n5!]: joining.context.directory.identity.disk } }));
     expect(await found(joining, five)).toBe(clusterIdOf(founders));

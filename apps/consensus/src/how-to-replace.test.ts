@@ -11,7 +11,7 @@ test.each([
   expect(howToReturn(nodeId(node), COMPOSE)).toContain(setting);
 });
 
-test('outside Compose, and after its last name, the remedy is the general one', () => {
+test('outside Compose, or when its node names are used up, the general remedy is given', () => {
   expect(howToReplace(nodeId('node-2'), {})).toContain('--replace-member node-2');
   expect(howToReplace(nodeId('node-2d'), COMPOSE)).not.toContain('.env');
 });

@@ -91,7 +91,7 @@ const polled = (what: string, condition: () => boolean): Promise<void> =>
     return condition();
   });
 
-test('a new directory is encrypted at once, and its archive waits for the level', async () => {
+test('a new directory is encrypted at once, and its archive waits for the feature level', async () => {
   const { directory, log, encryption } = await restart(await newKeyring());
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
   expect(encryption.encryptsArchive).toBeUndefined();
@@ -99,7 +99,7 @@ test('a new directory is encrypted at once, and its archive waits for the level'
   await polled('the level is known', () => encryption.encryptsArchive === true);
 });
 
-test('an older directory stays plain text below level 9, and never returns to it', async () => {
+test('an older directory stays plain text below level 9, and never returns to plain text once encrypted', async () => {
   await restart(undefined);
   const storage = storageAt(8);
   const { directory, log, encryption } = await restart(await newKeyring());

@@ -147,7 +147,7 @@ async function promise(member: Member, inTerm: number): Promise<void> {
   await member.hardStates?.save({ term: term(inTerm), vote: n1 });
 }
 
-test('members that are stopped and started know their disks again', async () => {
+test('restarted members recognize their own disks', async () => {
   for (const member of members) {
     for (let i = 0; i < 3; i++) {
       member.stop();
@@ -160,7 +160,7 @@ test('members that are stopped and started know their disks again', async () => 
   expect(members.map(({ hardStates }) => hardStates?.repairTerm)).toEqual([0, 0, 0]);
 });
 
-test('an older copy does not take part before every other member has told its term', async () => {
+test('an older copy does not take part before every other member has reported its term', async () => {
   const [one, two, three] = members;
   const old = two.stop();
   await startAll(two);
@@ -194,7 +194,7 @@ test('an older copy does not take part before every other member has told its te
   expect(two.notices).toEqual([]);
 });
 
-test('a member that was away when another one started learns of it', async () => {
+test('a member that was down when another one started learns of that start', async () => {
   const [one, two, three] = members;
   const old = two.stop();
   three.stop();
@@ -208,7 +208,7 @@ test('a member that was away when another one started learns of it', async () =>
   expect(two.notices[0]).toEqual({ kind: 'older-copy', reporter: n3 });
 });
 
-test('a copy that was made while the member ran is older once its mark is', async () => {
+test('a copy made while the member ran is detected as older once the mark is renewed', async () => {
   const [, two] = members;
   const old = two.disk.killImage();
   await two.renew();
@@ -220,7 +220,7 @@ test('a copy that was made while the member ran is older once its mark is', asyn
   expect(two.hardStates?.repairTerm).toBeGreaterThan(0);
 });
 
-test('a member of another cluster is told so, and does not take part', async () => {
+test('a member of another cluster gets a notice, and does not take part', async () => {
   const [one, two] = members;
   two.stop();
   two.clusterId = '61b51b00-0000-4000-8000-000000000000';
@@ -241,7 +241,7 @@ test('members of an earlier version remember nothing, and delay no other member'
   expect(two.notices).toEqual([]);
 });
 
-test('one that knows only members which were replaced hears of the present ones', async () => {
+test('a node that knows only replaced members discovers the current ones', async () => {
   const [one, two, three] = members;
   for (const member of members) member.stop();
   const four = new Member(n4);

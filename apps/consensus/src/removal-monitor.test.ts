@@ -56,7 +56,7 @@ function member(name: string, removed: readonly string[], clusterId = 'c'): () =
   return () => asked;
 }
 
-test('a member that hears no leader asks, and tells once that it was removed', async () => {
+test('a member without a leader asks its peers, and reports once that it was removed', async () => {
   const behind = member('node-1', []);
   const asked = member('node-2', ['node-3']);
   watch(undefined);
@@ -67,7 +67,7 @@ test('a member that hears no leader asks, and tells once that it was removed', a
   expect([asked(), behind(), logged.length]).toEqual([before, others, 1]);
 });
 
-test('one that has no configuration yet asks whom it asked at its start', async () => {
+test('a member without a configuration asks the nodes that it asked at startup', async () => {
   member('node-2', ['node-3']);
   watch(undefined, []);
   await eventually('it is told', () => logged.length > 0);
@@ -80,7 +80,7 @@ test('a removal in another store with the same name does not count', async () =>
   expect(logged).toEqual([]);
 });
 
-test('one that is a member asks and says nothing, and one that hears a leader does not ask', async () => {
+test('a node that is still a member asks but reports nothing, and a node with a leader does not ask', async () => {
   const asked = member('node-1', ['node-7']);
   watch(undefined);
   await eventually('it asks', () => asked() > 2);

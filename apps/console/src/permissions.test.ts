@@ -32,7 +32,7 @@ test('each prefix that may be listed is named once, without those inside it', ()
   expect(listablePrefixes({ permissions })).toEqual(['a/', 'b/']);
 });
 
-test('roles hold within the prefix of their user', () => {
+test('roles apply only within the prefix of their user', () => {
   expect(may({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
 });
 

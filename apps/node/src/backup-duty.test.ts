@@ -49,7 +49,7 @@ function cluster(named?: string) {
   return { state, services, after };
 }
 
-test('one node starts the service, and the next one takes over when that is removed', async () => {
+test('one node starts the service, and the next one takes over when the first is removed', async () => {
   const { state, services, after } = cluster();
   expect(await after(60)).toEqual(['node-1']);
   state.members = ALL.slice(1);
@@ -58,7 +58,7 @@ test('one node starts the service, and the next one takes over when that is remo
   expect([...services.keys()]).toEqual(['node-1', 'node-2']);
 });
 
-test('a member that is away is waited for, then replaced, and one of two steps down', async () => {
+test('an unreachable member is replaced after a delay, and if two nodes run the service, one steps down', async () => {
   const { state, after } = cluster();
   await after(10);
   state.reachable = ALL.slice(1);
@@ -77,14 +77,14 @@ test('the node that the configuration names is replaced only when it is removed'
   expect(await after(10)).toEqual(['node-1']);
 });
 
-test('a service that ends by itself is started by another node', async () => {
+test('a service that exits unexpectedly is started by another node', async () => {
   const { services, after } = cluster();
   await after(10);
   services.get('node-1')!.hasEnded = true;
   expect(await after(120)).toEqual(['node-2']);
 });
 
-test('a node that cannot use its destination has the service only while no other one can', async () => {
+test('a node that cannot use its destination runs the service only while no other one can', async () => {
   const { state, services, after } = cluster();
   await after(10);
   state.blocked = ALL;

@@ -37,14 +37,14 @@ test.each<[string, NodeStatus[], RegExp]>([
   expect(await prober()(0, ...members)).toMatch(why);
 });
 
-test('under load it has caught up with what an earlier probe saw, and stays so', async () => {
+test('under load, a node has caught up once it reaches what an earlier probe saw, and stays caught up', async () => {
   const probe = prober();
   expect(await probe(0, leader(100), member(OWN, 98))).toBeDefined();
   expect(await probe(2_000, leader(200), member(OWN, 198))).toBeUndefined();
   expect(await probe(60_000, leader(9_000), member(OWN, 200))).toBeUndefined();
 });
 
-test('what the leader had long ago is not enough', async () => {
+test('reaching an outdated position of the leader does not count as caught up', async () => {
   const probe = prober();
   await probe(0, leader(100), member(OWN, 1));
   expect(await probe(60_000, leader(9_000), member(OWN, 200))).toMatch(/200 of .* 9000/);

@@ -17,13 +17,13 @@ function watchdog(answers: (ping: number) => boolean) {
   return { time, pings, hangs };
 }
 
-test('a main thread that answers now and then goes on', () => {
+test('a main thread that answers occasionally is not reported as hung', () => {
   const { time, hangs } = watchdog((ping) => ping % 4 === 0);
   time.goTo(600_000);
   expect(hangs).toEqual([]);
 });
 
-test('one that answers nothing is told once, after four pings', () => {
+test('a main thread that never answers is reported once, after four pings', () => {
   const { time, pings, hangs } = watchdog((ping) => ping < 3);
   time.goTo(600_000);
   expect(pings).toEqual([5, 10, 15, 20, 25, 30]);

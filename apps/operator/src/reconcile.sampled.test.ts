@@ -114,7 +114,7 @@ test('three operators that stall and crash keep the invariants under faults and 
   expect(kinds.size).toBe(7);
 });
 
-test('an upgrade takes the leader last, after a transfer', async () => {
+test('an upgrade restarts the leader last, after a leadership transfer', async () => {
   const model = await clusterOf(3);
   Object.assign(model, { leader: 'node-3', image: 1 });
   await settle(model);
@@ -135,7 +135,7 @@ test('an upgrade waits while a drain has used up the disruption budget', async (
   expect(await settle(model)).toEqual({ kind: 'done' });
 });
 
-test('a removal that has begun ends before a new spec counts', async () => {
+test('a removal in progress completes before a new spec applies', async () => {
   const model = await clusterOf(5);
   change(model, { replicas: 3 });
   await settle(model, () => model.stored.roster.slots[4]?.phase === 'leaving');
@@ -161,7 +161,7 @@ test('a bad image stops at one pod, and correcting it is enough', async () => {
   expect(await settle(model)).toEqual({ kind: 'done' });
 });
 
-test('a pod that cannot be scheduled is called off by the old spec', async () => {
+test('reverting the spec cancels a pod that cannot be scheduled', async () => {
   const model = await clusterOf(3);
   model.machines = 3;
   change(model, { replicas: 5 });
@@ -171,7 +171,7 @@ test('a pod that cannot be scheduled is called off by the old spec', async () =>
   expect(model.effects).toEqual(['scale 4', 'scale 3', 'delete-claim kv-3']);
 });
 
-test('a name that was removed before the operator came is skipped', async () => {
+test('a name that was removed before the operator was installed is skipped', async () => {
   const model = await clusterOf(3);
   model.removed.add('node-4');
   change(model, { replicas: 4 });
@@ -185,7 +185,7 @@ test.each<[string, number, (model: Model) => unknown]>([
   ['UnknownMember', 3, (model) => model.members.set('extra', model.members.get('node-1')!)],
   ['InvalidSpec', 3, (model) => change(model, { replace: ['node-4'] })],
   ['InvalidSpec', 1, (model) => change(model, { replace: ['node-1'] })],
-])('with %s, it only reports on a cluster of %d', async (reason, replicas, prepare) => {
+])('with %s, the operator only reports on a cluster of %d', async (reason, replicas, prepare) => {
   const model = await clusterOf(replicas);
   prepare(model);
   change(model, { replicas: 1 });

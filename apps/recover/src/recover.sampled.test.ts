@@ -119,7 +119,7 @@ function change(path: string, offset: number): void {
   writeFileSync(join(dataDir, path), bytes);
 }
 
-test('it says what it found and changes nothing, then serves all of it under another cluster id', async () => {
+test('recovery reports its findings without changing anything, then serves all data under a new cluster id', async () => {
   asMember();
   const before = contentOf(join(dataDir, 'node-1'));
   const everything = contentOf(dataDir);
@@ -145,7 +145,7 @@ test('it says what it found and changes nothing, then serves all of it under ano
   expect(contentOf(join(dataDir, 'before-recovery/node-1'))).toEqual(before);
 });
 
-test('of an older copy it says that writes may be missing, and keeps the flag in its command', async () => {
+test('for an older copy, recovery warns that writes may be missing, and keeps the flag in the suggested command', async () => {
   const said = await run({ isOlderCopy: true, isConfirmed: false });
   expect(said).toMatch(/may be missing +writes after/);
   expect(said).toContain('--older-copy --yes');
@@ -166,7 +166,7 @@ test('the volume of a Compose node gets the recipe for Compose, and is refused t
   );
 });
 
-test('of a member it makes one on request, whose consensus and storage have the same identity', async () => {
+test('on request, a member is recovered as a member, whose consensus and storage have the same identity', async () => {
   asMember('node-1');
   expect(await run({ isMember: true })).toMatch(/node-1 is now node-1 of a new cluster/);
   expect(readdirSync(join(dataDir, 'node-1')).toSorted()).toEqual([
@@ -247,7 +247,7 @@ longTest()('a damaged log is refused, and left out on request', async () => {
   await expectServed({ stored: 200, logged: 404 });
 });
 
-describe('one line says why, and nothing is changed, for', () => {
+describe('recovery refuses with a one-line reason and changes nothing, for', () => {
   test('a directory in use', async () => {
     const lock = acquireDirectoryLock(join(dataDir, 'standalone'));
     expect(await refusal()).toMatch(/standalone is in use .*Stop/);
@@ -289,7 +289,7 @@ describe('one line says why, and nothing is changed, for', () => {
     expect(await refusal()).toMatch(/must not be served: it differs.*g0\.fenced/);
   });
 
-  test('folders that are no data directory', async () => {
+  test('folders that are not a data directory', async () => {
     expect(await refusal({ dataDir: join(dataDir, 'absent') })).toMatch(
       /cannot be read \(ENOENT\)/,
     );
@@ -319,7 +319,7 @@ describe('one line says why, and nothing is changed, for', () => {
     expect(await refusal()).toMatch(/this node never served/);
   });
 
-  test('a disk without room for all of it', async () => {
+  test('a disk without enough free space', async () => {
     const whole = dataDir;
     const small = join(directory.path, 'small');
     mkdirSync(small);

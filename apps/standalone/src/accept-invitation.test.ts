@@ -44,7 +44,7 @@ function joinWith(tokens: string | undefined): Promise<void> {
 test.each([
   ['one token', `${FIRST}\n`],
   ['two tokens, as during a rotation', `${FIRST}\r\n${SECOND}\r\n`],
-])('of a file with %s, the first is sent', async (_, tokens) => {
+])('the first token is sent from a file with %s', async (_, tokens) => {
   await expect(joinWith(tokens)).rejects.toThrow('does not let this node in: HTTP 401');
   expect(new Set(shown)).toEqual(new Set([`Bearer ${FIRST}`]));
 });
@@ -69,7 +69,7 @@ test.each<[string, (seconds: number) => number, RegExp, number]>([
     /HTTP 401/,
     175,
   ],
-])('how long a node asks a gateway that %s', async (_, statusAt, end, endsAt) => {
+])('how long a node retries a gateway that %s', async (_, statusAt, end, endsAt) => {
   let seconds = 0;
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => seconds * 1_000);
   answer = () => statusAt((seconds += ATTEMPT_S / REQUESTS_OF_AN_ATTEMPT));

@@ -13,6 +13,6 @@ test.each([
     ['--node-id', 'node-7', '--join', 'url'],
     ['--join', 'url'],
   ],
-])('of %j the others are changed, or left out', (words, kept) => {
+])('withOptions replaces or removes the given options in %j', (words, kept) => {
   expect(withOptions(words, others)).toEqual([...kept, '--http-port', '1']);
 });

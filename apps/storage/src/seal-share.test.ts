@@ -3,7 +3,7 @@ import { sealShare } from './seal-share.ts';
 
 const nodes = [3, 1, 2].map((number) => nodeId(`node-${number}`));
 
-test('every member seals at a part of the limits of its own, whatever order it knows them in', () => {
+test('each member seals at a different fraction of the limits, regardless of the order of the member list', () => {
   const shares = nodes.map((node) => sealShare(node, nodes));
   expect(shares).toEqual(nodes.map((node) => sealShare(node, nodes.toReversed())));
   expect(new Set(shares).size).toBe(3);

@@ -6,7 +6,7 @@ function stop(code: DiskErrorCode, lines: string[]): Promise<void> {
   return stopReplica(replica, { event: (level) => void lines.push(level) });
 }
 
-test('a full disk is no reason to stop in disorder, a broken one is', async () => {
+test('a full disk allows a clean stop, but a broken disk does not', async () => {
   const lines: string[] = [];
   await stop('DISK_FULL', lines);
   expect(lines).toEqual(['warn']);

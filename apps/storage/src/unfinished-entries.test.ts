@@ -41,7 +41,7 @@ test('an entry that throws twice is reported with its error', () => {
 });
 
 test.each(['', 'null', '{"format":1,"entries":[{"attempts":5}]}'])(
-  'the damaged file %j stops nothing',
+  'the damaged file %j does not prevent startup',
   (text) => {
     writeFileSync(join(directory, 'unfinished-entries.json'), text);
     expect(start().reports).toEqual([]);

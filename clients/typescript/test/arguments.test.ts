@@ -110,7 +110,7 @@ test.each<[string, () => Promise<unknown>]>([
   ['circular', () => kv.put('k', circular)],
   ['the value has half of a surrogate pair', () => kv.put('k', '😀'.slice(0, 1))],
   ['undefined is not a value', () => kv.put('k', undefined)],
-])('rejected beside a good call: %s', async (cause, call) => {
+])('rejected without affecting a valid call: %s', async (cause, call) => {
   const [bad, good] = await Promise.allSettled([call(), kv.put('good', 'x')]);
   expect(bad).toEqual({ status: 'rejected', reason: refusal(cause) });
   expect(good.status).toBe('fulfilled');
@@ -135,7 +135,7 @@ test.each<[string, () => unknown]>([
   expect(call).toThrow(refusal(cause) as Error);
 });
 
-test('toJSON, class instances, undefined members and extra options are taken', async () => {
+test('toJSON, class instances, undefined members and extra options are accepted', async () => {
   class Point {
     x = 1;
     move = (): number => this.x++;
@@ -154,7 +154,7 @@ test('a Date is matched as the text that JSON stores for it', async () => {
     expect(decodeURIComponent(JSON.stringify(sent))).toContain(date.toJSON());
 });
 
-test('null for an optional part of a connection, and a number as a header, are taken', () => {
+test('null for an optional part of a connection, and a number as a header, are accepted', () => {
   for (const options of [
     { fetch: null, WebSocket: null, headers: null },
     { headers: { 'x-id': 5 } },
@@ -163,7 +163,7 @@ test('null for an optional part of a connection, and a number as a header, are t
   }
 });
 
-test('a time to live of 0 is none', async () => {
+test('a time to live of 0 means no expiry', async () => {
   await kv.put('k', '', { ttl: 0 });
   await kv.atomic().set('k', '', { ttl: 0 }).commit();
   expect(sent[0]?.url).not.toContain('ttl');
@@ -177,11 +177,11 @@ test('the prefix "0" is sent, and an undefined namespace is that of the client',
   expect(sent[1]?.url).toContain('namespace=mine');
 });
 
-test('an answer that is no JSON is a KvError', async () => {
+test('a response that is not JSON throws a KvError', async () => {
   await expect(clientAnswering('<html>').get('k')).rejects.toMatchObject({ code: 'UNAVAILABLE' });
 });
 
-test('invalid JSON throws with its key when it is used, and a listing goes on', async () => {
+test('invalid JSON throws with its key when it is used, and a listing continues', async () => {
   const json = (key: string, value: string) => ({ key, value, content_type: 'application/json' });
   const page = { entries: [json('c/bad', '{bad'), json('c/good', '1')] };
   const listed: Entry[] = [];

@@ -1,7 +1,7 @@
 import { KvClient } from '../src/index.ts';
 import { ScriptedStore } from './scripted-store.ts';
 
-test('a lease with a margin says so long before its end that it may be lost', async () => {
+test('a lease with a margin reports that it may be lost that long before it expires', async () => {
   const store = await ScriptedStore.start(({ path }) =>
     path.endsWith('keep-alive') ? 'hang' : { lease: 1 },
   );

@@ -28,7 +28,7 @@ async function errorOf(call: Promise<unknown>): Promise<KvError> {
   return error;
 }
 
-test('a write is the same request in every try', async () => {
+test('every attempt of a write sends the same request', async () => {
   const answers: Scripted[] = [NO_LEADER, 'drop', { status: 429, code: 'OVERLOADED' }, WRITTEN];
   const store = await storeThat((_asked, count) => answers[count] ?? WRITTEN);
   const written = await new KvClient(store.address).put('a', 'x', { ifRevision: 3 });
@@ -68,7 +68,7 @@ test("an error has the store's last answer, also if the last try got none", asyn
   expect((await errorOf(kv.get('a'))).message).toContain(problem.detail);
 });
 
-test('two writes have different keys', async () => {
+test('two writes have different idempotency keys', async () => {
   const store = await storeThat(() => WRITTEN);
   const kv = new KvClient(store.address);
   await kv.put('a', 'x');
@@ -77,7 +77,7 @@ test('two writes have different keys', async () => {
   expect(one).not.toBe(other);
 });
 
-test('a key lives as long as the call can be repeated, and one of the caller stays as it is', async () => {
+test("a generated idempotency key lasts as long as the call can be retried, and a caller's key is unchanged", async () => {
   const store = await storeThat(() => WRITTEN);
   const kv = new KvClient(store.address, { timeout: '9m' });
   await kv.put('a', 'x');
@@ -102,7 +102,7 @@ test('another gateway takes over from one that is gone', async () => {
   expect(store.asked).toHaveLength(20);
 });
 
-test('a gateway that is paused costs a part of the time, not all of it', async () => {
+test('a paused gateway uses up only part of the timeout', async () => {
   const paused = await storeThat(() => 'hang');
   const store = await storeThat(() => WRITTEN);
   const kv = new KvClient([paused.address, store.address], { timeout: '12s' });
@@ -114,13 +114,13 @@ test('a gateway that is paused costs a part of the time, not all of it', async (
   expect(paused.asked.length).toBeGreaterThan(0);
 });
 
-test('what may have been applied is not called refused later', async () => {
+test('a write that may have been applied is not later reported as refused', async () => {
   const store = await storeThat((_asked, count) => (count === 0 ? 'drop' : NO_LEADER));
   const error = await errorOf(new KvClient(store.address).put('a', 'x', { timeout: '300ms' }));
   expect(error.code).toBe('COMMIT_UNKNOWN');
 });
 
-test('only the retry of a write that may have been applied says its age', async () => {
+test('only the retry of a write that may have been applied sends its age', async () => {
   const answers: Scripted[] = [NO_LEADER, 'hang', NO_LEADER];
   const answer = (): Scripted => answers.shift() ?? WRITTEN;
   const asked: Asked[] = [];
@@ -166,7 +166,7 @@ test('a read whose answers are lost is refused with the reason', async () => {
   expect(error.message).toContain(store.address);
 });
 
-test('without retries each answer is told as it is', async () => {
+test('without retries, each response is reported unchanged', async () => {
   const answers: Scripted[] = [NO_LEADER, 'drop'];
   const store = await storeThat((_asked, count) => answers[count] ?? WRITTEN);
   const kv = new KvClient(store.address, { retry: false });
@@ -179,13 +179,13 @@ test('without retries each answer is told as it is', async () => {
   expect((await errorOf(late.put('a', 'x'))).code).toBe('UNAVAILABLE');
 });
 
-test('what is wrong with a request is told at once', async () => {
+test('an invalid request fails immediately', async () => {
   const store = await storeThat(() => ({ status: 400, code: 'INVALID_ARGUMENT' }));
   expect((await errorOf(new KvClient(store.address).put('a', 'x'))).code).toBe('INVALID_ARGUMENT');
   expect(store.asked).toHaveLength(1);
 });
 
-test('an answer that is not of the store names the address', async () => {
+test('the error for a response that is not from a store names the address', async () => {
   const store = await storeThat(() => ({ status: 400, code: 'INVALID_ARGUMENT' }));
   const kv = new KvClient(store.address, {
     retry: false,
@@ -197,7 +197,7 @@ test('an answer that is not of the store names the address', async () => {
   expect((await errorOf(kv.put('a', 'x'))).code).toBe('COMMIT_UNKNOWN');
 });
 
-test('a signal ends a call with its reason, before and while it is under way', async () => {
+test('a signal aborts a call with its reason, both before it starts and in flight', async () => {
   const store = await storeThat(() => 'hang');
   const kv = new KvClient(store.address);
   const reason = new Error('enough');

@@ -30,7 +30,7 @@ async function storeOfWrites(): Promise<KvClient> {
   return new KvClient(store.address);
 }
 
-test('one request for all writes of a turn', async () => {
+test('all writes of a turn share one request', async () => {
   const kv = await storeOfWrites();
   const writes = [kv.put('a', 'x'), kv.put('b', { x: 1 }), kv.delete('c'), kv.increment('d')];
   expect(await Promise.all(writes)).toEqual([
@@ -42,7 +42,7 @@ test('one request for all writes of a turn', async () => {
   expect(store.asked.map(({ path }) => path)).toEqual(['/api/v1/transaction']);
 });
 
-test('one that is refused leaves the others alone', async () => {
+test('a refused write does not affect the others', async () => {
   const kv = await storeOfWrites();
   const keys = ['a', 'b', 'c', 'bad', 'd', 'e', 'f', 'g'];
   const results = await Promise.allSettled(keys.map((key) => kv.put(key, '')));
@@ -50,7 +50,7 @@ test('one that is refused leaves the others alone', async () => {
   expect(refused).toEqual(['bad']);
 });
 
-test('writes of one key are made in their order', async () => {
+test('writes to the same key are applied in order', async () => {
   const kv = await storeOfWrites();
   await Promise.all([kv.put('a', '1'), kv.put('b', ''), kv.put('a', '2'), kv.delete('a')]);
   const parts = store.asked.map((asked) =>
@@ -85,7 +85,7 @@ test('a key that is not answered holds up only its own calls, until their timeou
   expect(deletes.map(({ path }) => path)).toEqual(['/api/v1/keys', '/api/v1/keys']);
 });
 
-test('a queue ends within the timeout when the store does not answer', async () => {
+test('all queued calls settle within the timeout when the store does not answer', async () => {
   store = await ScriptedStore.start(() => 'hang');
   const kv = new KvClient(store.address, { timeout: '200ms' });
   const results = await Promise.allSettled(Array.from({ length: 50 }, () => kv.put('k', '')));
@@ -97,7 +97,7 @@ test('a queue ends within the timeout when the store does not answer', async () 
   expect(store.asked.length).toBeLessThanOrEqual(2);
 });
 
-test('a key that no URL can have is written under its own idempotency key, too', async () => {
+test('a key that cannot appear in a URL is written under its own idempotency key, too', async () => {
   const kv = await storeOfWrites();
   await kv.put('..', 'x', { idempotencyKey: 'mine' });
   expect(store.asked[0]?.headers['idempotency-key']).toBe('mine');
@@ -117,14 +117,14 @@ test('a request has at most 512 writes, of one namespace', async () => {
   expect(bodies.filter(({ namespace }) => namespace === 'other')).toHaveLength(1);
 });
 
-test('large values go apart', async () => {
+test('large values are split across requests', async () => {
   const kv = await storeOfWrites();
   const value = 'x'.repeat(60_000);
   await Promise.all(Array.from({ length: 12 }, (_, i) => kv.put(`k${i}`, value)));
   for (const { body } of store.asked) expect(body.length).toBeLessThan(352 * 1_024);
 });
 
-test('a key that is not there is undefined', async () => {
+test('a missing key is read as undefined', async () => {
   store = await ScriptedStore.start((asked) => {
     const { keys = [] } = bodyOf(asked);
     const missing = { status: 'error', code: 'KEY_NOT_FOUND', detail: '' };
@@ -139,7 +139,7 @@ test('a key that is not there is undefined', async () => {
   expect(found.map((entry) => entry?.value)).toEqual(['1', undefined, '1']);
 });
 
-test('a call that is given up before its turn ends is not sent', async () => {
+test('a call that is aborted before its turn ends is not sent', async () => {
   const kv = await storeOfWrites();
   const giveUp = new AbortController();
   const left = kv.put('a', '', { signal: giveUp.signal });

@@ -48,7 +48,7 @@ test('no number, name or type of the release has changed', () => {
   expect(released.filter((line) => !now.includes(line))).toEqual([]);
 });
 
-test('a number that is used again would be seen', () => {
+test('a reused number is detected', () => {
   const before = 'syntax = "proto3"; package kvstore.v1; message A { string b = 1; }';
   expect(declared(before)).toEqual(['A 1 string b']);
   expect(declared(before.replace('b = 1', 'c = 1'))).not.toContain('A 1 string b');

@@ -37,7 +37,7 @@ test('a gateway that restarts all the time displaces only its own oldest anchors
   expect(store.all.slice(0, 2)).toEqual([anchor(0, 1, 'other'), anchor(94, 1)]);
 });
 
-test('of gateways with ever new names, those that wrote last are kept, whatever their clocks say', async () => {
+test('when gateway names keep changing, the most recent writers are kept, regardless of their clocks', async () => {
   const store = new MemoryAnchors();
   for (let n = 1; n <= GATEWAYS_MAX + 5; n++) {
     await new Anchors(`pod-${n}`, store).store([anchor(100 - n, 1, `pod-${n}`)]);

@@ -120,7 +120,7 @@ withOpenssl(
   },
 );
 
-test('a record that is waited for fails in time if no destination accepts it', async () => {
+test('an awaited record times out if no destination accepts it', async () => {
   const url = await webhook((_, response) => response.writeHead(503).end());
   const { audit, metric } = startAuditLog([{ type: 'webhook', url: `${url}?t0ken` }], {
     waitMs: 20,
@@ -131,7 +131,7 @@ test('a record that is waited for fails in time if no destination accepts it', a
   await audit.close();
 });
 
-test('the longest record is one datagram that a syslog server takes', async () => {
+test('the longest record fits in one datagram that a syslog server accepts', async () => {
   const server = createSocket('udp4');
   const messages: string[] = [];
   server.on('message', (message) => messages.push(message.toString()));
@@ -154,7 +154,7 @@ test('the longest record is one datagram that a syslog server takes', async () =
   expect(await verify([messages])).toMatchObject({ records: 5, faults: [] });
 });
 
-test('syslog over TCP counts octets, and connects again', async () => {
+test('syslog over TCP uses octet counting, and reconnects', async () => {
   let received = '';
   const sockets: Socket[] = [];
   const server = createTcpServer((socket) => {
@@ -208,7 +208,7 @@ test('a running chain is anchored, also after the store has failed', async () =>
   await eventually('it is anchored', () => store.all[0]?.seq === 3 && audit.failing === undefined);
 });
 
-test('a file that another gateway writes, or that is a folder, stops the start', async () => {
+test('a file that another gateway writes, or that is a folder, fails startup', async () => {
   const open = (file: string) =>
     openAuditLog(
       {

@@ -1,7 +1,7 @@
 import { Chainer } from './chainer.ts';
 import { AuditKey, chainRecords, encodeEntry, NO_RECORD } from './record.ts';
 
-test('batches of any size continue one chain, in the thread or not', async () => {
+test('batches of any size continue one chain, with or without the worker thread', async () => {
   const key = new AuditKey('a secret');
   const name = { gateway: 'gateway-1', destination: 'file', chain: key.newChainId() };
   const entries = Array.from({ length: 1_000 }, (_, i) =>

@@ -86,7 +86,7 @@ test.each<[string, (path: string) => void, boolean]>([
   ['truncated', truncateSync, true],
   ['renamed', (path) => renameSync(path, `${path}.1`), false],
 ])(
-  'a file that is %s under its gateway is told from a rotated one',
+  'a file that is %s while its gateway runs is distinguished from a rotated one',
   async (how, change, isLoss) => {
     const path = join(folder.path, `${how}.log`);
     const { audit } = startAuditLog([{ type: 'file', path }]);
@@ -181,7 +181,7 @@ test('a fault names its file, line and records', async () => {
   );
 });
 
-test('another key is named as that, not as changed records', async () => {
+test('a wrong key is reported as such, not as modified records', async () => {
   const named = [{ name: 'audit.log', lines: files.flat() }];
   expect((await verifyFiles(named, [new AuditKey('another')], [])).faults).toEqual([
     expect.stringMatching(/^audit.log:1: records need the key with the id \w{8}; given: \w{8}$/),
@@ -189,7 +189,7 @@ test('another key is named as that, not as changed records', async () => {
   ]);
 });
 
-test('a record that a crash has torn is no fault, and the next start goes on behind it', async () => {
+test('a record torn by a crash is not a fault, and the next start appends after it', async () => {
   const path = join(folder.path, 'torn.log');
   await startAuditLog([{ type: 'file', path }]).audit.close();
   appendFileSync(path, linesIn(path)[1]!.slice(0, 70));

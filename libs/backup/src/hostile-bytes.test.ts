@@ -38,7 +38,7 @@ test.each([
   ['manifest', '../x'],
   ['files', [{ sha256: 'A'.repeat(64), bytes: 1 }]],
   ['position', { index: -1, term: 1, chain: 1 }],
-])('a record with an unusable %s is refused, and names it', (field, value) => {
+])('a record with an unusable %s is refused, and the error names the field', (field, value) => {
   const record = { ...recordOf('2026-12-23T02:00:00Z', 7), [field]: value };
   expect(() => checkedFields(path, recordSchema, record)).toThrow(
     expect.objectContaining({

@@ -16,7 +16,7 @@ test.each([
   expect(next(line, timeZone, after)).toBe(at);
 });
 
-test('a time that is left out when clocks are set comes after the gap, and one that is doubled once', () => {
+test('a time skipped by a clock change runs after the gap, and a repeated time runs once', () => {
   const line = '30 2 * * *';
   const zone = 'Europe/Berlin';
   expect(next(line, zone, '2026-03-28T12:00:00Z')).toBe('2026-03-29T01:00:00.000Z');

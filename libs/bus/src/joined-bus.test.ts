@@ -51,7 +51,7 @@ busConformance('JoinedBus of two threads, the other way round', () => {
   return { a: second, b: first, settle: () => settled(first) };
 });
 
-describe('with another process behind NATS', () => {
+describe('with another process over NATS', () => {
   let nats: NatsServer;
 
   beforeAll(async () => {
@@ -115,8 +115,8 @@ describe('with another process behind NATS', () => {
   });
 });
 
-describe('a thread that stands still', () => {
-  test('is sent a bounded number of bytes, and gets on from there', async () => {
+describe('a stalled thread', () => {
+  test('is sent a bounded number of bytes, and resumes from there', async () => {
     const [end, served] = openPort();
     const bus = new PortBus(end);
     const largest = new Uint8Array(Limits.frameBytesMax);
@@ -139,7 +139,7 @@ describe('a thread that stands still', () => {
     await bus.close();
   });
 
-  test('tells the status of its bus, and closes with it', async () => {
+  test('reports the status of its bus, and closes with it', async () => {
     const [end, served] = openPort();
     const bus = new PortBus(end);
     const other = new MemoryBus();

@@ -69,7 +69,7 @@ async function ask(client: ClusterClient): Promise<{ ms: number; answer: BackupR
   }
 }
 
-test('one node without backups says at once that repeating is useless', async () => {
+test('one node without backups says at once that the request is not retryable', async () => {
   const client = start(true);
   const { ms, answer } = await ask(client);
   expect(answer).toMatchObject({ code: 'UNAVAILABLE', retryable: false });
@@ -84,7 +84,7 @@ test('a cluster without a backup service says so within a second', async () => {
   expect(ms).toBeLessThan(1_000);
 });
 
-test('a request is worth repeating while the service may just be starting', async () => {
+test('a request is retryable while the service may just be starting', async () => {
   const client = start();
   expect((await ask(client)).answer).not.toHaveProperty('retryable');
   time.goTo(HOUR);
@@ -93,13 +93,13 @@ test('a request is worth repeating while the service may just be starting', asyn
   expect((await ask(client)).answer).toEqual({ kind: 'backups' });
 });
 
-test('a request is worth repeating at a node that will start the service, however late', async () => {
+test('a request is retryable at a node that will start the service, however late', async () => {
   const client = start(false, true);
   time.goTo(HOUR);
   expect((await ask(client)).answer).not.toHaveProperty('retryable');
 });
 
-test('a request is worth repeating after the service has answered once, or without a bus', async () => {
+test('a request is retryable after the service has answered once, or without a bus', async () => {
   const client = start();
   time.goTo(HOUR);
   const stop = serve();

@@ -20,7 +20,7 @@ describe('a circuit breaker', () => {
     expect(each.trips).toBe(1);
   });
 
-  test('lets one attempt through after a while, and stays away twice as long when that fails', () => {
+  test('lets one attempt through after a while, and stays open twice as long when that fails', () => {
     const { breaker: each, time } = breaker();
     for (let i = 0; i < 3; i++) each.failed();
     time.ms += 249;
@@ -37,7 +37,7 @@ describe('a circuit breaker', () => {
     expect(each.allows).toBe(true);
   });
 
-  test('never stays away longer than four seconds', () => {
+  test('never stays open longer than four seconds', () => {
     const { breaker: each, time } = breaker();
     for (let i = 0; i < 20; i++) {
       each.failed();

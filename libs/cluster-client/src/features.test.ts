@@ -105,7 +105,7 @@ async function pass(ms: number): Promise<void> {
   }
 }
 
-test('a cluster of new processes has the level with its first session, and is left alone then', async () => {
+test('a cluster of new processes reaches the level with its first session, and is not checked again', async () => {
   features.sessionBegan();
   await pass(0);
   expect(features.level).toBe(2);
@@ -116,7 +116,7 @@ test('a cluster of new processes has the level with its first session, and is le
 });
 
 test.each(['consensus', 'storage'] as const)(
-  'one old %s holds the cluster back, and who needs the level is told its name at once',
+  'one old %s holds the cluster back, and a request that needs the level fails at once with its name',
   async (part) => {
     cluster.members['node-3']![part] = 1;
     features.sessionBegan();
@@ -139,7 +139,7 @@ test.each(['consensus', 'storage'] as const)(
   },
 );
 
-test('what is left to upgrade is told in the order of the nodes', async () => {
+test('the processes that still need an upgrade are listed in node order', async () => {
   for (const node of ['node-10', 'node-3', 'node-2']) {
     delete cluster.members[node];
     cluster.members[node] = { consensus: 2, storage: 1 };
@@ -149,7 +149,7 @@ test('what is left to upgrade is told in the order of the nodes', async () => {
   expect(features.heldBy).toEqual(['storage node-2', 'storage node-3', 'storage node-10']);
 });
 
-test('a silent member counts as old: who asks waits while it may be starting, then is told', async () => {
+test('a silent member counts as old: a request waits while the member may be starting, and then fails', async () => {
   cluster.members['node-2']!.storage = 'silent';
   features.sessionBegan();
   const early = features.reach(2, 60_000);
@@ -174,7 +174,7 @@ test('a silent member counts as old: who asks waits while it may be starting, th
 test.each([
   ['new', 2, /^this needs every process .* start what is missing.*: storage node-2 \(no answer\)$/],
   ['old', 1, /^this needs the whole cluster upgraded.*, storage node-3$/],
-])('a missing process beside %s ones gets the remedy that fits', async (_, knows, detail) => {
+])('a missing process among %s ones gets the remedy that fits', async (_, knows, detail) => {
   cluster.members['node-2']!.storage = 'silent';
   cluster.members['node-3']!.storage = knows;
   const why = features.reach(2, 1_000);
@@ -215,7 +215,7 @@ test('sessions that a repeated registration has left do not hold the level back'
   expect(features.level).toBe(2);
 });
 
-test('a session that begins between the look and the command is not overlooked', async () => {
+test('a session that begins between the check and the command is not overlooked', async () => {
   cluster.onRaise = () => {
     if (cluster.raises.length === 1) cluster.sessions.set(2_048, 'gateway-2');
   };
@@ -227,7 +227,7 @@ test('a session that begins between the look and the command is not overlooked',
   expect(features.level).toBe(2);
 });
 
-test('when the outcome of the command is lost with its leader, the next look finds the level', async () => {
+test('when the outcome of the command is lost with its leader, the next check finds the level', async () => {
   cluster.isOutcomeLost = true;
   features.sessionBegan();
   await pass(0);
@@ -236,7 +236,7 @@ test('when the outcome of the command is lost with its leader, the next look fin
   expect({ level: features.level, raises: cluster.raises.length }).toEqual({ level: 2, raises: 1 });
 });
 
-test('a process that is alone asks nobody, and raises the level when it is needed', async () => {
+test('a standalone process queries no others, and raises the level when it is needed', async () => {
   features = begin({ isAlone: true });
   features.sessionBegan();
   await pass(60_000);
@@ -251,7 +251,7 @@ test('a process that is alone asks nobody, and raises the level when it is neede
   });
 });
 
-test('a process that is alone raises at once what the release cannot open any more', async () => {
+test('a standalone process raises the level at once if the earlier release can no longer open its data', async () => {
   features = begin({ isAlone: true, knows: 4 });
   // As its registration finds out.
   features.learned(2);
@@ -263,7 +263,7 @@ test('a process that is alone raises at once what the release cannot open any mo
   });
 });
 
-test('the level rises as far as all know, also before the last build is everywhere', async () => {
+test('the level rises to the highest that all processes support, even before the upgrade is complete', async () => {
   features = begin({ knows: 3 });
   features.sessionBegan();
   await pass(0);
@@ -274,7 +274,7 @@ test('the level rises as far as all know, also before the last build is everywhe
   expect(await features.reach(2, 0)).toBeUndefined();
 });
 
-test('who waits is told in time, and all are when the gateway stops', async () => {
+test('a waiting request is answered by its deadline, and all are answered when the gateway stops', async () => {
   cluster.ask = () => new Promise(() => undefined);
   const late = features.reach(2, 100);
   const stopped = features.reach(2, 60_000);

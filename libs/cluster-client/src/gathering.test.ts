@@ -5,7 +5,7 @@ const notUsed = (): never => {
   throw new Error('not used');
 };
 
-describe('requests gather', () => {
+describe('request batching', () => {
   let atEndOfTurn: (() => void)[];
   let queued: number;
   let sent: number[];
@@ -36,14 +36,14 @@ describe('requests gather', () => {
     for (const callback of atEndOfTurn.splice(0)) callback();
   };
 
-  test('one that is alone waits for the end of its turn', () => {
+  test('a single request waits for the end of its turn', () => {
     turn(1);
     expect(sent).toEqual([1]);
     turn(0);
     expect(sent).toEqual([1]);
   });
 
-  test('several wait for a turn that brings no more', () => {
+  test('several requests wait for a turn that brings no more', () => {
     turn(3);
     turn(2);
     expect(sent).toEqual([]);
@@ -51,7 +51,7 @@ describe('requests gather', () => {
     expect(sent).toEqual([5]);
   });
 
-  test('and never wait for more than four turns', () => {
+  test('requests never wait for more than four turns', () => {
     for (let i = 0; i < 8; i++) turn(2);
     expect(sent).toEqual([8, 8]);
   });

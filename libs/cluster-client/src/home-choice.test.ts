@@ -20,7 +20,7 @@ function shares(members: readonly NodeId[], good: readonly NodeId[]): readonly n
   return good.map((node) => homes.filter((home) => home === node).length);
 }
 
-test('gateways without a storage spread evenly over the members of now', () => {
+test('gateways without a storage spread evenly over the current members', () => {
   expect(shares(ALL, ALL)).toEqual([4, 4, 4]);
   expect(shares(nodes(10, 2, 4, 3), nodes(3, 4, 2, 10))).toEqual([3, 3, 3, 3]);
 });

@@ -80,7 +80,7 @@ function consensus(
   return asked;
 }
 
-test('whoever is named leader is asked next', async () => {
+test('the node that is named as leader is asked next', async () => {
   consensus(n1, { kind: 'not-leader', leader: n2 });
   const asked = consensus(n2, list(n2));
   expect(await client.request(remove, 1_000)).toEqual(list(n2));
@@ -88,13 +88,13 @@ test('whoever is named leader is asked next', async () => {
   expect(asked[0]?.waitMs).toBeLessThan(1_000);
 });
 
-test('who knows no leader takes it from nobody else', async () => {
+test('a reply without a leader does not clear the known leader', async () => {
   consensus(n1, { kind: 'not-leader', leader: undefined }, list(n1));
   expect(await client.request(remove, 1_000)).toEqual(list(n1));
   expect(hints).toEqual([]);
 });
 
-test('after a transfer the new leader tells how the members stand', async () => {
+test('after a transfer, the member list comes from the new leader', async () => {
   consensus(n1, list(n2));
   const asked = consensus(n2, { ...list(n2), term: 2 });
   const transfer = { kind: 'transfer', node: n2 } as const;
@@ -102,14 +102,14 @@ test('after a transfer the new leader tells how the members stand', async () => 
   expect(asked.map(({ request }) => request)).toEqual([{ kind: 'list' }]);
 });
 
-test('what cannot be is told at once, what is busy is asked again', async () => {
+test('an impossible change fails at once, and a busy reply is retried', async () => {
   const refusal = failure('INVALID_ARGUMENT', 'no member');
   const asked = consensus(n1, failure('OVERLOADED', 'busy'), refusal);
   expect(await client.request(remove, 1_000)).toEqual(refusal);
   expect(asked).toHaveLength(2);
 });
 
-test('what waits for storages to flush is asked again, and told when the time is over', async () => {
+test('a change that waits for storages to flush is retried, and the reason is reported at the timeout', async () => {
   const extra = { reason: STORAGES_BEHIND };
   const behind: Failure = failure('CONDITION_FAILED', 'too few storages', { extra });
   const asked = consensus(n1, behind, behind, list(n1));
@@ -120,18 +120,18 @@ test('what waits for storages to flush is asked again, and told when the time is
   expect(await client.request(remove, 60)).toEqual(behind);
 });
 
-test('nobody leads, nobody listens: certainly nothing was changed', async () => {
+test('without a leader or any listener, the change is reported as certainly not applied', async () => {
   expect(await client.request(remove, 60)).toMatchObject({ code: 'NO_LEADER' });
   leader = undefined;
   expect(await client.request(remove, 60)).toMatchObject({ code: 'NO_LEADER' });
 });
 
-test('busy until the end is OVERLOADED', async () => {
+test('a leader that is busy until the timeout gives OVERLOADED', async () => {
   consensus(n1, failure('OVERLOADED', 'busy'));
   expect(await client.request(remove, 60)).toMatchObject({ code: 'OVERLOADED' });
 });
 
-test('a change that was begun, or a copy without an answer, is unknown', async () => {
+test('the outcome is unknown if the change has started, or an attempt got no answer', async () => {
   consensus(n1, { kind: 'unsettled' });
   expect(await client.request(remove, 60)).toMatchObject({ code: 'COMMIT_UNKNOWN' });
   leader = n2;
@@ -140,7 +140,7 @@ test('a change that was begun, or a copy without an answer, is unknown', async (
   expect(await client.request({ kind: 'list' }, 60)).toMatchObject({ code: 'NO_LEADER' });
 });
 
-test('a copy without an answer may still be carried out: a later refusal is no promise', async () => {
+test('an unanswered attempt may still be applied, so a later refusal is not conclusive', async () => {
   consensus(n1, 'silence', failure('CONDITION_FAILED', 'not caught up'));
   expect(await client.request(remove, 4_000)).toMatchObject({ code: 'COMMIT_UNKNOWN' });
 });

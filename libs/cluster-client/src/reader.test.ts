@@ -225,7 +225,7 @@ describe('a reader', () => {
     expect(await waiting).toMatchObject({ kind: 'not-found' });
   });
 
-  test('asks no storage again that did not answer, whoever it travels with', async () => {
+  test('does not retry a read at a storage that did not answer it, whatever it is batched with', async () => {
     cluster.silent.add(leader);
     const asking = performance.now();
     const answers = [client.get(get('first asked'), 5_000)];
@@ -252,7 +252,7 @@ describe('a reader', () => {
     expect((await answer).kind).toBe('not-found');
   });
 
-  test('takes the index of a lease, and asks no leader, for all reads of a turn that may', async () => {
+  test("uses the lease's index for all eligible reads of a turn, without asking the leader", async () => {
     leased = logIndex(1);
     const before = cluster.rounds;
     const keys = ['a', 'b', 'c'];
@@ -308,14 +308,14 @@ describe('a reader', () => {
     expect(asked.join('')).toBe('abcdbcdcdd');
   });
 
-  test('takes no answer without any for one that ended early, and asks elsewhere', async () => {
+  test('does not treat an empty answer as a partial one, and asks another storage', async () => {
     cluster.answersMax.set(leader, 0);
     expect((await client.get(get('nothing'), 5_000)).kind).toBe('not-found');
     const timesAsked = cluster.asked.get(leader)!.filter((key) => key === 'nothing').length;
     expect(timesAsked).toBe(1);
   });
 
-  test('refuses at once what comes while as many wait as may, and takes reads again afterwards', async () => {
+  test('refuses reads at once while its queue is full, and accepts them again afterwards', async () => {
     for (let round = 0; round < 2; round++) {
       const taken = Array.from({ length: 65_536 }, () => client.get(get('key'), 30_000));
       expect(await client.get(get('key'), 30_000)).toMatchObject({ code: 'OVERLOADED' });

@@ -137,7 +137,7 @@ describe('routing', () => {
     expect(scene.routing.leader).toBeUndefined();
   });
 
-  test('one that rests may be silent for two rests more', async () => {
+  test('a resting leader may be silent for two more rest periods', async () => {
     await scene.mark(n1, 4, 900);
     scene.time.ms += 2_800;
     expect(scene.routing.leader).toBe(n1);
@@ -145,7 +145,7 @@ describe('routing', () => {
     expect(scene.routing.leader).toBeUndefined();
   });
 
-  test('whoever misses the leader calls all members, ten times a second at most', async () => {
+  test('a gateway without a leader calls all members, ten times a second at most', async () => {
     const called: string[] = [];
     for (const node of [n1, n2, n3]) {
       const subject = subjects.consensus(node, ConsensusOperation.readIndex);
@@ -161,7 +161,7 @@ describe('routing', () => {
     expect(called).toEqual([n1, n2, n3, n1, n2, n3]);
   });
 
-  test('a refusal points elsewhere only when it comes from whom we thought to lead', async () => {
+  test('a refusal redirects only if it comes from the presumed leader', async () => {
     await scene.mark(n1, 4);
     scene.routing.hint(n2, n3);
     expect(scene.routing.leader).toBe(n1);
@@ -169,7 +169,7 @@ describe('routing', () => {
     expect(scene.routing.leader).toBe(n3);
   });
 
-  test('the home stays while it is heard and moves when it is not', async () => {
+  test('the home stays while its beacons arrive, and changes when they stop', async () => {
     await scene.beacons({ 'node-1': 5, 'node-2': 5, 'node-3': 5 });
     expect(scene.routing.home).toBe(n2);
     scene.time.ms += STORAGE_SILENT_MS - 100;
@@ -201,7 +201,7 @@ describe('routing', () => {
     expect(scene.routing.storages()).toEqual([n1, n3]);
   });
 
-  test('a storage with the data of another cluster is never asked, whenever it is heard', async () => {
+  test('a storage with the data of another cluster is never asked, whenever its beacons arrive', async () => {
     await scene.beacons({ 'node-1': 5 });
     await scene.beacons({ 'node-2': 5 }, true, 2);
     await scene.mark(n1, 1);
@@ -210,7 +210,7 @@ describe('routing', () => {
     expect(scene.routing.storages()).toEqual([n1]);
   });
 
-  test('another cluster of this name is followed only when the own one was silent for long', async () => {
+  test("another cluster of the same name is followed only after a long silence of the gateway's own cluster", async () => {
     await scene.mark(n1, 5);
     await scene.mark(n2, 9, 0, 2);
     expect(scene.routing).toMatchObject({ leader: n1, term: 5 });
@@ -239,7 +239,7 @@ describe('routing', () => {
       expect(scene.otherStores).toHaveLength(2);
     });
 
-    test('one without a disk listens first, and stays with the larger cluster', async () => {
+    test('a gateway without a disk listens first, and stays with the larger cluster', async () => {
       await markOfSecond();
       expect(scene.routing.leader).toBeUndefined();
       for (let round = 0; round < 2; round++) {
@@ -255,7 +255,7 @@ describe('routing', () => {
       ['is a member of it', [n1, n2, n3]],
       ['was removed from it', [n2, n3]],
     ])(
-      'one that follows it serves nothing while it hears the first, if node-1 %s',
+      'a gateway that follows the second cluster serves nothing while the first is reachable, if node-1 %s',
       async (_, members) => {
         scene.time.ms += LISTEN_MS;
         await markOfSecond();
@@ -275,7 +275,7 @@ describe('routing', () => {
       },
     );
 
-    test('it serves the second again when the first has been stopped', async () => {
+    test('a gateway serves the second cluster again when the first has been stopped', async () => {
       scene.time.ms += LISTEN_MS;
       await markOfSecond();
       await scene.mark(n2, 5);
@@ -285,7 +285,7 @@ describe('routing', () => {
     });
   });
 
-  test('a storage that does not answer goes to the end of the line until its breaker closes', async () => {
+  test('a storage that does not answer is tried last until its breaker closes', async () => {
     await scene.beacons({ 'node-1': 5, 'node-2': 5 });
     for (let i = 0; i < 3; i++) scene.routing.failed(n2);
     expect(scene.routing.storages()).toEqual([n1, n2]);

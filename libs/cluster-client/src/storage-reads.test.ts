@@ -105,7 +105,7 @@ test('other queries, and a range that waits for a future revision, do not wait f
   expect(sent).toHaveLength(40 + 32 + 1);
 });
 
-test('ranges that wait are not sent to a storage that was behind for another one', async () => {
+test('ranges that wait are not sent to a storage that lagged on another range', async () => {
   const { sent, ask } = start();
   ask(range(), 34);
   sent[0]!.answer(ReadStatus.behind);

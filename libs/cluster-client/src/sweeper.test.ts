@@ -2,7 +2,7 @@ import { ManualTimers } from '@kvstore/testing';
 import { Sweeper } from './sweeper.ts';
 
 describe('a sweeper', () => {
-  test('sweeps often while there is something, rarely otherwise, and soon after a wake', () => {
+  test('sweeps often while there is work, rarely otherwise, and soon after a wake', () => {
     const timers = new ManualTimers();
     let busy = true;
     const sweeper = new Sweeper(timers, 10, 250, () => busy);
@@ -20,7 +20,7 @@ describe('a sweeper', () => {
     expect(timers.pending).toEqual([]);
   });
 
-  test('one that wakes itself is armed once', () => {
+  test('is armed only once if it wakes itself', () => {
     const timers = new ManualTimers();
     let sweeps = 0;
     const sweeper: Sweeper = new Sweeper(timers, 10, 250, () => {

@@ -43,7 +43,7 @@ test('while a member is silent, the limit falls and does not rise', async () => 
   expect(await tracked(automatic(1_024), [512, 0])).toEqual(low);
 });
 
-test('the limit of an operator stays', async () => {
+test('a limit that an operator has set is kept', async () => {
   const limit = { bytes: 500 * MIB, isAutomatic: false };
   expect(await tracked(limit, [512])).toEqual({ ...limit, asksAgain: false });
 });

@@ -240,7 +240,7 @@ describe('a writer', () => {
     expect(Math.max(...scripted.proposed.map(({ commands }) => commands.length))).toBe(largest);
   });
 
-  test('makes one batch of the requests of following turns, while each brings more, of five at most', async () => {
+  test('batches the requests of up to five consecutive turns, as long as each turn adds more', async () => {
     const answers: Promise<unknown>[] = [];
     await new Promise<void>((resolve) => {
       const more = (): void => {
@@ -377,7 +377,7 @@ describe('a writer', () => {
     expect(await answer).toMatchObject({ code: 'UNAVAILABLE' });
   });
 
-  test('keeps its session alive as soon as a term begins, for that extends it by little', async () => {
+  test('sends a keep-alive as soon as a term begins, because a new term extends the session only briefly', async () => {
     const pass = await startInVirtualTime();
     await pass(100);
     const before = keysProposed().length;
@@ -435,7 +435,7 @@ describe('a writer', () => {
     expect(keysProposed().slice(before)).toEqual(['register-session', 'a']);
   });
 
-  test('bounds what waits, in number', async () => {
+  test('limits the number of queued writes', async () => {
     for (let i = 0; i < 20_000; i++) scripted.script.push(() => 'silence');
     const answers = Array.from({ length: 20_000 }, (_, i) => client.write(put(`k${i}`), 100));
     const codes = await Promise.all(answers);
@@ -445,7 +445,7 @@ describe('a writer', () => {
     expect(overloaded.length).toBe(20_000 - 16_384);
   });
 
-  test('bounds what waits, in bytes: there is as much room again once all is answered', async () => {
+  test('limits the bytes of queued writes, and frees them all once they are answered', async () => {
     const large = { ...put('large'), value: new Uint8Array(Limits.inlineBytesMax) };
     const room = Math.floor((64 * 1024 * 1024) / commandBytesMax(large));
     for (let round = 0; round < 2; round++) {
@@ -455,7 +455,7 @@ describe('a writer', () => {
     }
   });
 
-  test('sends no more at a time than it may, and the rest when that is answered', async () => {
+  test('limits the writes in flight, and sends the rest as answers arrive', async () => {
     client.stop();
     startClient(realClock, realTimers, { sentBytesMax: 1 });
     await eventually('ready', () => client.notReady === undefined);

@@ -10,7 +10,7 @@ const options = {
 const read = (line: string, takesProgram = false) =>
   readArguments(line.split(' ').filter(Boolean), options, takesProgram);
 
-test('options stand anywhere, words keep their order', () => {
+test('options may appear anywhere, and positional arguments keep their order', () => {
   const given = read('--tag 5s a -o json - --prefix -5 --tag=6s -o json');
   expect(given.words).toEqual(['a', '-', '-5']);
   expect([given.all('tag'), given.text('output')]).toEqual([['5s', '6s'], 'json']);
@@ -52,7 +52,7 @@ test.each([
   expect(() => read(line)).toThrow(new Error(message));
 });
 
-test('a usage says how many words there may be', () => {
+test('the usage determines how many positional arguments are allowed', () => {
   const fits = (usage: string) =>
     [0, 1, 2, 3, 4].filter((count) => {
       try {
@@ -73,7 +73,7 @@ test('a usage says how many words there may be', () => {
   expect(fits('PREFIX [-- COMMAND]')).toEqual([1]);
 });
 
-test('a word that is missing or extra is named', () => {
+test('the error names a missing or extra argument', () => {
   expect(() => checkWords('KEY [BY]', [])).toThrow(new UsageError('KEY is missing'));
   expect(() => checkWords('KEY [BY]', ['a', '1', 'b', 'c'])).toThrow(
     new UsageError('unexpected argument "b"'),

@@ -166,7 +166,7 @@ test('a flag wins over the environment, which wins over the file, which wins ove
   expect([config.httpPort, config.grpcPort, config.metricsPort]).toEqual([100, 20, 3]);
 });
 
-test('the specification’s storage options stand in their section, with units', async () => {
+test('storage options are read from their section, with units', async () => {
   const file =
     'badger_config:\n  memtable_size: 8MB\n  num_memtables: 2\n  block_cache_size: 1048576\n';
   const config = await load({ files: { 'kvstore.yaml': file } });
@@ -175,7 +175,7 @@ test('the specification’s storage options stand in their section, with units',
   ]);
 });
 
-test('the specification’s whole storage section is read, but for writes that could be lost', async () => {
+test('a complete storage section is accepted, except for settings that could lose writes', async () => {
   const block = (syncWrites: boolean): string => `badger_config:
   # Memory settings
   memtable_size: 64MB
@@ -298,7 +298,7 @@ test('a secret is the same however its file was saved', async () => {
   }
 });
 
-test('the file of the second secret may be empty, and holds none then', async () => {
+test('the file of the second secret may be empty, which means no second secret', async () => {
   const also = async (file: string) =>
     (await load({ env: { KVSTORE_CLUSTER_SECRET_ALSO_FILE: 's' }, files: { s: file } }))
       .clusterSecretAlso;
@@ -307,7 +307,7 @@ test('the file of the second secret may be empty, and holds none then', async ()
   await expect(also('too short')).rejects.toThrow('at least 16 characters, or none');
 });
 
-test('a key of random bytes is taken, and a password of such bytes is not', async () => {
+test('a key of random bytes is accepted, and a password of such bytes is not', async () => {
   const files = { s: Buffer.from('\xff\x00a\xe9 sixteen and more\n', 'latin1') };
   const key = await load({ env: { KVSTORE_CLUSTER_SECRET_FILE: 's' }, files });
   expect(key.clusterSecret).toBe('\uFFFD\x00a\uFFFD sixteen and more');
@@ -319,7 +319,7 @@ test('an empty variable counts as unset', async () => {
   expect((await load({ env: { KVSTORE_HTTP_PORT: '' } })).httpPort).toBe(8080);
 });
 
-test('variables that others read are no errors', async () => {
+test('variables meant for other programs cause no error', async () => {
   const env = { KVSTORE_NATS_BIN: '/usr/sbin/nats-server', PATH: '/bin' };
   expect((await load({ env })).httpPort).toBe(8080);
 });
@@ -512,7 +512,7 @@ test('a file of two documents is refused with the line of the second', async () 
   expect(message).toContain('kvstore.yaml: line 2 begins a second YAML document');
 });
 
-test("the image's default host gives way to a host in the file", async () => {
+test("the image's default host is overridden by a host in the file", async () => {
   const env = { KV_DEFAULT_HOST: '0.0.0.0' };
   expect((await load({ env })).host).toBe('0.0.0.0');
   const files = { 'kvstore.yaml': 'host: 127.0.0.1' };

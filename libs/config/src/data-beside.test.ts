@@ -15,7 +15,7 @@ function write(path: string): void {
   writeFileSync(join(dataDir, path), '{}');
 }
 
-test('each layout is told of the other, and of nothing when it is alone', () => {
+test("each layout gets a notice about the other layout's data, and none if there is no such data", () => {
   expect(dataBeside(join(dataDir, 'absent'), STANDALONE)).toBeUndefined();
   write('standalone/identity.json');
   write('standalone/consensus/identity.json');

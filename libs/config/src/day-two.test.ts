@@ -12,7 +12,7 @@ async function load(files: Record<string, string>, env: Record<string, string> =
 describe('/etc/kvstore/kvstore.yaml', () => {
   const system = { '/etc/kvstore/kvstore.yaml': 'cluster: shop\nhttp_port: 81' };
 
-  test('is read when there is no other file, and that is told', async () => {
+  test('is read when there is no other file, with a notice', async () => {
     expect(await load(system)).toMatchObject({
       config: { cluster: 'shop' },
       systemFile: '/etc/kvstore/kvstore.yaml',
@@ -22,7 +22,7 @@ describe('/etc/kvstore/kvstore.yaml', () => {
   test.each([
     ['one of the working directory', 'kvstore.yaml', {}],
     ['one that is named', 'own.yaml', { KVSTORE_CONFIG: 'own.yaml' }],
-  ])('is not read beside %s', async (_, path, env) => {
+  ])('is not read together with %s', async (_, path, env) => {
     const outcome = await load({ ...system, [path]: 'cluster: own' }, env);
     expect(outcome.config).toMatchObject({ cluster: 'own', httpPort: 8080 });
     expect(outcome.systemFile).toBeUndefined();
@@ -38,7 +38,7 @@ describe('/etc/kvstore/kvstore.yaml', () => {
 describe('a node without node_id', () => {
   const peers = { KVSTORE_PEERS: 'node-1=kv-0.kv:4300,node-4=kv-1.kv:4300' };
 
-  test('is the one that peers has at its link_address', async () => {
+  test('takes the id that peers lists for its link_address', async () => {
     const { config } = await load({}, { ...peers, KVSTORE_LINK_ADDRESS: 'kv-1.kv' });
     expect(config.nodeId).toBe('node-4');
   });
@@ -49,7 +49,7 @@ describe('a node without node_id', () => {
     );
   });
 
-  test('with one it keeps it', async () => {
+  test('differs from a node with node_id, which keeps its id', async () => {
     const env = { ...peers, KVSTORE_LINK_ADDRESS: 'kv-1.kv', KVSTORE_NODE_ID: 'node-1' };
     expect((await load({}, env)).config.nodeId).toBe('node-1');
   });
@@ -60,14 +60,14 @@ describe('capacity_planning', () => {
     (await load({ 'kvstore.yaml': `capacity_planning:\n  metrics: ${metrics}` })).config
       .capacityMetrics;
 
-  test('has the thresholds and horizons of the specification by default', async () => {
+  test('has default thresholds and horizons', async () => {
     expect((await load({})).config.capacityMetrics).toEqual({
       storage: { current: 0, growth: undefined, periods: 12, warning: 0.8, critical: 0.9 },
       requests: { current: 0, growth: undefined, periods: 4, warning: 0.7, critical: 0.85 },
     });
   });
 
-  test('is read as the specification writes it', async () => {
+  test('is read from a complete example section', async () => {
     const plan = await planOf(`
     - { name: storage_growth, current: 500GB, growth_rate: 10GB/month, projection_months: 6,
         threshold_warning: 60%, threshold_critical: 75% }

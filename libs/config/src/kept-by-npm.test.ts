@@ -2,7 +2,7 @@ import { keptByNpm } from './kept-by-npm.ts';
 
 const FLAGS = ['--data-dir', '--http-port', '--host', '--prefix'];
 
-test('options that npm took for its own are named, with where they belong', () => {
+test('options that npm consumed are reported, with a hint where to put them', () => {
   const env = {
     npm_package_name: 'kvstore',
     npm_config_data_dir: '/x',
@@ -18,6 +18,6 @@ test.each([
   { npm_package_name: 'kvstore', npm_config_cache: '/c', npm_config_prefix: '/usr' },
   { npm_package_name: 'shop', npm_config_host: 'a' },
   {},
-])('nothing is said of %p', (env) => {
+])('no warning is given for %p', (env) => {
   expect(keptByNpm(env, 'npm start', FLAGS)).toBeUndefined();
 });

@@ -49,7 +49,7 @@ test('a folder called ~ of an earlier version is still the data directory, and t
   expect(oddFolderNotice('./data')).toBeUndefined();
 });
 
-describe('the home folder stands for ~', () => {
+describe('~ expands to the home folder', () => {
   const secret = 'correct horse battery';
   const files: Readonly<Record<string, string>> = {
     [join(HOME, 'kvstore.yaml')]: 'data_dir: ~/data\ncluster_secret_file: ~/secret',

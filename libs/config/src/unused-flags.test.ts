@@ -31,13 +31,13 @@ test('a variable may be unused, and may provide what a flag needs', async () => 
   expect(await load(['--request-log-slow', '1s'], env)).toMatchObject({ requestLogSlow: 1_000 });
 });
 
-test('a node alone refuses the flags of a cluster', () => {
+test('a standalone node refuses the flags of a cluster', () => {
   expect(() => refuseClusterFlags(['--peers=a=b:1'])).toThrow('flag --peers has no effect');
   expect(() => refuseClusterFlags(['--nats-url', 'nats://a'])).toThrow('flag --nats-url has no');
   expect(() => refuseClusterFlags(['--link-port', '4300'])).not.toThrow();
 });
 
-test('a node alone warns of --backup-node', () => {
+test('a standalone node warns of --backup-node', () => {
   expect(unusedAlone(['--backup-node=a'])).toContain('flag --backup-node has no effect');
   expect(unusedAlone(['--backup-name', 'a'])).toBeUndefined();
 });
@@ -67,11 +67,11 @@ test.each([
   expect(await warningsOf(line)).toEqual([]);
 });
 
-test('unused variables are no warning', async () => {
+test('unused variables cause no warning', async () => {
   const env = { KVSTORE_TLS_CA_FILE: 'ca.crt', KVSTORE_BACKUP_PREFIX: 'p' };
   expect(await warningsOf('--backup-folder b', env)).toEqual([]);
 });
 
-test('a node that runs alone takes the certificates of its links, which it needs as a member', () => {
+test('a standalone node accepts the certificates of its links, which it needs as a member', () => {
   expect(() => refuseClusterFlags(['--nats-tls-ca-file', 'ca.crt'])).not.toThrow();
 });

@@ -121,7 +121,7 @@ describe('commands', () => {
     ]);
   });
 
-  test('every cut of a command is malformed', () => {
+  test('every truncation of a command is malformed', () => {
     const bytes = encode(fc.sample(put, { numRuns: 1, seed: 5 })[0]!);
     for (let length = 0; length < bytes.length; length++) {
       expect(decodeCommand(bytes.subarray(0, length)).kind).toBe('malformed');
@@ -175,7 +175,7 @@ describe('batches', () => {
     );
   });
 
-  test('a leader refuses what is empty, over the limits, cut or followed by more', () => {
+  test('a leader refuses a batch that is empty, over the limits, truncated or has trailing bytes', () => {
     const good = batchOf([{ kind: 'keep-alive' }]);
     expect(isProposableBatch(batchOf([]))).toBe(false);
     expect(isProposableBatch(good.subarray(0, good.length - 1))).toBe(false);
@@ -192,7 +192,7 @@ describe('batches', () => {
 const NO_HEADER = { stamp: logTimeMs(0), epoch: 0 };
 
 describe('entries', () => {
-  test('a body from before there were epochs is of epoch 0', () => {
+  test('a body that predates epochs has epoch 0', () => {
     const old = new ByteWriter(11).u8(1).u64(1234).u16(0).finish();
     expect(decodeEntryBody(old)).toEqual({ stamp: 1234, epoch: 0, batches: [] });
     expect(decodeEntryHeader(old)).toEqual({ stamp: 1234, epoch: 0 });

@@ -23,7 +23,7 @@ test('a control body that is not JSON is refused', () => {
   expect(() => decodeControl(new Uint8Array([0xff]))).toThrow(DecodeError);
 });
 
-test('a control body that is no object is no answer, and no word of the one who asked', () => {
+test('a control body that is not a JSON object is refused', () => {
   for (const body of [null, 1, 'no-answer', []]) {
     expect(() => decodeControl(encodeControl(body))).toThrow(DecodeError);
   }
@@ -34,7 +34,7 @@ test('the tag of a cluster follows from its id and fits a frame', () => {
   expect(clusterTagOf('ffffffff-ffff-4fff-bfff-ffffffffffff')).toBe(2 ** 52 - 12);
 });
 
-test('a role may say and hear only what its work needs', () => {
+test('a role may publish and subscribe to only what its work needs', () => {
   const of = (role: 'consensus' | 'storage' | 'gateway', name: string) =>
     busPermissions({ cluster: 'dev', group: 'g0', role, name });
   const gateway = of('gateway', 'gateway-1');

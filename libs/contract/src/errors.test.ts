@@ -13,7 +13,7 @@ describe('the error table', () => {
     }
   });
 
-  test('what may have been applied is not called retryable, what certainly was not is', () => {
+  test('an error is retryable if the request was certainly not applied, and not if it may have been', () => {
     expect(errorRow('COMMIT_UNKNOWN')).toMatchObject({ http: 504, retryable: false });
     expect(errorRow('DEADLINE_EXCEEDED')).toMatchObject({ http: 504, retryable: true });
     expect(errorRow('NO_LEADER')).toMatchObject({ http: 503, retryable: true });

@@ -68,7 +68,7 @@ describe('frames', () => {
     expect(receiver.refused.get(reason)).toBe(1);
   });
 
-  test('under the second secret are accepted, counted by their sender, and never made', () => {
+  test('under the second secret are accepted, counted by their sender, and never sent', () => {
     const [older, newer] = [Buffer.alloc(32, 8), Buffer.alloc(32, 9)];
     const mark = (from: FrameCodec): Uint8Array => from.seal(FrameKind.mark, term(1), secret);
     const receiver = codec('gateway', { secret: [newer, older] });
@@ -101,7 +101,7 @@ describe('frames', () => {
     expect(receiver.refused.get(FrameRefusal.kind)).toBe(1);
   });
 
-  test('every flipped bit and every cut is refused, and nothing throws', () => {
+  test('every flipped bit and every truncation is refused, and nothing throws', () => {
     const bytes = codec('consensus').seal(FrameKind.mark, term(5), Buffer.from('0123456789'));
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = Uint8Array.from(bytes);
@@ -172,11 +172,11 @@ describe('a frame that is a value', () => {
   };
   const wrapped = codec('gateway').wrap(PROPOSE, term(4), propose);
 
-  test('gives a receiver in its thread the very body', () => {
+  test('gives a receiver in its thread the same body object', () => {
     expect(codec('consensus').unwrap(wrapped, PROPOSE)?.body).toBe(propose);
   });
 
-  test('leaves its thread as the sealed frame, and says the same there', () => {
+  test('leaves its thread as the sealed frame, and decodes to the same content', () => {
     const bytes = payloadBytes(wrapped);
     expect(bytes).toEqual(
       codec('gateway').seal(FrameKind.propose, term(4), encodePropose(propose)),

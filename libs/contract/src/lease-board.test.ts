@@ -51,7 +51,7 @@ describe('a lease board', () => {
     expect(read.read()).toBe(2 ** 40);
   });
 
-  test('shows a lease until its end, counted from when the heartbeats left', () => {
+  test('shows a lease until it expires, counted from when the heartbeats were sent', () => {
     const sentAt = written.now();
     clocks.pass(100);
     give({ sentAt });
@@ -89,7 +89,7 @@ describe('a lease board', () => {
   });
 });
 
-test('a thread reads one lease as a whole while another one writes', async () => {
+test('a thread reads one lease atomically while another thread writes', async () => {
   const clocks = new Clocks();
   const board = new LeaseBoard(clocks);
   const writer = new Worker(join(import.meta.dirname, 'lease-writer.test-support.ts'), {

@@ -72,7 +72,7 @@ test('gateways that are no longer busy are not awaited', () => {
   expect(groups).toEqual(['A', 'A']);
 });
 
-test('a full group leaves at once', () => {
+test('a full group is released at once', () => {
   const { groups, ask } = barrierAfter('ABC');
   ask('x'.repeat(HELD_MAX));
   expect(groups).toEqual(['x'.repeat(HELD_MAX)]);

@@ -20,7 +20,7 @@ test('a piece fits a frame, and one with any bit flipped is refused', () => {
   }
 });
 
-test('a length of nothing, or above the bound, is refused', () => {
+test('a length of zero, or above the bound, is refused', () => {
   for (const length of [0, Limits.snapshotPieceBytesMax + 1]) {
     const encoded = encodeSnapshotRequest({
       kind: 'read',

@@ -90,7 +90,7 @@ test('a follower that is a moment behind counts as fit', async () => {
   expect(verdict).toEqual({ can_stop: true, reasons: [], warnings: [] });
 });
 
-test('the answer is no without a leader or while voters change, and there is none for a stranger', async () => {
+test('a stop is refused without a leader or while voters change, and a non-member gets no verdict', async () => {
   const cluster = clusterOf('fit fit fit');
   const members = [...(cluster.list?.members ?? []), { node: 'n4', change: 'leaving' }];
   for (const list of [undefined, { members }]) {

@@ -31,7 +31,7 @@ beforeEach(() => {
   }
 });
 
-test('there is a place at every segment and every so many bytes', () => {
+test('the index records a position for every segment, and at regular byte intervals', () => {
   expect(index.locate(logIndex(1))).toEqual({
     place: { index: 1, segment: first, offset: 4096 },
     until: 4,
@@ -50,7 +50,7 @@ test('there is a place at every segment and every so many bytes', () => {
   });
 });
 
-test('an entry at or below the last index cuts the log off there and starts a new place', () => {
+test('an entry at or below the last index truncates the log there and records a new position', () => {
   index.add(replacement[0] as (typeof entries)[0], second, 4296, 100);
   index.add(replacement[1] as (typeof entries)[0], second, 4396, 100);
   expect(index.last.index).toBe(6);
@@ -87,7 +87,7 @@ test('after a cut nothing at or below the base is found, and all above it is', (
   expect(() => index.cut(previous, second)).toThrow('nothing');
 });
 
-test('a log is cut before a segment that leaves what came before it alone, and nowhere else', () => {
+test('a log is cut only before a segment that overwrites no earlier entries', () => {
   const cut = (limit: number, keptBytes: number) =>
     firstToKeep([first, second], 500, limit, keptBytes);
   expect(cut(8, 0)).toBe(second);

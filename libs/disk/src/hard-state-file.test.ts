@@ -113,7 +113,7 @@ test('a bit flip anywhere in one copy never loses a released state', async () =>
   }
 });
 
-test('two damaged copies, a short file and a missing file are refused by name', async () => {
+test('two damaged copies, a short file and a missing file are refused with specific errors', async () => {
   const disk = await saved(voted(4));
   const corrupt = { code: 'HARD_STATE_CORRUPT', message: expect.stringContaining(PATH) };
   const bytes = disk.peek(PATH);

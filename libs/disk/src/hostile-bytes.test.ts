@@ -124,7 +124,7 @@ hostileBytes('encrypted body', {
   corpus,
 });
 
-test('an encrypted body is valid only at its own place', () => {
+test('an encrypted body is valid only at its own position', () => {
   expect(cipher.decrypt(storedEntry, marks.sequence + 1)).toBeUndefined();
   for (const other of [
     { index: logIndex(2) },

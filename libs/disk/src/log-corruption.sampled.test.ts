@@ -106,13 +106,13 @@ function expectRefused(result: number | LogError, path: string): void {
   expect(result.message).toContain(path);
 }
 
-test('the base of these tests has several segments', async () => {
+test('the log used by these tests has several segments', async () => {
   const { segments, disk, entries } = await written();
   expect(segments.length).toBe(3);
   expect(await outcome(disk, entries)).toBe(entries.length);
 });
 
-test('a flipped bit in a header or a record is refused by file; elsewhere it is harmless', async () => {
+test("a flipped bit in a header or a record is refused with the file's name; elsewhere it is harmless", async () => {
   const base = await written();
   for (const path of base.segments) {
     const bytes = base.disk.peek(path);
@@ -148,7 +148,7 @@ test('the message names file, byte and record', async () => {
   );
 });
 
-test('a file cut at any length is refused', async () => {
+test('a file truncated to any length is refused', async () => {
   const base = await written();
   for (const path of base.segments) {
     const bytes = base.disk.peek(path);
@@ -211,7 +211,7 @@ test('an older copy of the last segment is refused', async () => {
   expectRefused(await damaged(base, path, old), path);
 });
 
-test('without the mark the log is refused when it is missing, and kept when one copy is damaged', async () => {
+test('the log is refused if its mark is missing, and kept if one copy of the mark is damaged', async () => {
   const base = await written();
   const path = 'log/durable-mark';
   const missing = base.disk.killImage();
@@ -239,7 +239,7 @@ test('a damaged last record is refused after a kill, whose note is left in the p
   expectRefused(await damaged(base, path, flip(bytes, end)), path);
 });
 
-test('the note is written at once, then at most once in its period, and at last it is level', async () => {
+test('the note is written immediately, then at most once per period, and ends up current', async () => {
   const disk = new MemoryDisk();
   const timers = new ManualTimers();
   const log = await open(disk, 'c/g0', false, timers);
@@ -286,7 +286,7 @@ describe('the tail of a log that crashed before its mark was written', () => {
     await again.close();
   });
 
-  test('whichever byte of the last group is damaged, its reach is reported before it is cut', async () => {
+  test('whichever byte of the last group is damaged, the extent of the loss is reported before it is cut', async () => {
     const disk = new MemoryDisk();
     const entries = makeEntries(undefined, 1, [makeBody(9, 1), makeBody(70, 2), makeBody(0, 3)]);
     await (await open(disk)).append(entries, none);
@@ -324,7 +324,7 @@ describe('the tail of a log that crashed before its mark was written', () => {
     expectRefused(await damaged(base, path, flip(bytes, end - 120)), path);
   });
 
-  test('bodies that imitate records do not pass for them, and cost no time', async () => {
+  test('bodies that imitate records are not mistaken for records, and do not slow recovery', async () => {
     const base = await written(false);
     const path = base.segments[2] ?? '';
     const bytes = base.disk.peek(path);
@@ -339,7 +339,7 @@ describe('the tail of a log that crashed before its mark was written', () => {
   });
 });
 
-test('a bit that rots while the log is open is an error of the read', async () => {
+test('bit rot while the log is open causes a read error', async () => {
   const base = await written();
   const log = await open(base.disk);
   const path = base.segments[0] ?? '';
@@ -374,7 +374,7 @@ describe('a log that was cut', () => {
     await log.close();
   }
 
-  test('outlives any damage to one copy of its base, not to both', async () => {
+  test('survives any damage to one copy of its base, not to both', async () => {
     const { log, firstIndex } = await cut();
     const bytes = log.disk.peek(BASE);
     const half = bytes.length / 2;
@@ -412,7 +412,7 @@ describe('a log that was cut', () => {
     expectRefused(await outcome(log.disk, log.entries), log.segments[0] as string);
   });
 
-  test('segments that a crash left of the cut are removed at the next open', async () => {
+  test('segments left behind by a crash during the cut are removed at the next open', async () => {
     const before = await written();
     const { log, firstIndex } = await cut();
     const left = before.segments[0] as string;

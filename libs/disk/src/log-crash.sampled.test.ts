@@ -357,7 +357,7 @@ test.each(SWEEPS)(
 );
 
 test.each(['lost', 'torn'] as const)(
-  'a base is put in place over an empty segment, whose first group was %s, through every crash',
+  'a base is installed over an empty segment, whose first group was %s, through every crash',
   async (fate) => {
     const history = new History();
     const images = await crashImages(history, await emptyTail(history, fate), installOverEmptyTail);

@@ -79,7 +79,7 @@ async function reseal(log: SegmentedLog): Promise<number> {
   return index;
 }
 
-test('no file of an encrypted log has a body or a chain, and the key opens it all', async () => {
+test('no file of an encrypted log reveals a body or a chain, and the key decrypts everything', async () => {
   const disk = new MemoryDisk();
   const entries = await write(await openEncrypted(disk));
   expect(await revealing(disk, entries)).toEqual([]);
@@ -149,7 +149,7 @@ test('a key service that returns another secret causes a refusal, not a repair',
   expect(await filesOf(disk)).toEqual(before);
 });
 
-test('a changed record is damage, even with correct checksums', async () => {
+test('a changed record is reported as damage, even with correct checksums', async () => {
   const disk = new MemoryDisk();
   const log = await openEncrypted(disk);
   await log.append(entriesAfter(undefined, 1), none);

@@ -12,7 +12,7 @@ function encoded(bodyBytes: number): Uint8Array {
   return target;
 }
 
-test('a record comes back as it was, from any place in a buffer', () => {
+test('a record round-trips at any offset in a buffer', () => {
   for (const bodyBytes of [0, 1, 7, 8, 9, 1000]) {
     const decoded = decodeRecord(encoded(bodyBytes), 8, SEED);
     expect(decoded).toEqual({
@@ -26,7 +26,7 @@ test('a record comes back as it was, from any place in a buffer', () => {
   }
 });
 
-test('a record takes a multiple of eight bytes and writes nothing beside them', () => {
+test('a record takes a multiple of eight bytes and writes nothing outside them', () => {
   const bytes = encoded(3);
   expect(recordBytes(3)).toBe(72);
   expect(bytes.subarray(0, 8).every((byte) => byte === 0xaa)).toBe(true);
@@ -54,7 +54,7 @@ test('a lost body leaves a readable header', () => {
   expect(findHeader(damaged, 8, SEED)).toEqual(header);
 });
 
-test('a cut record says how far it goes; nothing but zeros is unused', () => {
+test('a truncated record reports its length, and all zeros means unused space', () => {
   const bytes = encoded(50);
   expect(decodeRecord(bytes.subarray(0, 100), 8, SEED)).toEqual({ kind: 'incomplete', bytes: 120 });
   expect(decodeRecord(bytes.subarray(0, 50), 8, SEED)).toEqual({ kind: 'incomplete', bytes: 64 });

@@ -89,31 +89,28 @@ async function segmentsOf(disk: MemoryDisk): Promise<string[]> {
     .map((name) => `log/${name}`);
 }
 
-test.each([false, true])(
-  'goes on with what comes before a flipped bit (cut: %s)',
-  async (isCut) => {
-    const disk = await written(isCut);
-    const random = new SeededRandom(2);
-    const left = new Set<number>();
-    for (const path of await segmentsOf(disk)) {
-      const end = disk.peek(path).findLastIndex((byte) => byte !== 0);
-      for (let i = 0; i < amount(8, 20); i++) {
-        const image = disk.killImage();
-        flip(image, path, i < 6 ? i * 12 : random.below(end));
-        let told: LogError | undefined;
-        const log = await open(image, async (error) => {
-          told = error;
-        });
-        expect(told?.message).toContain(path);
-        expect(log.recovered.damage).toBe(told?.message);
-        left.add(await expectBeginning(image, log));
-      }
+test.each([false, true])('keeps the entries before a flipped bit (cut: %s)', async (isCut) => {
+  const disk = await written(isCut);
+  const random = new SeededRandom(2);
+  const left = new Set<number>();
+  for (const path of await segmentsOf(disk)) {
+    const end = disk.peek(path).findLastIndex((byte) => byte !== 0);
+    for (let i = 0; i < amount(8, 20); i++) {
+      const image = disk.killImage();
+      flip(image, path, i < 6 ? i * 12 : random.below(end));
+      let told: LogError | undefined;
+      const log = await open(image, async (error) => {
+        told = error;
+      });
+      expect(told?.message).toContain(path);
+      expect(log.recovered.damage).toBe(told?.message);
+      left.add(await expectBeginning(image, log));
     }
-    expect(left.size).toBeGreaterThan(4);
-  },
-);
+  }
+  expect(left.size).toBeGreaterThan(4);
+});
 
-test('goes on without files that are gone, and with copies that are damaged', async () => {
+test('continues despite missing files and damaged copies', async () => {
   const disk = await written(true);
   const paths = (await disk.list('log')).map((name) => `log/${name}`);
   const vital = paths.filter((path) => /\.log$|base$|mark$/.test(path));
@@ -152,7 +149,7 @@ test('files of another group are refused, even if the caller accepts damage', as
   await expect(openSegmentedLog(options)).rejects.toMatchObject({ code: 'LOG_FOREIGN' });
 });
 
-test('a crash at any moment of it leaves the same beginning or less, and damage or a whole log', async () => {
+test('a crash at any point of a repair leaves the same prefix or a shorter one, either intact or reported as damaged', async () => {
   const random = new SeededRandom(4);
   let again = 0;
   for (const at of [0, 2]) {

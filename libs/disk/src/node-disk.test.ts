@@ -48,7 +48,7 @@ test('a failure has its code, its cause, and says what failed', async () => {
   await file.close();
 });
 
-test('a call without memory or file descriptors is repeated, not for ever, and a sync never', async () => {
+test('a call that runs out of memory or file descriptors is retried a limited number of times, and a sync never', async () => {
   const failures = ['ENOMEM', 'EMFILE', 'ENFILE'];
   const calls: string[] = [];
   const short = (name: 'read' | 'open' | 'fdatasync') => {
@@ -141,14 +141,14 @@ test('short reads are continued up to the end of the file', async () => {
   await file.close();
 });
 
-test('a write that writes nothing fails instead of going round', async () => {
+test('a write that writes nothing fails instead of looping', async () => {
   const write = (...rest: unknown[]): void => (rest.at(-1) as Callback)(null, 0);
   const file = await new NodeDisk(root, misbehaving({ write })).create('file');
   await expect(file.write(0, new Uint8Array(1))).rejects.toMatchObject({ code: 'IO' });
   await file.close();
 });
 
-test('after a failed sync the file takes no write and no sync any more', async () => {
+test('after a failed sync, the file refuses all writes and syncs', async () => {
   let syncs = 0;
   const fdatasync = (descriptor: number, done: Callback): void => {
     syncs += 1;
@@ -191,7 +191,7 @@ test('a durable write needs no sync of its own, or has one where the system cann
   }
 });
 
-test('after a durable write failed for anything but want of space the file takes no write any more', async () => {
+test('after a durable write fails for any reason but lack of space, the file refuses all writes', async () => {
   const failures = ['ENOSPC', 'EIO'];
   const write = (...rest: unknown[]): void => {
     const code = failures.shift();
@@ -222,7 +222,7 @@ test('makeDirectory syncs every parent, also of directories that exist', async (
   }
 });
 
-test('the parent of an existing root may be closed to this process', async () => {
+test('the parent of an existing root may be inaccessible to this process', async () => {
   const open = (path: string, ...rest: unknown[]): void => {
     if (path === join(root, '..')) (rest.at(-1) as Callback)(errno('EACCES'));
     else (nodeFileSystem.open as (...all: unknown[]) => void)(path, ...rest);

@@ -77,7 +77,7 @@ describe('group commit', () => {
     await log.close();
   });
 
-  test('the time of each durable write is told', async () => {
+  test('the duration of each durable write is reported', async () => {
     const log = await open(new MemoryDisk());
     const told: number[] = [];
     log.onSynced = (seconds) => told.push(seconds);
@@ -126,7 +126,7 @@ describe('a failed sync', () => {
     await log.close();
   });
 
-  test('what its page cache still shows is on the disk once a reopen has reported it', async () => {
+  test('entries that survive only in the page cache are on disk once a reopen has reported them', async () => {
     // "Can Applications Recover from fsync Failures?": the pages can be read and look clean, but
     // are not on the disk.
     const memory = new MemoryDisk();
@@ -159,7 +159,7 @@ describe('a failed sync', () => {
     await log.close();
   });
 
-  test('an invariant of the caller broken in an append breaks nothing durable', async () => {
+  test('an append that violates an invariant damages nothing durable', async () => {
     const log = await open(new MemoryDisk());
     const entries = entriesOf([10, 10], undefined, 5);
     await log.append(entries, none);
@@ -170,7 +170,7 @@ describe('a failed sync', () => {
 });
 
 describe('a full disk', () => {
-  test('an empty log opens on a full disk, says why, and goes on when there is space', async () => {
+  test('an empty log opens on a full disk, says why, and continues when there is space', async () => {
     const timers = new ManualTimers();
     const disk = new FaultyDisk(new MemoryDisk());
     disk.setSpace(SIDE_BYTES + 1_000);
@@ -240,7 +240,7 @@ describe('a full disk', () => {
     await reopened.close();
   });
 
-  test('a half made spare gives its space back', async () => {
+  test('a half-created spare segment releases its space', async () => {
     const disk = new FaultyDisk(new MemoryDisk());
     const log = await open(disk);
     disk.setSpace(5000);
@@ -251,7 +251,7 @@ describe('a full disk', () => {
     await log.close();
   });
 
-  test('a cut lets an append that waits for space go on', async () => {
+  test('a cut lets an append that waits for space proceed', async () => {
     const disk = new FaultyDisk(new MemoryDisk());
     const log = await open(disk);
     const entries = entriesOf(Array.from({ length: 12 }, () => 4000));
@@ -267,7 +267,7 @@ describe('a full disk', () => {
     await log.close();
   });
 
-  test('closing gives up appends that wait for space', async () => {
+  test('closing fails the appends that wait for space', async () => {
     const disk = new FaultyDisk(new MemoryDisk());
     disk.setSpace(SIDE_BYTES + 1_000);
     const log = await open(disk);
@@ -306,7 +306,7 @@ describe('a full disk', () => {
     await log.close();
   });
 
-  test('a file system that writes elsewhere and is full delays an append, no more', async () => {
+  test('a full copy-on-write file system only delays an append', async () => {
     const timers = new ManualTimers();
     const disk = new FaultyDisk(new MemoryDisk());
     const log = await open(disk, timers);
@@ -322,7 +322,7 @@ describe('a full disk', () => {
   });
 
   test.each(['DISK_FULL', 'NO_RESOURCES'] as const)(
-    'any one sync that fails with %s is done again with what it was to make durable',
+    'any single sync that fails with %s is retried, together with its writes',
     async (code) => {
       // During the run, segments are prepared, begun, cut off and deleted.
       const run = async (failing: number): Promise<number> => {
@@ -384,7 +384,7 @@ test('there is room at every step while the next segment is begun', async () => 
 });
 
 describe('a read', () => {
-  test('that a cut overtakes gives the log before the cut or after it, never a mixture', async () => {
+  test('that races with a cut returns the log before the cut or after it, never a mixture', async () => {
     const gate = new Gate();
     const disk = new FaultyDisk(new MemoryDisk());
     const log = await open(disk);
@@ -500,7 +500,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
   { maxLength: 25 },
 );
 
-test('any appends, cuts, reads and reopens give what a list of entries gives', async () => {
+test('random appends, cuts, reads and reopens match a plain list of entries', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (script) => {
       const disk = new MemoryDisk();

@@ -19,7 +19,7 @@ async function start(): ReturnType<typeof openStarts> {
   return openStarts({ disk, directory: '', label: 'c/g0/n1', incarnation, newToken });
 }
 
-test('a start that took part is known to the next one, others keep their mark', async () => {
+test('a start that took part in the cluster is known to the next start, and other starts reuse their mark', async () => {
   const first = await start();
   expect(first.own).toEqual({ mark: { at: 1, token: 'of 1' }, after: undefined });
   await first.tookPart();
@@ -34,7 +34,7 @@ test('a start that took part is known to the next one, others keep their mark', 
   expect((await start()).own).toEqual({ mark: { at: 10, token: 'of 4' }, after: first.own.mark });
 });
 
-test('a full disk without the file is no reason not to start', async () => {
+test('a full disk does not prevent a start without the file', async () => {
   const full = new FaultyDisk(disk);
   full.setSpace(0);
   const options = { directory: '', label: 'c/g0/n1', incarnation: 7, newToken: () => 'x' };
@@ -45,7 +45,7 @@ test('a full disk without the file is no reason not to start', async () => {
   await starts.close();
 });
 
-test('a write that finds no room stops nothing, and the next one lasts', async () => {
+test('a write to a full disk is not fatal, and the next write is durable', async () => {
   const faulty = new FaultyDisk(disk);
   const options = { directory: '', label: 'c/g0/n1', incarnation: 1, newToken: () => 'x' };
   const starts = await openStarts({ disk: faulty, ...options });
@@ -59,7 +59,7 @@ test('a write that finds no room stops nothing, and the next one lasts', async (
   expect([again.of(n1)?.token, again.of(n2)?.token]).toEqual(['of n1', 'of n2']);
 });
 
-test('what others told, and a doubt, outlast a start; taking part ends the doubt', async () => {
+test('the start marks of peers and the doubt flag survive a restart, and taking part clears the flag', async () => {
   const first = await start();
   await first.remember(n1, { at: 4, token: 'four' });
   await first.remember(n2, { at: 1, token: 'one' });
@@ -75,7 +75,7 @@ test('what others told, and a doubt, outlast a start; taking part ends the doubt
   expect((await start()).isDoubted).toBe(false);
 });
 
-test('as many members as there can be, of the longest names, fit', async () => {
+test('the file holds the maximum number of members with the longest names', async () => {
   const starts = await start();
   for (let i = 0; i < 70; i++) {
     await starts.remember(nodeId(`${'n'.repeat(30)}${i}`), {

@@ -7,7 +7,7 @@ const [salt, aad, plain] = [Uint8Array.of(2), Uint8Array.of(3), Uint8Array.of(4,
 const nonce = new Uint8Array(12).fill(7);
 const cipher = new FileCipher(secret, salt, 'log');
 
-test('it is AES-256-GCM under HKDF-SHA-256, as Web Crypto computes them', async () => {
+test('the cipher is AES-256-GCM under HKDF-SHA-256, as Web Crypto computes them', async () => {
   const { subtle } = webcrypto;
   const key = await subtle.deriveKey(
     { name: 'HKDF', hash: 'SHA-256', salt, info: Uint8Array.from(encodeUtf8('kvstore log')) },
@@ -25,7 +25,7 @@ test('it is AES-256-GCM under HKDF-SHA-256, as Web Crypto computes them', async 
   expect(cipher.open(nonce, new Uint8Array(expected), aad)).toEqual(plain);
 });
 
-test('it opens nothing that was changed, cut, or meant for another place', () => {
+test('decryption rejects data that was modified, truncated or meant for another position', () => {
   const sealed = cipher.seal(nonce, plain, aad);
   for (const at of sealed.keys()) {
     expect(cipher.open(nonce, sealed.with(at, sealed[at]! ^ 1), aad)).toBeUndefined();

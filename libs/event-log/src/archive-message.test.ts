@@ -11,7 +11,7 @@ function entriesOf(count: number, bodyBytes: number) {
   return makeEntries(undefined, 1, bodies);
 }
 
-test('a message gives back its entries', () => {
+test('the entries of a message round-trip', () => {
   const reader = framesOf(SenderRole.storage, 'node-2');
   const entries = entriesOf(5, 100);
   const message = sealMessage(archiver, term(3), entries);
@@ -34,11 +34,11 @@ test.each([
   expect(message.length).toBeGreaterThan(Limits.entryBytesMax / 2);
 });
 
-test('nothing makes no message', () => {
+test('no entries produce no message', () => {
   expect(cutMessage([], Limits.entryBytesMax)).toEqual([]);
 });
 
-test('what is no frame, of another sender, empty or with a gap is refused and counted', () => {
+test('a message that is not a frame, is from another sender, is empty or has a gap is refused and counted', () => {
   const reader = framesOf(SenderRole.storage, 'node-2');
   const entries = entriesOf(3, 10);
   const seal = (some: typeof entries): Uint8Array =>

@@ -40,7 +40,7 @@ describe('with JetStream', () => {
     expect(running.archiver.counters.entries).toBe(log.entries.length);
   });
 
-  test('what has gathered goes into few messages, each below the bound of frames', async () => {
+  test('a backlog is sent in few messages, each below the frame limit', async () => {
     const log = new TestLog();
     const leader = log.elect();
     log.append(60, 100_000);
@@ -56,7 +56,7 @@ describe('with JetStream', () => {
     expect(messages.flat()).toHaveLength(log.entries.length);
   });
 
-  test('a new leader goes on where the one before it stopped', async () => {
+  test('a new leader continues where the previous one stopped', async () => {
     const log = new TestLog();
     for (let term = 1; term <= 4; term++) {
       const leader = log.elect();
@@ -126,7 +126,7 @@ describe('with JetStream', () => {
     ]);
   });
 
-  test('what another leader appended under the same id, and longer, is not overlapped', async () => {
+  test('a longer message that another leader appended under the same id is not overlapped', async () => {
     const log = new TestLog();
     const leader = log.elect();
     const config = { ...NO_INSPECTION, confirmLossMs: 5_000 };
@@ -165,7 +165,7 @@ describe('with JetStream', () => {
     expect(first.archiver.counters.losses + second.archiver.counters.losses).toBe(0);
   });
 
-  test('a stream that grew with the log while it was looked at is whole', async () => {
+  test('a stream that grows with the log during its inspection counts as intact', async () => {
     const log = new TestLog();
     const leader = log.elect();
     const running = await harness.archive(leader);
@@ -213,7 +213,7 @@ describe('with JetStream', () => {
     expect(losses(running)).toEqual(['missing']);
   });
 
-  test('a stream deleted under load is written anew, from the first entry, in a new epoch', async () => {
+  test('a stream deleted under load is rewritten, from the first entry, in a new epoch', async () => {
     const log = new TestLog();
     const running = await harness.archive(log.elect());
     const load = setInterval(() => log.append(20, 1_000), 2);
@@ -245,7 +245,7 @@ describe('with JetStream', () => {
     expect(await lastSequence(1)).toBe(0);
   });
 
-  test('one made again with as many messages is known by the next leader too', async () => {
+  test('a stream recreated with the same number of messages is detected by the next leader too', async () => {
     const log = new TestLog();
     const running = await harness.archive(log.elect(), { config: { inspectPeriodMs: 60_000 } });
     await harness.level(running, log);
@@ -330,7 +330,7 @@ describe('with JetStream', () => {
     expect(losses(running)).toEqual(['foreign-message']);
   });
 
-  test('a message of ours that was copied to the end is not taken for the end', async () => {
+  test('a message of ours that was copied to the end is not mistaken for the end', async () => {
     const log = new TestLog();
     const leader = log.elect();
     log.append(20);
@@ -379,7 +379,7 @@ describe('with JetStream', () => {
     expect(await harness.messages(1)).toEqual(held);
   });
 
-  test('a stream that goes on beyond the committed log is not used', async () => {
+  test('a stream that extends beyond the committed log is not used', async () => {
     const log = new TestLog();
     const running = await harness.archive(log.elect());
     await harness.level(running, log);
@@ -405,7 +405,7 @@ describe('with JetStream', () => {
     expect(losses(running)).toEqual(['diverted']);
   });
 
-  test('the name of a new epoch that is taken costs one epoch more', async () => {
+  test('if the stream name of a new epoch is taken, one more epoch is started', async () => {
     const log = new TestLog();
     await harness.manager.streams.add({
       name: harness.streamName(1),
@@ -439,7 +439,7 @@ describe('with JetStream', () => {
     expect(running.archiver.counters.losses).toBe(0);
   });
 
-  test('whatever destroys every stream makes it begin no epoch before the pause is over', async () => {
+  test('even if every stream is destroyed, no epoch starts before the pause is over', async () => {
     const log = new TestLog();
     const leader = log.elect();
     const running = await harness.archive(leader, {
@@ -455,7 +455,7 @@ describe('with JetStream', () => {
     expect(third - second).toBeGreaterThan(550);
   });
 
-  test('stopping is quick, also while a call is under way', async () => {
+  test('stopping is quick, also while a call is in flight', async () => {
     const log = new TestLog();
     const proxy = await TcpProxy.start(harness.server.port);
     const running = await harness.archive(log.elect(), {
@@ -498,7 +498,7 @@ test('a JetStream without space is awaited: no epoch is begun and nothing is los
   expect(running.archiver.counters.losses).toBe(0);
 });
 
-test('without JetStream it says so once, begins no epoch, and archives when there is one', async () => {
+test('without JetStream the archiver reports that once, starts no epoch, and archives once JetStream is available', async () => {
   harness = await Harness.start({ jetstream: false });
   const log = new TestLog();
   const running = await harness.archive(log.elect());

@@ -50,7 +50,7 @@ async function bytesOf(epoch: number): Promise<number> {
   return (await harness.manager.streams.info(harness.streamName(epoch))).state.bytes;
 }
 
-test('the next stream goes on where a full one ends, and no more than two are kept', async () => {
+test('the next stream continues where a full one ends, and no more than two are kept', async () => {
   const running = await archive();
   const epoch = 5;
   await writeUntil(running, epoch);
@@ -71,7 +71,7 @@ test('the next stream goes on where a full one ends, and no more than two are ke
   );
 });
 
-test('what a leader left too large is followed at once, and deleted', async () => {
+test('an oversized stream of an earlier leader is replaced at once, and deleted', async () => {
   const before = await archive({ messageBytesMax: MESSAGE_BYTES });
   for (let i = 0; i < 20; i++) await writeSome(before);
   await before.kill();
@@ -83,7 +83,7 @@ test('what a leader left too large is followed at once, and deleted', async () =
   expect(await harness.streamNames()).toEqual([harness.streamName(2)]);
 });
 
-test('after a loss as much is archived anew as a stream takes', async () => {
+test('after a loss, as much of the log is archived again as fits in a stream', async () => {
   const running = await archive({ ...small, epochPauseMsMin: 10, epochPauseMsMax: 20 });
   const lost = 3;
   await writeUntil(running, lost);
@@ -118,7 +118,7 @@ describe('a leader dies while the epoch changes', () => {
     }
   }
 
-  test('before its entry is committed: the next one asks again', async () => {
+  test('before its entry is committed: the next leader proposes it again', async () => {
     const leader = log.elect();
     const running = await harness.archive(leader, { config: quick });
     await writeUntil(running, 2);
@@ -170,7 +170,7 @@ test('streams of other groups, other clusters and other purposes are never delet
 });
 
 describe('a reader', () => {
-  test('reads on from the former stream into the later one', async () => {
+  test('continues from the former stream into the later one', async () => {
     const running = await archive();
     await writeUntil(running, 4);
     await writeSome(running);
@@ -191,7 +191,7 @@ describe('a reader', () => {
     expect(await reader.read(log.epoch, before, 1_000)).toEqual([]);
   });
 
-  test('that is in the former stream when it goes gets nothing more of it', async () => {
+  test('gets nothing more from the former stream once that is deleted', async () => {
     const running = await archive();
     await writeUntil(running, 2);
     const { archive: reader } = await harness.reader();

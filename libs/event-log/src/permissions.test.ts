@@ -60,7 +60,7 @@ const NAMES = '$JS.API.STREAM.NAMES';
 const DELETE = '$JS.API.STREAM.DELETE.*';
 
 test.each([[[NAMES, DELETE]], [[DELETE]], [[NAMES]]])(
-  'without the right to %j the streams stay, it says so once, and the next process deletes them',
+  'without the right to %j the streams stay, the archiver reports that once, and the next process deletes them',
   async (subjects) => {
     harness = await Harness.start({ config: usersConfig(...subjects) });
     const log = new TestLog();
@@ -80,7 +80,7 @@ test.each([[[NAMES, DELETE]], [[DELETE]], [[NAMES]]])(
   },
 );
 
-test('when the streams that stay have filled the server, the right to delete them suffices to go on', async () => {
+test('when leftover streams have filled the server, granting the right to delete them lets archiving continue', async () => {
   const store = mkdtempSync(join(tmpdir(), 'kvstore-permissions-'));
   onEnd = () => rmSync(store, { recursive: true });
   const limits = `store_dir: ${JSON.stringify(store)}, max_file_store: 200000, max_memory_store: 1048576`;
@@ -105,7 +105,7 @@ test('when the streams that stay have filled the server, the right to delete the
 });
 
 test.each(['$JS.API.STREAM.CREATE.*', `kv.${CLUSTER}.${GROUP}.log.*`])(
-  'without the right to %s it says so, and begins no epoch after epoch',
+  'without the right to %s the archiver reports that, and does not keep starting epochs',
   async (subject) => {
     harness = await Harness.start({ config: usersConfig(subject) });
     const log = new TestLog();

@@ -45,7 +45,7 @@ test('everything that was archived is read back equal', async () => {
   }
 });
 
-test('reading on costs about one request per message', async () => {
+test('sequential reading costs about one request per message', async () => {
   const { archive } = await harness.reader();
   const messages = (await harness.messages(1)).length;
   let next = 1;
@@ -74,7 +74,7 @@ test('a read begins exactly where it was asked to, and is bounded', async () => 
   }
 });
 
-test('what is not there yet comes once it is archived', async () => {
+test('a missing entry can be read once it is archived', async () => {
   const { archive } = await harness.reader();
   const next = logIndex(log.entries.length + 1);
   expect(await archive.read(1, next, 1_000)).toEqual([]);
@@ -96,7 +96,7 @@ test('a later epoch is read from its own stream', async () => {
   expect(numbers(await archive.read(2, logIndex(100), 1))).toEqual([100]);
 });
 
-test('a stream that was made shorter and went on otherwise is searched anew', async () => {
+test('a stream that was shortened and then continued differently is searched again', async () => {
   const { archive } = await harness.reader();
   const last = log.entries.length;
   expect(await archive.read(1, logIndex(last), Limits.entryBytesMax)).toHaveLength(1);
@@ -126,7 +126,7 @@ test('a foreign message ends the read, and is counted', async () => {
   expect(frames.refused.size).toBe(1);
 });
 
-test('without a stream, a server or an epoch it reads nothing, soon, and reads on afterwards', async () => {
+test('without a stream, a server or an epoch, a read quickly returns nothing, and works again afterwards', async () => {
   const { archive } = await harness.reader();
   expect(await archive.read(0, logIndex(1), 1_000)).toEqual([]);
   expect(await archive.read(7, logIndex(1), 1_000)).toEqual([]);

@@ -35,7 +35,7 @@ const head = fc
   })
   .filter(({ text }) => text.length < HEAD_BYTES_MAX);
 
-test('a whole head is read, wherever it stands and whatever is behind it', () => {
+test('a complete head is parsed at any offset, whatever follows it', () => {
   fc.assert(
     fc.property(head, fc.nat(20), fc.string({ maxLength: 20 }), (sent, before, behind) => {
       const all = bytes('\r'.repeat(before) + sent.text + behind);
@@ -48,7 +48,7 @@ test('a whole head is read, wherever it stands and whatever is behind it', () =>
   );
 });
 
-test('every part of a whole head is partial: only what cannot become whole is unusual', () => {
+test('every prefix of a valid head is partial, and only input that cannot be completed is unusual', () => {
   fc.assert(
     fc.property(head, ({ text }) => {
       for (let length = 0; length < text.length; length++) {
@@ -69,7 +69,7 @@ test('a head that reaches the bound is unusual, whole or not', () => {
   expect(parser.parse(bytes(text(fits + 1).slice(0, HEAD_BYTES_MAX)), 0)).toBe('unusual');
 });
 
-test('no bytes make it throw, read past its end, or take what is not there', () => {
+test('no input makes the parser throw, read past the end, or accept an incomplete head', () => {
   fc.assert(
     fc.property(head, fc.uint8Array({ maxLength: 8 }), fc.nat(300), ({ text }, noise, at) => {
       const all = bytes(text);

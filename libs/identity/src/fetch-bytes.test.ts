@@ -38,7 +38,7 @@ const listener: RequestListener = (request, response) => {
 };
 const limits = { bytesMax: 100, timeoutMs: 60_000 };
 
-test('what a server may not do is an error that says so', async () => {
+test('each kind of invalid server response gives a descriptive error', async () => {
   const port = await listening(createServer(listener));
   const fetch = (path: string, timeoutMs = limits.timeoutMs) =>
     fetchBytes({ url: `http://localhost:${port}${path}`, tls: undefined, ...limits, timeoutMs });

@@ -1,6 +1,6 @@
 import { GuardedChecks } from './guarded-checks.ts';
 
-test('wrong passwords of others do not keep out one that was right', async () => {
+test('wrong passwords from others do not lock out a password that was already verified', async () => {
   const checks = new GuardedChecks({ atOnce: 1 });
   const ask = (password: string, wasRight?: boolean) =>
     checks.check('ann', [password], async () => password === 'right', wasRight);

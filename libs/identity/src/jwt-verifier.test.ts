@@ -92,13 +92,13 @@ test.each([
   ['ES512', p521],
   ['EdDSA', ed],
   ['Ed25519', ed],
-] as const)('a token that is signed with %s proves its user', async (alg, key) => {
+] as const)('a token that is signed with %s authenticates its user', async (alg, key) => {
   const verifier = await open();
   expect(await verifier.verify(await signed(key, alg))).toEqual(ANN);
   expect(await verifier.verify(await signed(key, alg, {}, {}))).toEqual(ANN);
 });
 
-test('what is wrong with a token is said, and nothing of it repeated', async () => {
+test('the error explains what is wrong with a token, without quoting it', async () => {
   const verifier = await open();
   const secret = new TextEncoder().encode(jwksOf(rsa));
   const [head, body = '', signature] = (await signed(p256)).split('.');
@@ -142,7 +142,7 @@ test('what is wrong with a token is said, and nothing of it repeated', async () 
   }
 });
 
-test('clocks may be a minute apart, and an audience one of several', async () => {
+test('a minute of clock skew is allowed, and so is a list of audiences', async () => {
   const verifier = await open({ userClaim: 'email' });
   const claims = { iat: NOW_S + 60, nbf: NOW_S + 60, exp: NOW_S - 59, aud: ['other', 'kvstore'] };
   const token = await signed(p256, 'ES256', { ...claims, email: 'ann@example.org' });
@@ -153,18 +153,21 @@ test('clocks may be a minute apart, and an audience one of several', async () =>
   });
 });
 
-test.each(['email', 'phone_number'])('an unverified %s proves no user', async (userClaim) => {
-  const verifier = await open({ userClaim });
-  const tokenWith = (verified: unknown) =>
-    signed(p256, 'ES256', { [userClaim]: 'ann', [`${userClaim}_verified`]: verified });
-  for (const verified of [false, 'false', null, 0, '']) {
-    expect(await verifier.verify(await tokenWith(verified))).toEqual(refused('has not verified'));
-  }
-  for (const verified of [true, 'true', undefined]) {
-    expect(await verifier.verify(await tokenWith(verified))).toEqual(ANN);
-  }
-  expect(await (await open()).verify(await tokenWith(false))).toEqual(ANN);
-});
+test.each(['email', 'phone_number'])(
+  'an unverified %s authenticates no user',
+  async (userClaim) => {
+    const verifier = await open({ userClaim });
+    const tokenWith = (verified: unknown) =>
+      signed(p256, 'ES256', { [userClaim]: 'ann', [`${userClaim}_verified`]: verified });
+    for (const verified of [false, 'false', null, 0, '']) {
+      expect(await verifier.verify(await tokenWith(verified))).toEqual(refused('has not verified'));
+    }
+    for (const verified of [true, 'true', undefined]) {
+      expect(await verifier.verify(await tokenWith(verified))).toEqual(ANN);
+    }
+    expect(await (await open()).verify(await tokenWith(false))).toEqual(ANN);
+  },
+);
 
 test('client_id stands for aud only by the option, and must equal the audience', async () => {
   const [byAud, byClient] = [await open(), await open({ audienceClaim: 'client_id' })];
@@ -219,7 +222,7 @@ test('a file with keys is read as editors save it', async () => {
   }
 });
 
-test('options that cannot be right end the start, with the cause and a remedy', async () => {
+test('invalid options fail startup, with the cause and a remedy', async () => {
   const pem = rsa.publicKey.export({ type: 'spki', format: 'pem' });
   const cases: readonly (readonly [Partial<JwtOptions>, string])[] = [
     [{ issuer: '' }, 'the issuer of tokens is empty'],
@@ -247,7 +250,7 @@ test('options that cannot be right end the start, with the cause and a remedy', 
   }
 });
 
-test('keys of a file are followed, and those of one that cannot be used stay', async () => {
+test('a key file is reloaded, and the old keys are kept if it becomes invalid', async () => {
   const path = saved('followed.json', jwksOf(p256));
   const onKeysChanged = jest.fn();
   const verifier = await open({ keys: path }, { onKeysChanged });
@@ -262,7 +265,7 @@ test('keys of a file are followed, and those of one that cannot be used stay', a
   expect(await verifier.verify(before)).toEqual(refused('does not have'));
 });
 
-test('keys of an address are fetched again for an unknown one, and stay when it does not answer', async () => {
+test('keys are refetched for an unknown key, and kept if the URL does not answer', async () => {
   let answer: string | undefined;
   let requests = 0;
   const server = createServer((_request, response) => {

@@ -23,7 +23,7 @@ test.each([
   expect(escapeDn(username)).toBe(expected);
 });
 
-test('options that cannot be right end the start', () => {
+test('invalid options fail startup', () => {
   const cases: readonly (readonly [Partial<LdapOptions>, string])[] = [
     [{ url: 'ldap://directory.test', startTls: false }, 'is not encrypted and leaves this machine'],
     [{ url: 'ldaps://directory.test', startTls: true }, 'is encrypted from the start'],
@@ -95,7 +95,7 @@ test('a server that does not say whether the password is right is unavailable', 
   expect(await answering(0)).toBe(true);
 });
 
-test('after StartTLS nothing is sent or believed without TLS', async () => {
+test('after StartTLS nothing is sent or trusted without TLS', async () => {
   const received: Buffer[] = [];
   const answer = await against(
     (socket) => {

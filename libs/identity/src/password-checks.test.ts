@@ -9,7 +9,7 @@ import {
   passwordFits,
 } from './password-hash.ts';
 
-test('a password fits its own hash and no other, however its letters are written', async () => {
+test('a password matches only its own hash, in any Unicode normalization form', async () => {
   const [one, other] = await Promise.all([
     hashPassword('caf\u00e9 au lait'),
     hashPassword('caf\u00e9 au lait'),
@@ -35,7 +35,7 @@ test.each([
   [`scrypt$16384$8$5$${SALT_AND_HASH}\n`, false],
   ['a password', false],
   ['', false],
-])('%j is a hash that can be afforded: %s', async (text, expected) => {
+])('%j is a hash with acceptable cost: %s', async (text, expected) => {
   expect(isPasswordHash(text)).toBe(expected);
   if (!expected) await expect(passwordFits('password', text)).resolves.toBe(false);
 });
@@ -81,7 +81,7 @@ test('two hashes run at once, 64 wait, and more are refused', async () => {
   expect(await later).toBe(true);
 });
 
-test('equal checks share a hash while it is under way', async () => {
+test('identical concurrent checks share one hash computation', async () => {
   const { checks, hashed, finish } = heldChecks();
   const answers = Array.from({ length: 100 }, () => checks.check('ann', 'right', 'hash'));
   await finish();
@@ -89,7 +89,7 @@ test('equal checks share a hash while it is under way', async () => {
   expect(hashed).toHaveLength(1);
 });
 
-test('a username has five wrong passwords a minute, also when they come at once', async () => {
+test('a username is limited to five wrong passwords a minute, even if they are concurrent', async () => {
   const { checks, time, hashed, finish } = heldChecks();
   const guess = async (password: string, name = 'ann'): Promise<boolean | Failure> => {
     const answer = checks.check(name, password, 'hash');
@@ -120,7 +120,7 @@ test('right passwords do not count', async () => {
   }
 });
 
-test('an unknown username costs a hash of the usual kind, and never fits', async () => {
+test('an unknown username costs a hash of the usual kind, and never matches', async () => {
   const { checks, hashed, finish } = heldChecks();
   const answer = checks.check('eve', 'right', undefined);
   await finish();

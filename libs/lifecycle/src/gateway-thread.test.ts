@@ -28,12 +28,12 @@ test('messages wait for the start of a thread, and keep their order across topic
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test('a question is rejected with the error of its handler', async () => {
+test('a request is rejected with the error of its handler', async () => {
   main.channel('fail', () => Promise.reject(new RangeError('too far')));
   await expect(first.channel('fail').ask(0, undefined)).rejects.toThrow('too far');
 });
 
-test('a thread that closes delivers its last message, and leaves no question open', async () => {
+test('a thread that closes delivers its last message, and leaves no request pending', async () => {
   const heard: number[] = [];
   main.channel('last', (_message, from) => heard.push(from));
   first.channel('index', () => first.index);

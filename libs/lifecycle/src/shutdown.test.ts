@@ -17,7 +17,7 @@ test('steps close in the reverse order of their registration, then the process e
   expect(events).toEqual(['http', 'consensus', 'storage', 'exit 0']);
 });
 
-test('a failing step does not keep the others from closing, and the exit code tells', async () => {
+test('a failing step does not keep the others from closing, and the exit code reports the failure', async () => {
   const events: string[] = [];
   const shutdown = new Shutdown({ log: silent, exit: (code) => events.push(`exit ${code}`) });
   shutdown.add('below', async () => void events.push('below'));
@@ -35,7 +35,7 @@ test('a step that never ends is bounded by the grace period', async () => {
   expect(await exited).toBe(1);
 });
 
-test('asked twice, it runs once', async () => {
+test('a shutdown that is requested twice runs once', async () => {
   let closed = 0;
   const shutdown = new Shutdown({ log: silent, exit: () => undefined });
   shutdown.add('x', async () => void closed++);
@@ -43,7 +43,7 @@ test('asked twice, it runs once', async () => {
   expect(closed).toBe(1);
 });
 
-test('the echo of a signal through npm is the same signal, a later one ends at once', () => {
+test('a signal that npm forwards again is ignored, and a later signal exits at once', () => {
   const now = jest.spyOn(performance, 'now');
   const codes: number[] = [];
   const shutdown = new Shutdown({ log: silent, exit: (code) => codes.push(code) });

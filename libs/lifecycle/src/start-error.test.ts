@@ -22,7 +22,7 @@ test('a port in use is named with its address', async () => {
   expect(error.message).toContain(`127.0.0.1:${port}`);
 });
 
-test('code that has gone while the process ran is no bug', async () => {
+test('code that was deleted while the process ran is not reported as a bug', async () => {
   const path = './replaced-chunk.js';
   const cause: unknown = await import(path).catch((error: unknown) => error);
   for (const error of [cause, new Error('the worker failed', { cause })]) {

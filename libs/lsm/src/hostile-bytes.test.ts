@@ -57,7 +57,7 @@ hostileBytes('block', {
   corpus,
 });
 
-describe('a block of 64 KiB whose restarts go up and down', () => {
+describe('a block of 64 KiB whose restart offsets are out of order', () => {
   const entries = 16_384 - 16;
   const restarts = 4_000;
   const block = (restart: (i: number) => number): Uint8Array => {

@@ -138,7 +138,7 @@ describe('sealing', () => {
     await engine.close();
   });
 
-  test('happens after so many bytes of log, though the memtable is small', async () => {
+  test('happens after the configured number of log bytes, even if the memtable is small', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableLogBytes: 100 });
     writeEntry(engine, 'a', 1, 60);
@@ -192,7 +192,7 @@ describe('sealing', () => {
 });
 
 describe('back-pressure', () => {
-  test('sets in at so many sealed memtables, and lets go when one is live', async () => {
+  test('starts at the limit of sealed memtables, and ends when one is flushed', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 2 });
     bench.holdFlushes();
@@ -237,7 +237,7 @@ describe('flushing', () => {
     await engine.close();
   });
 
-  test('takes no rests while writes wait for room', async () => {
+  test('does not pause while writes wait for room', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 1 });
     bench.holdFlushes();
@@ -344,7 +344,7 @@ describe('flushing', () => {
     },
   );
 
-  test('whose commit fails is committed again, the same segment, once', async () => {
+  test('whose commit fails retries the commit, and adds the same segment only once', async () => {
     const bench = new Bench();
     const engine = await bench.open();
     const steps: string[] = [];
@@ -390,7 +390,7 @@ describe('flushing', () => {
 });
 
 describe('closing', () => {
-  test('flushes what was ended', async () => {
+  test('flushes all completed entries', async () => {
     const bench = new Bench();
     const engine = await bench.open();
     writeEntry(engine, 'a');
@@ -403,7 +403,7 @@ describe('closing', () => {
     await reopened.close();
   });
 
-  test('gives up after one attempt on a full disk, closes all the same, and says so', async () => {
+  test('gives up after one attempt on a full disk, still closes, and reports the failure', async () => {
     const bench = new Bench();
     const engine = await bench.open();
     writeEntry(engine, 'a');

@@ -31,7 +31,7 @@ describe('damage that is found while a store opens', () => {
   });
   afterEach(() => expect(fatal).toEqual([]));
 
-  test('sets aside what is there', async () => {
+  test('sets the existing data aside', async () => {
     const store = await open(true);
     expect(store.damage).toBe(damage);
     expect(store.applied).toEqual(LOG_START);

@@ -56,7 +56,7 @@ describe('MergeCursor', () => {
     );
   });
 
-  test('of nothing is done', () => {
+  test('without input is done at once', () => {
     expect(new MergeCursor([], { from: Uint8Array.of(), to: undefined, reverse: false }).done).toBe(
       true,
     );

@@ -45,7 +45,7 @@ function damage(file: string): void {
   files.segments.rows(file).set(0, { bytes: new Uint8Array(1), checksum: 0 });
 }
 
-test('every live segment is read again, and damage to it is told', async () => {
+test('every live segment is read again, and damage to it is reported', async () => {
   const read: number[] = [];
   const verify = files.segments.verify.bind(files.segments);
   files.segments.verify = (segments) => {
@@ -80,7 +80,7 @@ test('a segment that was removed during the pause is not read', async () => {
   expect(read).toEqual([2, 3]);
 });
 
-test('damage to data that is fenced already is not told again', async () => {
+test('damage to data that is fenced already is not reported again', async () => {
   await store.fence(new Error('block 0 has a wrong checksum'));
   damage('2.segment');
   await pass(4);

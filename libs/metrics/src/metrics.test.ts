@@ -18,7 +18,7 @@ async function scrape(
 }
 
 describe('histograms', () => {
-  test('a value is counted under the first bound it does not pass', () => {
+  test('a value is counted under the first bound it does not exceed', () => {
     const histogram = new Histogram([1, 2, 5]);
     for (const value of [0, 1, 1.5, 2, 5, 6]) histogram.record(value);
     expect(histogram.counts).toEqual([2, 2, 1, 1]);
@@ -107,7 +107,7 @@ describe('/metrics', () => {
     }
   });
 
-  test('quantiles are of a summary, as Prometheus expects', async () => {
+  test('quantiles are exported as a summary, as Prometheus expects', async () => {
     const registry = new MetricRegistry();
     registry.observe('summary', 'kvstore_delay_seconds', 'Delay.', () => [
       { value: 1, labels: { quantile: '0.5' } },

@@ -11,7 +11,7 @@ test.each([0.05, 1, 30, 4_000])('quantiles of durations up to %p ms are within a
   }
 });
 
-test('what is older than a minute is gone, also when nothing was recorded since', () => {
+test('values older than a minute expire, even if nothing was recorded since', () => {
   const histogram = new MinuteHistogram();
   histogram.record(900, 5_000, true);
   expect(histogram.lastMinute(64_999)).toMatchObject({ count: 1, failed: 1 });

@@ -14,7 +14,7 @@ test('growth counts at once, and for a minute', () => {
   expect(window.growth().of).toEqual({ reads: 0 });
 });
 
-test('a counter that begins anew has not shrunk', () => {
+test('a counter reset does not count as a decrease', () => {
   let hits = 40;
   const window = new MinuteWindow(() => ({ hits }));
   hits = 3;

@@ -11,7 +11,7 @@ const valueOf = (metrics: MetricRegistry, name: string): number => {
   return series !== undefined && 'value' in series ? series.value : Number.NaN;
 };
 
-test('connections next to the limit are told in one line, with the remedy', async () => {
+test('a connection count near the limit is logged in one line, with the remedy', async () => {
   needsLinux();
   const metrics = new MetricRegistry();
   const lines: [string, LogFields | undefined][] = [];

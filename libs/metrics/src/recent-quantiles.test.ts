@@ -31,7 +31,7 @@ beforeEach(() => {
 
 const read = (): readonly number[] => recent.observations(1).map(({ value }) => value);
 
-test('what was recorded shows to every reader for a minute at least, and then no more', () => {
+test('recorded values are visible to every reader for at least a minute, and then expire', () => {
   histogram.record(9);
   for (now = 0; now < MINUTE; now += 1000) expect(read()).toEqual([9, 9, 9, 9]);
   now = MINUTE;
@@ -45,7 +45,7 @@ test('what was recorded shows to every reader for a minute at least, and then no
   expect(read()).toEqual([2, 2, 2, 2]);
 });
 
-test('one who reads rarely misses nothing', () => {
+test('an infrequent reader misses nothing', () => {
   for (const value of [4, 8, 3]) {
     histogram.record(value);
     now += 10 * MINUTE;
@@ -53,7 +53,7 @@ test('one who reads rarely misses nothing', () => {
   }
 });
 
-test('of a few values only the largest is told', () => {
+test('with few values, only the maximum is reported', () => {
   histogram.record(2);
   now = MINUTE;
   read();

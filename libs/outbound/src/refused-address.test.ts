@@ -80,11 +80,11 @@ test.each([
   ['0.0.0.0', NONE],
   ['239.1.1.1', MANY],
   ['login.example.org', 'is not an IP address'],
-])('the address %s that a name stands for: %j', (ip, expected) => {
+])('the address %s that a name resolves to: %j', (ip, expected) => {
   expect(refusedResolved(ip)).toEqual(expected);
 });
 
-test('a name is judged by all that it stands for, each time that it is resolved', async () => {
+test('all addresses of a name are checked each time it is resolved', async () => {
   const judge = (isLocal: boolean, ...addresses: readonly string[]) =>
     judgedAddresses('login.example.org', {
       isLocal,
@@ -97,7 +97,7 @@ test('a name is judged by all that it stands for, each time that it is resolved'
   await expect(judge(false)).rejects.toThrow('has no address');
 });
 
-test('connections are given the addresses that were judged, and none if one is refused', async () => {
+test('connections are given the addresses that were checked, and none if one is refused', async () => {
   const answerOf = (options: LookupOptions, ...addresses: readonly string[]) => {
     const { lookup } = judgedDialOptions({
       isLocal: false,

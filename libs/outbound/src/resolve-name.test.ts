@@ -8,7 +8,7 @@ import { setDialDefaults } from './resolve-name.ts';
 
 afterEach(() => jest.restoreAllMocks());
 
-test('a connection asks for the families of this machine, and gives each address a second', async () => {
+test('a connection asks for the address families of this machine, and gives each address a second', async () => {
   await using server = createServer((_, response) => response.end());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const found = [{ address: '127.0.0.1', family: 4 }];

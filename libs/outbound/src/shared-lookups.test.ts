@@ -58,7 +58,7 @@ test('names that have timed out take one slot together, and each gets its turn',
   expect(events.map(({ name }) => name)).toEqual(names);
 });
 
-test('the last address stands in while the resolver hangs or fails, but never for an answer', async () => {
+test('the last known address is used while the resolver hangs or fails, but never overrides its answer', async () => {
   for (const [answer, expected] of [
     ['10.0.0.1', '10.0.0.1'],
     ['10.0.0.2', '10.0.0.2'],

@@ -6,7 +6,7 @@ test.each([
   [new StartError('DATA_DIR_DAMAGED', 'an old copy', 'Start it again.'), 'an old copy', true],
   [new DiskError('DISK_FULL', '/data/x: no space left'), '/data/x: no space left', true],
   [new TypeError('a bug'), 'the process cannot go on and stops', false],
-])('%s is told in one line, with a remedy where there is one', (error, line, isKnown) => {
+])('%s is reported in one line, with a remedy where there is one', (error, line, isKnown) => {
   const exit = jest.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const event = jest.fn();
   stopOn({ event })(error);

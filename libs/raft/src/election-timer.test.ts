@@ -28,7 +28,7 @@ describe('an election timer', () => {
     expect([...drawn].sort((a, b) => a - b)).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  test('begins anew when a leader is heard', () => {
+  test('restarts on a message from a leader', () => {
     const timer = after(new ElectionTimer(10, longest), 18);
     timer.heardLeader();
     expect(ticksUntilExpired(timer)).toBe(19);

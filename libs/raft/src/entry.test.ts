@@ -3,7 +3,7 @@ import { entryAfter, logOf } from '../testdata/entries.ts';
 import { ENTRY_OVERHEAD_BYTES, entryBytes, fitting, positionOf, type Entry } from './entry.ts';
 
 describe('the bytes of an entry', () => {
-  test('are its body and a fixed share, so that empty bodies are bounded too', () => {
+  test('are its body and a fixed overhead, so that empty bodies are bounded too', () => {
     expect(entryBytes(entryAfter(LOG_START, 1))).toBe(ENTRY_OVERHEAD_BYTES);
     expect(entryBytes(entryAfter(LOG_START, 1, new Uint8Array(9)))).toBe(ENTRY_OVERHEAD_BYTES + 9);
   });

@@ -21,7 +21,7 @@ describe('term and vote', () => {
     expect(() => cell().enterTerm(term(3))).toThrow(InvariantError);
   });
 
-  test('a vote is cast once per term; the same again is no change (§3.4)', () => {
+  test('a vote is cast once per term; repeating it changes nothing (§3.4)', () => {
     const state = cell();
     state.castVote(a);
     expect(state.take()).toEqual({ term: 3, vote: a });

@@ -174,7 +174,7 @@ describe('replication (§3.5)', () => {
     expect(appends(node.heartbeatAnswer(2))).toEqual([]);
   });
 
-  test('an append holds at most appendBytesMax, and at most inflightBytesMax are under way', () => {
+  test('an append holds at most appendBytesMax, and at most inflightBytesMax are in flight', () => {
     const one = ENTRY_OVERHEAD_BYTES + 1;
     const node = settledLeader({ appendBytesMax: 2 * one, inflightBytesMax: 5 * one });
     expect(appends(propose(node, 1, 2, 3, 4, 5, 6, 7)).map(indexes)).toEqual([
@@ -251,7 +251,7 @@ describe('entries that are no longer in memory', () => {
     expect(node.readies.flatMap((ready) => [...ready.loads])).toHaveLength(2);
   });
 
-  test('are ignored by a replica that leads no more', () => {
+  test('are ignored by a replica that no longer leads', () => {
     const node = waiting();
     node.step(node.append(3, 9, LOG_START));
     node.node.loaded(n2, positionAt(log, 1), log.slice(1));
@@ -266,7 +266,7 @@ describe('proposals', () => {
     expect(node.node.propose(Uint8Array.of(2))).toEqual({ kind: 'appended', index: 3, term: 1 });
   });
 
-  test('are refused above the bytes that are not committed, never when nothing is', () => {
+  test('are refused above the limit of uncommitted bytes, but never when all is committed', () => {
     const node = settledLeader({ uncommittedBytesMax: 100 });
     expect(node.node.propose(new Uint8Array(5_000)).kind).toBe('appended');
     expect(node.node.propose(new Uint8Array(0)).kind).toBe('overloaded');
@@ -418,7 +418,7 @@ describe('a leader is quiescent', () => {
     return node.node.isQuiescent;
   };
 
-  test('when all that answer have everything, and have answered the newest heartbeats', () => {
+  test('when all responsive followers have every entry, and have answered the newest heartbeats', () => {
     const node = settledLeader();
     expect(beat(node, 2)).toBe(false);
     expect(beat(node, 2, 3)).toBe(true);
@@ -426,13 +426,13 @@ describe('a leader is quiescent', () => {
     expect(node.node.isQuiescent).toBe(false);
   });
 
-  test('without those that have been silent for an election timeout', () => {
+  test('ignoring followers that have been silent for an election timeout', () => {
     const node = settledLeader();
     for (let i = 1; i < ELECTION_TICKS; i++) expect(beat(node, 2)).toBe(false);
     expect(beat(node, 2)).toBe(true);
   });
 
-  test('not while an entry is on its way, a read waits or leadership is handed over', () => {
+  test('not while an entry is in flight, a read waits or leadership is handed over', () => {
     const node = settledLeader();
     expect(beat(node, 2, 3)).toBe(true);
     node.node.requestRead(1);
@@ -457,7 +457,7 @@ describe('a leader is quiescent', () => {
     expect(beat(node, 3)).toBe(true);
   });
 
-  test('a voter that kept up when there last were priorities keeps up anew', () => {
+  test('the time that a voter has kept up is reset when priorities are removed and set again', () => {
     const preferred = { ...configurationOf(nodeIds(3)), priorities: [{ node: n2, priority: 1 }] };
     const node = settledLeader({ configuration: preferred, yieldTicks: 50 });
     const keptUp = (): number | undefined =>
@@ -475,7 +475,7 @@ describe('a leader is quiescent', () => {
     expect(keptUp()).toBe(0);
   });
 
-  test('and only a leader is', () => {
+  test('and other roles never are', () => {
     expect(new DrivenNode().node.isQuiescent).toBe(false);
   });
 });
@@ -486,7 +486,7 @@ test('a leader never changes its own log: an append of its own term is a second 
   expect(() => node.node.step(node.append(2, 1, LOG_START, entries))).toThrow(InvariantError);
 });
 
-test('status tells the progress of every voter on a leader, and nothing on a follower', () => {
+test('status reports the progress of every voter on a leader, and nothing on a follower', () => {
   const node = settledLeader();
   propose(node, 1);
   node.accept(3, 2);

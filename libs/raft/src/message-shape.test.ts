@@ -66,7 +66,7 @@ describe('the shape of a message', () => {
     expect(isWellFormed({ ...request, ...fields } as Message)).toBe(false);
   });
 
-  test('a rejection hints at or below the refused place', () => {
+  test('a rejection hints at or below the rejected index', () => {
     const response = (hintIndex: number, hintTerm: number): Message => ({
       kind: 'append-response',
       ...peer.from(2),
@@ -138,7 +138,7 @@ describe('any message at any replica', () => {
     }),
   });
 
-  test('is answered or dropped, never thrown at (unless it is a second leader of the term)', () => {
+  test('is answered or dropped, and never throws (unless it is a second leader of the term)', () => {
     fc.assert(
       fc.property(fc.array(message, { maxLength: 30 }), fc.nat(3), (messages, situation) => {
         const node = new DrivenNode({ log: situation === 1 ? logOf(1, 1, 2) : [] });

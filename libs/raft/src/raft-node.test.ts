@@ -86,7 +86,7 @@ describe('terms (§3.3)', () => {
     expect(node.node.status()).toMatchObject({ term: 5, leader: undefined });
   });
 
-  test('responses of a smaller term are void', () => {
+  test('responses of a smaller term are ignored', () => {
     const node = new DrivenNode({ size: 5, term: 4 });
     node.lead();
     const result = { kind: 'accepted' as const, matchIndex: logIndex(1) };
@@ -104,7 +104,7 @@ describe('terms (§3.3)', () => {
     expect(node.node.status()).toMatchObject({ term: 0, dropped: { misaddressed: 2 } });
   });
 
-  test('an append of an unknown leader is taken: it may know of a newer configuration (§4.1)', () => {
+  test('an append of an unknown leader is accepted: it may know of a newer configuration (§4.1)', () => {
     const node = new DrivenNode();
     node.step({ ...node.append(2, 7), from: nodeId('n9') });
     expect(node.node.status()).toMatchObject({ term: 7, leader: 'n9' });
@@ -168,7 +168,7 @@ describe('elections (§3.4)', () => {
     expect(node.node.status()).toMatchObject({ role: 'pre-candidate', term: 4 });
   });
 
-  test('a pre-vote rejected in a larger term teaches that term', () => {
+  test('a pre-vote rejected in a larger term makes the node adopt that term', () => {
     const node = new DrivenNode({ term: 4 });
     node.tick(ELECTION_TICKS);
     node.step({ kind: 'pre-vote-response', ...node.from(2), term: term(8), granted: false });
@@ -421,7 +421,7 @@ describe('durability before promises (§3.8, §10.2.1)', () => {
     expect(node.write()).toMatchObject([{ to: n3, granted: true, term: 2 }]);
   });
 
-  test('an append is accepted only when term and entries are durable, up to what is', () => {
+  test('an append is accepted only when term and entries are durable, and only up to the durable index', () => {
     const leader = logOf(1, 1, 1);
     const node = new DrivenNode();
     node.isDiskHeld = true;
@@ -456,7 +456,7 @@ describe('durability before promises (§3.8, §10.2.1)', () => {
     expect([first?.hardState?.term, first?.append.length]).toEqual([3, 1]);
   });
 
-  test('what an old leader was owed is not sent to a new one', () => {
+  test('responses pending for an old leader are not sent to a new one', () => {
     const node = new DrivenNode();
     node.isDiskHeld = true;
     node.step(node.append(2, 1, LOG_START, logOf(1, 1)));
@@ -533,7 +533,7 @@ describe('following (§3.5)', () => {
   });
 });
 
-describe('a ready', () => {
+describe('a Ready', () => {
   test('is there when something is to be done, and empty afterwards', () => {
     const node = new DrivenNode({ size: 1 });
     expect(node.node.hasReady()).toBe(false);

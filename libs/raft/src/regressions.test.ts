@@ -173,7 +173,7 @@ describe('log and commit', () => {
     expect(node.node.status().progress[1]?.matchIndex).toBe(3);
   });
 
-  test('cockroachdb#63302: entries in memory go with the log that is truncated', () => {
+  test('cockroachdb#63302: entries in memory are dropped with the log that is truncated', () => {
     const mine = logOf(1, 1, 1);
     const node = new DrivenNode();
     node.step(node.append(2, 1, LOG_START, mine));

@@ -145,7 +145,7 @@ test('live entries that come together are applied in order, as many in a turn as
   expect(replica.pulls).toBe(0);
 });
 
-test('so are entries that were pulled together', async () => {
+test('pulled entries are also applied in order, as many per turn as fit its time', async () => {
   const body = encodeMark({
     clusterTag: CLUSTER_TAG,
     commitIndex: logIndex(COUNT),
@@ -164,7 +164,7 @@ test('so are entries that were pulled together', async () => {
   expect(replica.pulls).toBe(1);
 });
 
-test('an entry that takes longer than a turn may is applied whole, and alone', async () => {
+test('an entry that exceeds the time limit of a turn is applied whole, and alone', async () => {
   store.entryMs = 10;
   publish(log);
   expect(await appliedPerTurn()).toEqual(new Set([1]));

@@ -72,7 +72,7 @@ describe('beacons', () => {
     ]);
   });
 
-  test('are there soon after the leader was woken, and for a storage that looks for a snapshot', async () => {
+  test('are sent soon after the leader was woken, and for a storage that looks for a snapshot', async () => {
     const scene = new Scene();
     scene.beacons.answerMark(1_000);
     await scene.pass(1_000, 1_000);
@@ -86,7 +86,7 @@ describe('beacons', () => {
     expect(await scene.pass(100)).toEqual([[2_400, 1]]);
   });
 
-  test('tell what is new with the next mark, four times a second at most', async () => {
+  test('report changes with the next mark, four times a second at most', async () => {
     const scene = new Scene();
     await scene.pass(1_000, 1_000);
     scene.applied = 2;
@@ -95,7 +95,7 @@ describe('beacons', () => {
     expect(await scene.pass(500, 50)).toEqual([[1_300, 3]]);
   });
 
-  test('go on where no leader is heard any more, and tell what changed without being asked', async () => {
+  test('continue without a leader, and report changes unprompted', async () => {
     const scene = new Scene();
     scene.beacons.answerMark(1_000);
     expect(await scene.pass(3_000)).toEqual([

@@ -116,7 +116,7 @@ const applied = (): number => replica.status().appliedIndex;
 const reached = (index: number): Promise<void> =>
   eventually(`${index} is applied`, () => applied() === index);
 
-test('a live entry of another cluster is nothing to this one', async () => {
+test('a live entry of another cluster is ignored', async () => {
   publish(other[0]!, THEIRS);
   publish(other[4]!, THEIRS);
   publish(log[0]!);
@@ -127,7 +127,7 @@ test('a live entry of another cluster is nothing to this one', async () => {
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 0 });
 });
 
-test('a live entry that does not continue the chain is dropped, with what is held, and pulled', async () => {
+test('a live entry that does not continue the chain is dropped, along with the buffered entries, and pulled instead', async () => {
   publish(other[6]!);
   publish(other[7]!);
   mark(12);
@@ -147,14 +147,14 @@ test('one consensus process alone fences no storage: another one is asked', asyn
   expect(replica.counters.fences).toBe(0);
 });
 
-test('the answer of another cluster to a pull accuses no storage', async () => {
+test('the answer of another cluster to a pull does not count against the storage', async () => {
   for (const node of [n1, n2]) logs.set(node, { entries: other, clusterTag: THEIRS });
   mark(12);
   await reached(12);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 0 });
 });
 
-test('what two of its consensus nodes hold does not continue its chain: it is fenced', async () => {
+test('a storage is fenced if the entries of two consensus nodes do not continue its chain', async () => {
   mark(3);
   await reached(3);
   entriesPerPull = 1;
@@ -166,7 +166,7 @@ test('what two of its consensus nodes hold does not continue its chain: it is fe
   expect(replica.status().chain).toBe(other[11]!.chain);
 });
 
-test('a mark that has another chain where it stands fences it', async () => {
+test('a storage is fenced by a mark with a different chain at its position', async () => {
   mark(3);
   await reached(3);
   mark(3, chain(12));

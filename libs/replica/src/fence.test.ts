@@ -40,7 +40,7 @@ test('on every path of five steps: serving implies pulling, pulling implies taki
   }
 });
 
-test('a snapshot makes it sound', () => {
+test('a snapshot makes a fenced replica sound', () => {
   const fence = new Fence();
   fence.fence(why, true);
   expect(may(fence)).toBe('');
@@ -51,7 +51,7 @@ test('a snapshot makes it sound', () => {
   expect(may(fence)).toBe('takes pulls serves');
 });
 
-test('without one it is emptied, pulls, and is sound when it has caught up', () => {
+test('without a snapshot the replica is emptied, pulls, and is sound when it has caught up', () => {
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();
@@ -65,7 +65,7 @@ test('without one it is emptied, pulls, and is sound when it has caught up', () 
   expect(may(fence)).toBe('takes pulls serves');
 });
 
-test('the log is never applied to what is kept', () => {
+test('the log is never applied to kept data', () => {
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();
@@ -80,7 +80,7 @@ test('a replica that pulls becomes sound also by a snapshot that arrives first',
   expect(fence.replaced('snapshot')).toBe(true);
 });
 
-test('what is found while the store is replaced is of what it held, and is attended to', () => {
+test('damage found during a replacement is attributed to the old data, and is still handled', () => {
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();

@@ -151,7 +151,7 @@ test('damage that a read finds is answered with "ask elsewhere", every time', as
   }
 });
 
-test('damage that a beacon finds fences it, also at the start', async () => {
+test('damage that a beacon finds fences the replica, also at startup', async () => {
   create([n1, n2]);
   store.scan = () => {
     throw damage;
@@ -191,7 +191,7 @@ test('the data stays while no other storage has what was cut off the log', async
   expect(replica.fenced).toBe(damage.message);
 });
 
-test('what is here stays while no consensus says where the log begins', async () => {
+test('local data is kept while no consensus says where the log begins', async () => {
   create([n1, n2]);
   await write(3);
   replica.start();
@@ -219,7 +219,7 @@ test('a fence outlasts the process: nothing is flushed at its end, nothing serve
   expect(store.applied.index).toBe(3);
 });
 
-test('what is found before it starts fences it when it does, once', async () => {
+test('damage found before the replica starts fences it once, at startup', async () => {
   create([n1, n2]);
   replica.failed(damage);
   expect(isFenced()).toBe(false);
@@ -243,7 +243,7 @@ test('a store that was set aside when it was opened is not set aside again', asy
   expect(replica.counters.fences).toBe(1);
 });
 
-test('alone, damage stops the process, and nothing is set aside', () => {
+test('on a single node, damage stops the process, and nothing is set aside', () => {
   create([n1]);
   replica.start();
   replica.failed(damage);
@@ -251,7 +251,7 @@ test('alone, damage stops the process, and nothing is set aside', () => {
   expect(isFenced()).toBe(false);
 });
 
-test('an error that is no damage stops the process, even if others have the data', () => {
+test('an error that is not damage stops the process, even if others have the data', () => {
   create([n1, n2]);
   replica.start();
   const failure = new Error('the disk cannot sync');

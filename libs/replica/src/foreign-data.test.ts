@@ -99,7 +99,7 @@ describe('a storage', () => {
     return decoded.batches[0]!.status;
   }
 
-  test('serves nothing before it knows its cluster, which the first mark tells', async () => {
+  test('serves nothing before it knows its cluster, which it learns from the first mark', async () => {
     start(undefined);
     expect(await read()).toBe(ReadStatus.behind);
     mark(OURS);
@@ -117,7 +117,7 @@ describe('a storage', () => {
     expect(notices).toEqual([{ kind: 'cluster-learned', clusterTag: OURS }]);
   });
 
-  test('that hears its own cluster goes on beside another one of the same name', async () => {
+  test('that is in contact with its own cluster ignores another one of the same name', async () => {
     start(OURS);
     mark(OURS);
     mark(THEIRS);
@@ -126,7 +126,7 @@ describe('a storage', () => {
     expect(notices).toEqual([]);
   });
 
-  test('goes on beside another cluster of which its node is no member, also before it hears its own', async () => {
+  test('ignores a cluster that its node is not a member of, even before contact with its own', async () => {
     start(OURS);
     mark(THEIRS, [nodeId('node-2')]);
     await eventually('it has heard that one', () => replica.frames.refused.get('foreign') === 1);
@@ -134,7 +134,7 @@ describe('a storage', () => {
     expect(notices).toEqual([]);
   });
 
-  test('under the marks of another cluster answers no read and no question for an outcome', async () => {
+  test('under the marks of another cluster answers no read and no outcome request', async () => {
     start(OURS);
     expect(await outcome()).toBe(OutcomeStatus.unknownSession);
     mark(THEIRS);

@@ -42,7 +42,7 @@ function registration() {
   return { index, term: atTerm, kind, chain, body };
 }
 
-test('the gateway that waits for it, once, when the live message comes', async () => {
+test('the waiting gateway receives the outcome once, when the live message arrives', async () => {
   const bus = new MemoryBus();
   const entry = registration();
   const commitIndex = entry.index;

@@ -78,7 +78,7 @@ class Harness {
   }
 }
 
-test('short queries are run in one turn, after a long one others have their turns', () => {
+test('short queries run in one turn, and the server yields after a long one', () => {
   const harness = new Harness();
   for (let asked = 0; asked < 3; asked++) harness.ask();
   expect(harness.ranIn).toEqual([]);
@@ -91,7 +91,7 @@ test('short queries are run in one turn, after a long one others have their turn
   expect(new Set(harness.statuses)).toEqual(new Set([ReadStatus.served]));
 });
 
-test('what its gateway has given up is not run', () => {
+test('a query that its gateway has abandoned is not run', () => {
   const harness = new Harness();
   harness.takesMs = 60;
   for (let asked = 0; asked < 3; asked++) harness.ask();
@@ -100,7 +100,7 @@ test('what its gateway has given up is not run', () => {
   expect(harness.statuses.at(-1)).toBe(ReadStatus.behind);
 });
 
-test('what came too late, is fenced or cannot be read is told so, and the bound holds', () => {
+test('late, fenced and unreadable queries get the matching refusal, and the limit holds', () => {
   const harness = new Harness();
   harness.ask(9, 10);
   harness.time.goTo(20);

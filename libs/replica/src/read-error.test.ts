@@ -1,7 +1,7 @@
 import { DecodeError, InvariantError } from '@kvstore/std';
 import { concernsOneRead } from './read-error.ts';
 
-test('an error of the language ends one read, and a violated invariant or damaged data does not', () => {
+test('a JavaScript error fails only one read, whereas a violated invariant or damaged data does not', () => {
   const errors = [
     new RangeError('too long'),
     new InvariantError('wrong'),

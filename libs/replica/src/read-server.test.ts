@@ -189,7 +189,7 @@ class Harness {
   }
 }
 
-test('reads from the cache are answered at once, with a look at the clock for every few', () => {
+test('reads from the cache are answered at once, and the clock is checked only every few reads', () => {
   const harness = new Harness();
   harness.time.looks = 0;
   harness.ask('a', KEYS);
@@ -223,7 +223,7 @@ test('an answer ends when its time is up, and the rest is answered in order, eac
   expect(harness.answers).toHaveLength(Math.ceil(KEYS.length / 3));
 });
 
-test('a read that takes longer than a turn may is answered alone', () => {
+test('a read that exceeds the time limit of a turn is answered alone', () => {
   const harness = new Harness();
   harness.store.readMs = 3;
   harness.ask('a', KEYS.slice(0, 5));
@@ -247,7 +247,7 @@ test('reads that wait take turns, and no turn begins more than fit its time', ()
   for (const by of ['a', 'b', 'c']) expect(harness.valuesOf(by)).toEqual(KEYS.slice(0, 6));
 });
 
-test('what waits too long, or for a state that was replaced meanwhile, is asked elsewhere', () => {
+test('a read that waits too long, or whose state was replaced meanwhile, is redirected to another storage', () => {
   const harness = new Harness();
   harness.store.readMs = 20;
   harness.ask('first', ['key-0']);
@@ -276,7 +276,7 @@ test('a storage that has too many reads waiting says so', () => {
   ]);
 });
 
-test('outcomes that are asked for take turns with reads, and an answer has those of its time', () => {
+test('outcome requests take turns with reads, and an answer has only the outcomes found within its time limit', () => {
   const harness = new Harness();
   harness.store.getMs = 1;
   const told: { readonly known: number[]; readonly turn: number }[] = [];

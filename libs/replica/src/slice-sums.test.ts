@@ -67,7 +67,7 @@ test('the state without revisions is summed exactly after the entry that was nam
   expect(await sums.sumOf(request(3, VERSIONS))).toBeDefined();
 });
 
-test('a storage that does not serve, or stops to, tells nothing', async () => {
+test('a storage that is not serving, or stops serving, reports no sum', async () => {
   const waiting = sums.sumOf(request(9, VERSIONS));
   waiters.close();
   expect(await waiting).toBeUndefined();
@@ -75,14 +75,14 @@ test('a storage that does not serve, or stops to, tells nothing', async () => {
   expect(await sums.sumOf(request(3, VERSIONS))).toBeUndefined();
 });
 
-test('it sums eight slices at a time, and no more', async () => {
+test('a storage sums at most eight slices concurrently', async () => {
   const all = Array.from({ length: 9 }, () => sums.sumOf(request(3, VERSIONS)));
   const told = await Promise.all(all);
   expect(told.filter((sum) => sum !== undefined)).toHaveLength(8);
   expect(await sums.sumOf(request(3, VERSIONS))).toBeDefined();
 });
 
-test('damage that a sum meets is reported, and the other storage is told nothing', async () => {
+test('damage found while summing is reported, and the other storage gets no sum', async () => {
   const damage = new Error('a block has a wrong checksum');
   store.scan = () => {
     throw damage;

@@ -163,7 +163,7 @@ const opened = async (from?: string): Promise<number> => {
 const refusal = (reason: SnapshotRefusal) => ({ kind: 'refused', reason });
 
 describe('a storage that asks for a snapshot', () => {
-  test('installs what is durable there, holds the log meanwhile, and closes the transfer', async () => {
+  test("installs the source's durable state, holds the log meanwhile, and closes the transfer", async () => {
     expect(await receive()).toBe('installed');
     expect(target.applied).toEqual(positionAt(2));
     expect(target.get(encodeUtf8('b'))).toHaveLength(400_000);
@@ -181,7 +181,7 @@ describe('a storage that asks for a snapshot', () => {
     expect(await receive(4)).toBe('behind');
   });
 
-  test('takes nothing that ends below what was asked for', async () => {
+  test('rejects a snapshot that ends below what was asked for', async () => {
     onReply = (_, reply) =>
       reply.kind === 'opened' ? { ...reply, position: positionAt(2) } : reply;
     expect(await receive(3)).toBe('behind');
@@ -204,13 +204,13 @@ describe('a storage that asks for a snapshot', () => {
     expect(await receive()).toBe('installed');
   });
 
-  test('takes nothing that is no further than it is itself', async () => {
+  test('rejects a snapshot that is not ahead of its own state', async () => {
     for (const key of ['x', 'y']) write(target, key);
     expect(await receive()).toBe('given-up');
     expect(target.get(encodeUtf8('x'))).toBeDefined();
   });
 
-  test('notices what was changed on its way or on the other disk, and begins that file anew', async () => {
+  test("detects corruption in transit or on the source's disk, and restarts that file", async () => {
     onReply = (request, reply) => {
       if (reply.kind !== 'piece' || request.kind !== 'read' || request.file === 0) return reply;
       const bytes = reply.bytes.slice();
@@ -231,7 +231,7 @@ describe('a storage that asks for a snapshot', () => {
     expect(await receive()).toBe('installed');
   });
 
-  test('goes on where it stood when the transfer ends in the middle', async () => {
+  test('resumes where it stopped when the transfer is interrupted', async () => {
     let pieces = 0;
     onReply = (request, reply) =>
       request.kind === 'read' && request.file === 1 && ++pieces === 3
@@ -267,7 +267,7 @@ describe('a storage that asks for a snapshot', () => {
     },
   );
 
-  test('gives up at the next piece when it is told to', async () => {
+  test('stops at the next piece when it is cancelled', async () => {
     onReply = (request, reply) => {
       if (request.kind === 'read' && request.file === 1) receiver.giveUp();
       return reply;
@@ -276,7 +276,7 @@ describe('a storage that asks for a snapshot', () => {
     expect(target.applied.index).toBe(0);
   });
 
-  test('without room says so; a disk that fails otherwise is no matter of the source', async () => {
+  test('reports a full disk, and does not blame the source for other disk failures', async () => {
     const failing = (code: 'DISK_FULL' | 'IO'): void => {
       const { receive: honest } = Object.getPrototypeOf(target) as MemoryReplicaStore;
       target.receive = async (manifest): Promise<IncomingSnapshot> => ({
@@ -299,7 +299,7 @@ describe('a storage that asks for a snapshot', () => {
     expect([target.applied.index, target.damage]).toEqual([1, undefined]);
   });
 
-  test('hears of a source that does not serve, is busy, or is not there', async () => {
+  test('reports a source that does not serve, is busy, or is not there', async () => {
     serves = false;
     expect(await receive()).toBe('lost');
     serves = true;
@@ -328,7 +328,7 @@ describe('a storage that sends snapshots', () => {
     expect(beyond).toEqual({ kind: 'piece', bytes: new Uint8Array(0) });
   });
 
-  test('lets go of what is not read, or read for too long', async () => {
+  test('closes transfers that are idle or take too long', async () => {
     const first = await opened();
     nowMs = 29_000;
     await ask(read(first));
@@ -351,7 +351,7 @@ describe('a storage that sends snapshots', () => {
     expect(sender.counters.expired).toBe(2);
   });
 
-  test('ends them when its store is replaced', async () => {
+  test('ends its transfers when its store is replaced', async () => {
     const transfer = await opened();
     await source.setAside(new Error('a reason'));
     expect(await ask(read(transfer))).toEqual(refusal(SnapshotRefusal.unknown));
@@ -359,7 +359,7 @@ describe('a storage that sends snapshots', () => {
     expect(sender.counters.expired).toBe(1);
   });
 
-  test('tells when it cannot read its own files, and does not answer', async () => {
+  test('reports when it cannot read its own files, and does not answer', async () => {
     const damage = new Error('no such block');
     const { snapshot: honest } = source;
     source.snapshot = () => {

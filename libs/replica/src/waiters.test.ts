@@ -54,7 +54,7 @@ describe('waiters', () => {
     expect(time.timers).toBe(0);
   });
 
-  test('for a revision leave places for those that wait for an index', () => {
+  test('for a revision leave slots for those that wait for an index', () => {
     const time = new HandTime();
     const waiters = new Waiters(time, time);
     let taken = 0;

@@ -120,7 +120,7 @@ describe('the cut point of marks', () => {
   });
 });
 
-test('while something is past its end, clock entries follow the beacons, 20 ms apart', async () => {
+test('while expired data remains, clock entries follow the beacons, 20 ms apart', async () => {
   const bus = new MemoryBus();
   const time = new VirtualTime();
   const sequencer = makeSequencer(bus, {

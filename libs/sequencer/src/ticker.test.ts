@@ -44,7 +44,7 @@ describe('the ticks of a replica', () => {
     expect(ticks).toEqual([0, 950, 1_050]);
   });
 
-  test('of a leader are a rest apart after six calm ones, until it is woken', () => {
+  test('of a leader slow down to the rest interval after six calm ticks, until it is woken', () => {
     isCalm = true;
     time.goTo(550);
     expect(ticker.restMs).toBe(0);
@@ -57,7 +57,7 @@ describe('the ticks of a replica', () => {
     expect(ticks.slice(-2)).toEqual([2_900, 3_000]);
   });
 
-  test('of a follower wait for as long as its leader said, a tick and a time of its own', () => {
+  test("of a follower wait for the leader's announced rest, plus a tick and a random delay", () => {
     time.goTo(150);
     for (let heard = 150; heard <= 2_150; heard += REST_MS) {
       time.goTo(heard);
@@ -67,7 +67,7 @@ describe('the ticks of a replica', () => {
     expect(ticks).toEqual([0, 100, 2_150 + REST_MS + tickMs + OWN_MS, 3_380]);
   });
 
-  test('go on when a follower is woken, never closer together than a tick', () => {
+  test('resume when a follower is woken, never closer together than a tick', () => {
     time.goTo(120);
     ticker.restWithLeader(REST_MS);
     time.goTo(130);
@@ -81,7 +81,7 @@ describe('the ticks of a replica', () => {
     expect(ticks).toEqual([0, 100, 200, 800 + OWN_MS, 930]);
   });
 
-  test('after a stall, what was in the inbox puts the tick off that is due', () => {
+  test('after a stall, queued messages postpone the tick that is due', () => {
     time.nowMs = 5_000;
     time.inbox = () => {
       time.inbox = () => undefined;

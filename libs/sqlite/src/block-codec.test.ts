@@ -44,7 +44,7 @@ const samples = [
 ] as const;
 
 describe.each(codecs)('%s', (_name, codec) => {
-  test.each(samples)('gives back %s', (_what, raw) => {
+  test.each(samples)('round-trips %s', (_what, raw) => {
     const compressed = compress(codec, raw) as Uint8Array;
     expect(compressed.length).toBeLessThanOrEqual((raw.length * 7) / 8);
     const again = decompress(codec, compressed, raw.length);
@@ -52,7 +52,7 @@ describe.each(codecs)('%s', (_name, codec) => {
     expect(again.buffer.byteLength).toBe(raw.length);
   });
 
-  test('gives back blocks of every length', () => {
+  test('round-trips blocks of every length', () => {
     for (let length = 0; length < 300; length++) {
       const raw = utf8('abcdefgh12'.repeat(60)).subarray(0, length);
       const compressed = compress(codec, raw);
@@ -61,7 +61,7 @@ describe.each(codecs)('%s', (_name, codec) => {
     }
   });
 
-  test('leaves alone what would not shrink by an eighth', () => {
+  test('does not compress a block that would shrink by less than an eighth', () => {
     for (const length of [0, 1, 12, 100, 16_384, 100_000, 262_144]) {
       expect(compress(codec, noise(length))).toBeUndefined();
     }
@@ -79,7 +79,7 @@ describe.each(codecs)('%s', (_name, codec) => {
     }
   });
 
-  test('a cut or lengthened block and a wrong length are errors', () => {
+  test('a truncated or extended block and a wrong length are errors', () => {
     const raw = records(700);
     const compressed = compress(codec, raw) as Uint8Array;
     const refused = (bytes: Uint8Array, length: number): void =>
@@ -111,7 +111,7 @@ function expectLengthOrError(codec: Compression, bytes: Uint8Array, length: numb
   expect(raw.length).toBe(length);
 }
 
-test('without compression a block is what it is', () => {
+test('without compression a block is unchanged', () => {
   const raw = records(100);
   expect(compress(Compression.none, raw)).toBeUndefined();
   expect(decompress(Compression.none, raw, 100)).toEqual(raw);
@@ -149,7 +149,7 @@ describe.each(['snappy', 'lz4'] as const)('%s and the release 540eda48', (name) 
   const read = (file: string): string =>
     readFileSync(join(import.meta.dirname, '../testdata', file), 'utf8');
 
-  test('the blocks that it wrote are read', () => {
+  test('blocks written by the release can be read', () => {
     type Block = Record<'what' | 'sha256' | typeof name, string> & { length: number };
     const blocks = JSON.parse(read('blocks-540eda48.json')) as readonly Block[];
     const hashes = blocks.map((block) => {
@@ -159,7 +159,7 @@ describe.each(['snappy', 'lz4'] as const)('%s and the release 540eda48', (name) 
     expect(hashes).toEqual(blocks.map(({ sha256 }) => sha256));
   });
 
-  test('it reads the blocks that are written now', () => {
+  test('the release reads the blocks that are written now', () => {
     type Decoders = Record<typeof name, (bytes: Uint8Array, length: number) => Uint8Array>;
     const code = `${read('decoders-540eda48.txt')}; decoders`;
     const decoders = runInNewContext(code, { Buffer }) as Decoders;
@@ -194,14 +194,14 @@ describe('in a process of its own', () => {
     expect(run(code)).toBe('false,false\ntrue,false');
   });
 
-  test('an addon that cannot be loaded is not taken for damage', () => {
+  test('an addon that cannot be loaded is not reported as damage', () => {
     const code = `try { decompress(${Compression.lz4}, Uint8Array.of(0), 0) } catch (error) { console.log(error.name, error.code, error.message) }`;
     expect(run(code, '--no-addons')).toMatch(
       /^DiskError OTHER the package lz4-napi cannot be loaded/,
     );
   });
 
-  test('a block that claims gigabytes is refused without the memory for them', () => {
+  test('a block that claims gigabytes is refused without allocating them', () => {
     const code = `
       for (const [codec, length] of [[${Compression.snappy}, 100], [${Compression.snappy}, 2 ** 32 - 1], [${Compression.lz4}, 2 ** 32 - 1]]) {
         try { decompress(codec, Uint8Array.of(255, 255, 255, 255, 15, 0, 0), length) } catch (error) { console.log(error.cause.message) }

@@ -169,7 +169,7 @@ describe.each([
     });
   });
 
-  test('in the place of another is noticed', async () => {
+  test('that replaces another is noticed', async () => {
     const root = damagedCopy((copy) => copyFileSync(segmentPath(copy, 0), segmentPath(copy, 1)));
     await expect(openEngine(root)).rejects.toMatchObject({
       code: 'SEGMENT_CORRUPT',
@@ -190,7 +190,7 @@ describe.each([
 });
 
 describe('the manifest', () => {
-  test('with any bit flipped is refused, or says what it said', async () => {
+  test('with any bit flipped is refused, or reads the same', async () => {
     const random = new SeededRandom(2);
     const bits = statSync(manifestPath(intact)).size * 8;
     let refused = 0;
@@ -228,7 +228,7 @@ describe('the manifest', () => {
     }
   });
 
-  test('that is gone, or empty, beside segments is refused, and the segments stay', async () => {
+  test('that is missing or empty although segments exist is refused, and the segments are kept', async () => {
     for (const damage of [
       (root: string): void => rmSync(manifestPath(root)),
       (root: string): void => truncateSync(manifestPath(root), 0),
@@ -285,7 +285,7 @@ describe('a store that cannot be opened', () => {
       writeFileSync(join(root, DIRECTORY, 'segments', ORPHAN), 'newer');
     });
 
-  test('keeps every file when a segment is missing, or the manifest belongs to another', async () => {
+  test('keeps every file when a segment is missing, or the manifest belongs to another store', async () => {
     const missing = copyWithOrphan((root) => rmSync(segmentPath(root, 1)));
     const file = segmentNames(intact)[1];
     await expect(openEngine(missing)).rejects.toMatchObject({ code: 'SEGMENT_MISSING', file });

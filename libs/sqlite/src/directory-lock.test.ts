@@ -30,7 +30,7 @@ describe('a directory lock', () => {
     expect(readdirSync(directory)).toEqual(['lock']);
   });
 
-  test('of another process holds without a reference to it, and ends at kill -9', async () => {
+  test('of another process is held even if nothing references it, and is released by kill -9', async () => {
     const directory = temporaryRoot();
     const holder = spawn(
       process.execPath,
@@ -53,7 +53,7 @@ describe('a directory lock', () => {
     acquireDirectoryLock(directory).release();
   });
 
-  test('of directories that differ do not meet', () => {
+  test('does not conflict with the lock of another directory', () => {
     const root = temporaryRoot();
     const one = acquireDirectoryLock(join(root, '1'));
     const two = acquireDirectoryLock(join(root, '2'));
@@ -61,7 +61,7 @@ describe('a directory lock', () => {
     two.release();
   });
 
-  test('in a place where nothing can be made says why', () => {
+  test('in a location where no file can be created fails with the reason', () => {
     needsLinux();
     const file = join(temporaryRoot(), 'file');
     writeFileSync(file, '');

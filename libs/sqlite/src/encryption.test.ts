@@ -100,7 +100,7 @@ describe('a key that is not available', () => {
     await store.close();
   });
 
-  test('refuses a snapshot and keeps the own data; with the key, its files arrive unchanged', async () => {
+  test('refuses a snapshot and keeps the local data; with the key, its files arrive unchanged', async () => {
     const source = await open(copyOf(encrypted), keyring);
     const root = copyOf(plain);
     const without = await open(root, new MemoryKeyring('b'));

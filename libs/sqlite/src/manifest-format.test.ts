@@ -125,7 +125,7 @@ function beforeStatements(before: () => void): void {
   };
 }
 
-test('the manifest is the one of the release until an edit says otherwise', async () => {
+test('the manifest keeps the released format until an edit raises it', async () => {
   const { path, manifest } = await flushed();
   await manifest.close();
   expect(describeFile(path)).toEqual(AS_RELEASED);
@@ -160,7 +160,7 @@ test('the manifest of a data directory of the release opens, and gets levels', a
   expect(describeFile(path)).toEqual(WITH_LEVELS);
 });
 
-test('a segment moves to another level, and flush and compaction commit side by side', async () => {
+test('a segment moves to another level, and flush and compaction commit concurrently', async () => {
   const { path, manifest } = await flushed();
   const moved = { ...compacted(5, 1), level: 2 };
   await Promise.all([

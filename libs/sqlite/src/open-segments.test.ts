@@ -46,7 +46,7 @@ test('segments stay open as long as their memory fits, and the last one in any c
   expect(released).toEqual(['b', 'c', 'd', 'ee']);
 });
 
-test('more segments than may be open, of both formats, are read as if all were', async () => {
+test('segments of both formats are read correctly beyond the limit of open segments', async () => {
   const root = temporaryRoot();
   mkdirSync(join(root, 'segments'));
   const thread = new SegmentThread();

@@ -22,7 +22,7 @@ test('a read is repeated when the machine had no memory', () => {
   expect(read('SQLITE_NOMEM', 'SQLITE_IOERR_NOMEM', 'SQLITE_IOERR_READ')).toBe('what is there');
 });
 
-test('what the system lacks is no damage, and an error of the disk is', () => {
+test('a lack of system resources is not damage, but a disk error is', () => {
   expect(read('EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN')).toBe('what is there');
   expect(() => read('EIO', 'EIO')).toThrow(expect.objectContaining({ code: 'SEGMENT_CORRUPT' }));
 });
@@ -37,7 +37,7 @@ test('a file is damaged when it fails twice, not once', () => {
   );
 });
 
-test('a file is not called damaged while there is no memory, and that ends', () => {
+test('a lasting lack of memory gives a retryable error, and is not reported as damage', () => {
   const shortage = Array.from({ length: 5 }, () => 'SQLITE_NOMEM');
   expect(() => read(...shortage)).toThrow(
     expect.objectContaining({ code: 'NO_RESOURCES', retryable: true }),

@@ -132,14 +132,17 @@ test('a large file is synced in parts, so that others can sync in between', asyn
   expect(steps.filter((step) => step === 'write')).toHaveLength(Math.ceil(bytes / MIB));
 });
 
-test.each<SegmentFormat>([1, 2])('format %i: a read after closing is no damage', async (format) => {
-  const segment = await write(format, memtableOf(10, 10));
-  const source = await directory.open(segment);
-  source.close();
-  const closed = expect.objectContaining({ code: 'SEGMENT_CLOSED', file: segment.file });
-  expect(() => source.block(0)).toThrow(closed);
-  expect(() => source.part(SegmentPart.index)).toThrow(closed);
-});
+test.each<SegmentFormat>([1, 2])(
+  'format %i: a read after closing is not reported as damage',
+  async (format) => {
+    const segment = await write(format, memtableOf(10, 10));
+    const source = await directory.open(segment);
+    source.close();
+    const closed = expect.objectContaining({ code: 'SEGMENT_CLOSED', file: segment.file });
+    expect(() => source.block(0)).toThrow(closed);
+    expect(() => source.part(SegmentPart.index)).toThrow(closed);
+  },
+);
 
 test('a file that was cut short while it is open is damaged', async () => {
   const segment = await write(2, memtableOf(1_000, 400));
@@ -187,7 +190,7 @@ test.each(Object.entries(Compression))(
   },
 );
 
-test('a file of a later format is not called damaged', async () => {
+test('a file of a later format is not reported as damaged', async () => {
   const segment = await write(2, memtableOf(1, 1));
   await expect(directory.open({ ...segment, formatVersion: 3 })).rejects.toMatchObject({
     code: 'UNKNOWN_FORMAT',

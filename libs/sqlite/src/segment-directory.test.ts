@@ -43,7 +43,7 @@ test.each([
   ['NOT_FOUND', 'SEGMENT_CORRUPT'],
   ['NOT_WRITABLE', 'NOT_WRITABLE'],
   ['OTHER', 'OTHER'],
-] as const)('a file whose check fails with %s is told as %s', async (code, told) => {
+] as const)('a file whose check fails with %s is reported as %s', async (code, told) => {
   const { directory } = open();
   const [segment] = await directory.write(memtable().share(), options);
   const hash = jest.spyOn(thread, 'hash').mockRejectedValueOnce(new DiskError(code, 'refused'));
@@ -160,7 +160,7 @@ test('all parts of a merge that is abandoned fail, and those of the next one do 
 });
 
 describe('the segment thread', () => {
-  test('runs tasks in turn, and a task that fails fails alone', async () => {
+  test('runs tasks in turn, and a failing task does not affect others', async () => {
     const thread = new SegmentThread();
     const empty = new Memtable(() => 0).share();
     const results = await Promise.allSettled([
@@ -182,7 +182,7 @@ describe('the segment thread', () => {
     });
   });
 
-  test('is closed under a running task, which fails', async () => {
+  test('can be closed during a task, which then fails', async () => {
     const thread = new SegmentThread();
     const running = expect(thread.build(memtable().share(), options)).rejects.toMatchObject({
       code: 'SEGMENT_THREAD_FAILED',

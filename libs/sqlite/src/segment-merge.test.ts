@@ -106,7 +106,7 @@ describe('a merge', () => {
     await directory.close();
   });
 
-  test('goes on where the one before has ended', async () => {
+  test('continues where the previous merge ended', async () => {
     const { directory, task } = await bench();
     let entries = 0;
     let from: Uint8Array | undefined;
@@ -210,7 +210,7 @@ describe('a merge', () => {
 });
 
 describe('removing segments', () => {
-  test('deletes their files, and a missing one is no error', async () => {
+  test('deletes their files, and a missing one is not an error', async () => {
     const { directory, old, recent } = await bench();
     await directory.remove([old]);
     await directory.remove([old, recent]);
@@ -218,7 +218,7 @@ describe('removing segments', () => {
     await directory.close();
   });
 
-  test('ends their readers, which is no damage', async () => {
+  test('closes their readers without reporting damage', async () => {
     const { directory, old, recent } = await bench();
     const sources = [await directory.open(old), await directory.open(recent)];
     await directory.remove([old, recent]);
@@ -240,7 +240,7 @@ describe('removing segments', () => {
   });
 });
 
-test('flushes go before merges, and merges before hashes', async () => {
+test('flushes run before merges, and merges before hashes', async () => {
   const { root, directory, old, task } = await bench();
   const path = join(root, 'segments', old.file);
   const order: string[] = [];

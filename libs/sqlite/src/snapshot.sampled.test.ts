@@ -118,7 +118,7 @@ test('a snapshot is installed although the machine lacks file descriptors for a 
   clearInterval(patience);
 });
 
-test('what fails beside the directory of a storage is told in the terms of the disk', async () => {
+test("a failure next to the storage's directory is reported as a disk error", async () => {
   const root = temporaryRoot();
   const store = await openEngine(root);
   renameSync(join(root, 'g0'), join(root, 'away'));
@@ -198,7 +198,7 @@ describe('a crash while a snapshot is received and installed', () => {
 });
 
 describe('a directory that is set aside', () => {
-  test('is found under a name with the time, the last one only, and incoming files are gone', async () => {
+  test('gets a timestamped name, replaces the previous copy, and loses its incoming files', async () => {
     const root = temporaryRoot();
     const store = await openEngine(root);
     await writeTo(store, 2);
@@ -220,7 +220,7 @@ describe('a directory that is set aside', () => {
     await store.close();
   });
 
-  test('is kept whole beside a snapshot that takes its place', async () => {
+  test('is kept intact when a snapshot replaces it', async () => {
     const root = temporaryRoot();
     const store = await openEngine(root);
     await writeTo(store, 2);
@@ -239,7 +239,7 @@ describe('a directory that is set aside', () => {
     await again.close();
   });
 
-  test('is so at open when it is damaged, if others have the data', async () => {
+  test('is set aside at open when it is damaged, if others have the data', async () => {
     const root = temporaryRoot();
     const whole = await openEngine(root);
     await writeTo(whole, 2);
@@ -260,7 +260,7 @@ describe('a directory that is set aside', () => {
     await store.close();
   });
 
-  test('never is for the data of another member, or of a later release', async () => {
+  test('never holds the data of another member, or of a later release', async () => {
     const root = temporaryRoot();
     await (await openEngine(root, { label: 'other/g0/n1' })).close();
     await expect(openEngine(root, { setsAside: true })).rejects.toMatchObject({
@@ -276,7 +276,7 @@ describe('a directory that is set aside', () => {
   });
 });
 
-describe('a flipped bit that only the SHA-256 of the file tells', () => {
+describe('a flipped bit that only the SHA-256 of the file reveals', () => {
   const damaged = async (): Promise<string> => {
     const root = temporaryRoot();
     const whole = await openEngine(root);
@@ -286,7 +286,7 @@ describe('a flipped bit that only the SHA-256 of the file tells', () => {
     return root;
   };
 
-  test('is told as damage when it is found in a store that is open', async () => {
+  test('is reported as damage when it is found in a store that is open', async () => {
     const root = await damaged();
     const thread = new WatchedThread();
     thread.gate.close();
@@ -302,7 +302,7 @@ describe('a flipped bit that only the SHA-256 of the file tells', () => {
     await thread.close();
   });
 
-  test('makes the opening fail when it is found before that is done', async () => {
+  test('fails the open if it is found before the open completes', async () => {
     const root = await damaged();
     const thread = new WatchedThread();
     const disk = new FaultyDisk(new NodeDisk(root), async ({ kind, path }) => {

@@ -36,7 +36,7 @@ test.each<[string, DiskErrorCode | undefined, DiskErrorCode | undefined]>([
   },
 );
 
-test('what the system says when it is asked again decides, and is told', () => {
+test('the error of a direct system call decides the code, and appears in the message', () => {
   const path = join(temporaryRoot(), 'nowhere', 'file');
   const error = failure('SQLITE_CANTOPEN');
   for (const access of ['read', 'write'] as const) {

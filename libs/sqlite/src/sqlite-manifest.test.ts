@@ -91,7 +91,7 @@ describe('the manifest', () => {
     await manifest.close();
   });
 
-  test('a commit that was reported as failed, and is there, is written again before it counts', async () => {
+  test('a commit that was reported as failed, but is visible, is written again before it counts', async () => {
     const path = join(temporaryRoot(), 'manifest.db');
     const manifest = await open(path);
     const { transaction } = DataSource.prototype;

@@ -31,7 +31,7 @@ test('before level 3 every entry removes 1,000', () => {
   expect(left(machine)).toBe(100);
 });
 
-test('a key that waits for its removal is not found, and a write meets none', () => {
+test('an expired key that awaits removal is invisible to reads and writes', () => {
   const { machine, session } = withKeys(600, true);
   machine.clock(2_000);
   const keys = Array.from({ length: 600 }, (_, n) => `k${n}`);

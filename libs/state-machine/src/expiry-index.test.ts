@@ -19,7 +19,7 @@ test('entries come out earliest first, up to the limit, when they are due', () =
   expect(index.due(99, 1)).toHaveLength(1);
 });
 
-test('entries that end together come out by kind and id', () => {
+test('entries that expire together come out by kind and id', () => {
   const index = new ExpiryIndex(new MemoryStore());
   for (const n of [3, 1, 2]) index.insert(10, ExpiryKind.key, id(n));
   expect(index.due(10, 10).map((item) => item.id[0])).toEqual([1, 2, 3]);
@@ -37,7 +37,7 @@ test('nothing is looked up while nothing can be due', () => {
   expect(index.earliest).toBe(50);
 });
 
-test('a scan begins behind what was removed, also where everything ends at the same time', () => {
+test('a scan starts after the removed entries, even if everything expires at the same time', () => {
   const store = new MemoryStore();
   const index = new ExpiryIndex(store);
   for (const n of [1, 2, 3, 4]) index.insert(10, ExpiryKind.key, id(n));

@@ -15,7 +15,7 @@ function inSession(machine: TestMachine, session: number, ...commands: readonly 
   return applied(machine.entry([{ session, batchNo: 1, doneBelow: 1, commands }]));
 }
 
-test('what belongs to a later level is refused, and what does not is not', () => {
+test('only commands of a later level are refused', () => {
   const machine = new TestMachine();
   expect(machine.run([put('a', '1', { ttlMs: 'keep' }), put('a', '1')])).toMatchObject([
     { kind: 'rejected', code: 6, revision: 0 },
@@ -25,7 +25,7 @@ test('what belongs to a later level is refused, and what does not is not', () =>
   expect(machine.run([put('a', '1', { ttlMs: 'keep' })])).toMatchObject([{ kind: 'put' }]);
 });
 
-test('it rises only when every live session is known to know it', () => {
+test('the level rises only when every live session is known to support it', () => {
   const machine = new TestMachine();
   const [old, known] = [machine.register(1000, { stamp: 1000 }), machine.register(5000)];
   expect(inSession(machine, known, raise([known]))).toMatchObject([
@@ -51,7 +51,7 @@ test('a session of the same entry counts', () => {
   expect(outcomes[1]).toMatchObject({ outcomes: [{ kind: 'rejected', code: 6 }] });
 });
 
-test('it never falls, and unknown ones are refused', () => {
+test('the level never falls, and unknown levels are refused', () => {
   const machine = new TestMachine();
   machine.raise();
   expect(machine.run([raise('any', 1), raise('any', FEATURE_LEVEL + 1)])).toMatchObject([
@@ -60,7 +60,7 @@ test('it never falls, and unknown ones are refused', () => {
   ]);
 });
 
-test('a gateway that knows less than the state has gets no session', () => {
+test('a gateway that does not support the current level gets no session', () => {
   const machine = new TestMachine();
   machine.raise();
   const commands = [register(), register(FEATURE_LEVEL)];

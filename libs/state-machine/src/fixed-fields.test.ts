@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 
 describe('integers', () => {
-  test('every 32-bit and every 53-bit integer comes back', () => {
+  test('every 32-bit and every 53-bit integer round-trips', () => {
     const bytes = new Uint8Array(14);
     fc.assert(
       fc.property(fc.nat(0xffff_ffff), fc.maxSafeNat(), (word, long) => {
@@ -17,7 +17,7 @@ describe('integers', () => {
     );
   });
 
-  test('the highest integers come back', () => {
+  test('the highest integers round-trip', () => {
     const bytes = new Uint8Array(8);
     writeU64(bytes, 0, Number.MAX_SAFE_INTEGER);
     expect(readU64(bytes, 0)).toBe(Number.MAX_SAFE_INTEGER);

@@ -229,7 +229,7 @@ hostileBytes('identity', {
   corpus,
 });
 
-test('a namespace that no limit holds is one of an identity all the same', () => {
+test('an identity decodes even if its namespace exceeds every limit', () => {
   const identity = new Uint8Array(200_005).fill(0x61);
   identity.set([0, 1, 0x6b, 0, 1], 200_000);
   expect(decodeIdentity(identity).namespace).toHaveLength(200_000);

@@ -49,7 +49,7 @@ test('a failed condition is remembered too', () => {
   expect(machine.run([put('k', 'a', conditional)])).toEqual([first]);
 });
 
-test('a delete is remembered with whether there was something', () => {
+test('a delete is remembered with whether the key existed', () => {
   const machine = new TestMachine();
   machine.run([put('k', 'a')]);
   const [first] = machine.run([del('k', { idempotencyKey: 'x', digest: 9 })]);
@@ -116,7 +116,7 @@ describe('a key that says how long it is remembered', () => {
     expectLife(key, 4, DAY_MS);
   });
 
-  test('what was remembered before the level rose keeps its end', () => {
+  test('a key stored before the level rose keeps its expiry', () => {
     const machine = new TestMachine();
     machine.raise(3);
     machine.run([own('x;ttl=1m')], { stamp: 1000 });
@@ -127,7 +127,7 @@ describe('a key that says how long it is remembered', () => {
   });
 });
 
-test('a key past its end that still waits for removal counts as new', () => {
+test('an expired key that still waits for removal counts as new', () => {
   const machine = new TestMachine();
   const commands = Array.from({ length: 1000 }, (_, n) => put(`k${n}`, '', { ttlMs: 5 }));
   machine.run([put('k', 'a', once)], { stamp: 1000 });

@@ -116,7 +116,7 @@ describe('versions', () => {
     expect(outcomes.map((outcome) => outcome.kind)).toEqual(['put', 'rejected']);
   });
 
-  test('namespaces do not meet, and neither do keys that are prefixes of one another', () => {
+  test('namespaces do not collide, and neither do keys that are prefixes of one another', () => {
     const machine = new TestMachine();
     machine.run([
       put('k', '1'),
@@ -178,7 +178,7 @@ describe('statistics', () => {
 });
 
 describe('time to live', () => {
-  test('a key ends in the entry whose stamp reaches its end, as a change of its own', () => {
+  test('a key expires in the entry whose stamp reaches its expiry time, as a separate change', () => {
     const machine = new TestMachine();
     machine.run([put('k', 'a', in10)], { stamp: 1000 });
     machine.clock(1009);
@@ -195,14 +195,14 @@ describe('time to live', () => {
     expect(machine.text('k', 1)).toBe('a');
   });
 
-  test('keys end before the commands of the entry', () => {
+  test('keys expire before the commands of the entry', () => {
     const machine = new TestMachine();
     machine.run([put('k', 'a', in10)], { stamp: 1000 });
     const [outcome] = machine.run([put('k', 'b')], { stamp: 2000 });
     expect(outcome).toMatchObject({ version: 1, createRevision: 3 });
   });
 
-  test('an entry without a stamp, or with an earlier one, leaves log time', () => {
+  test('an entry without a stamp, or with an earlier one, leaves log time unchanged', () => {
     const machine = new TestMachine();
     machine.run([put('k', 'a', in10)], { stamp: 1000 });
     machine.entry([]);
@@ -212,7 +212,7 @@ describe('time to live', () => {
     expect(outcome).toMatchObject({ createdAt: 1000 });
   });
 
-  test('a new put or a delete replaces the end', () => {
+  test('a new put or a delete replaces the expiry', () => {
     const machine = new TestMachine();
     machine.run([put('a', '1', in10), put('b', '1', in10), put('c', '1', in10)], { stamp: 1000 });
     machine.run([put('a', '2'), put('b', '2', { ttlMs: 50 }), del('c')]);
@@ -228,7 +228,7 @@ describe('time to live', () => {
     checkStore(machine.store);
   });
 
-  test('an end beyond the year 9999 is its last millisecond', () => {
+  test('an expiry beyond the year 9999 is capped at its last millisecond', () => {
     const machine = new TestMachine();
     const [outcome] = machine.run([put('k', 'a', { ttlMs: Number.MAX_SAFE_INTEGER })], {
       stamp: 9,
@@ -237,7 +237,7 @@ describe('time to live', () => {
     expect(new Date(LOG_TIME_MAX).toISOString()).toBe('9999-12-31T23:59:59.999Z');
   });
 
-  test('keys end in the order of their ends, then of their keys', () => {
+  test('keys expire in order of expiry time, then of key', () => {
     const machine = new TestMachine();
     machine.run([put('b', '', in10), put('a', '', in10), put('c', '', { ttlMs: 5 })], {
       stamp: 1000,
@@ -263,7 +263,7 @@ describe('more than 1,000 keys due at once', () => {
     return machine;
   }
 
-  test('an entry ends 1,000 of them, the next one the rest', () => {
+  test('an entry expires 1,000 of them, the next one the rest', () => {
     const machine = overdue();
     expect(machine.machine.statistics.keys).toBe(500);
     expect(machine.machine.revision).toBe(2500);
@@ -274,7 +274,7 @@ describe('more than 1,000 keys due at once', () => {
     checkStore(machine.store);
   });
 
-  test('a key past its end is not found now, and stays in the past', () => {
+  test('an expired key is not found now, but is readable at past revisions', () => {
     const machine = overdue();
     expect(machine.text(name(1499))).toBe('not-found');
     expect(machine.text(name(1499), 2500)).toBe('v');
@@ -283,7 +283,7 @@ describe('more than 1,000 keys due at once', () => {
     expect(machine.text(name(1499), 3000)).toBe('not-found');
   });
 
-  test('a command that meets such a key ends it first, with a revision of its own', () => {
+  test('a command on an expired key removes it first, in its own revision', () => {
     const machine = new TestMachine();
     const session = machine.register(1e9, { stamp: 1000 });
     const batch = (batchNo: number, commands: ReturnType<typeof put | typeof del>[]) => ({

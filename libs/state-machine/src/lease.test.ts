@@ -55,7 +55,7 @@ class Leases extends TestMachine {
   }
 }
 
-test('a lease ends whole: its keys expire in one revision when its time is over', () => {
+test('a lease expires atomically, with all its keys in one revision', () => {
   const machine = new Leases();
   const lease = machine.grant();
   machine.do(put('a', '1', { lease }), put('b', '2', { lease }), put('c', '3'));
@@ -83,7 +83,7 @@ test('a lease ends whole: its keys expire in one revision when its time is over'
   checkStore(machine.store);
 });
 
-test('more time counts from when it is asked for', () => {
+test('an extension counts from the time of its request', () => {
   const machine = new Leases();
   const lease = machine.grant();
   machine.do(put('a', '1', { lease }));
@@ -202,7 +202,7 @@ test('the first entry of a term leaves every lease its time, but no more than 5 
   checkStore(machine.store);
 });
 
-test('many leases that end together go over several entries, each whole, before any other key', () => {
+test('many leases that expire together are spread over several entries, each atomically, before any other key', () => {
   const machine = new Leases();
   machine.do(...Array.from({ length: 600 }, (_, n) => put(`ttl${n}`, '', { ttlMs: 9_000 })));
   const leases = Array.from({ length: 12 }, () => machine.grant());

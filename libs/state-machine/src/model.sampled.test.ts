@@ -367,7 +367,7 @@ describe('random logs', () => {
     );
   });
 
-  test('a machine made anew for every entry, without a session cache, writes the same bytes (I14)', () => {
+  test('a machine recreated for every entry, without a session cache, writes the same bytes (I14)', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;
@@ -382,7 +382,7 @@ describe('random logs', () => {
     );
   });
 
-  test('what is below the watermark can be dropped at any time, and nothing tells it', () => {
+  test('data below the watermark can be dropped at any time without a visible effect', () => {
     fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;

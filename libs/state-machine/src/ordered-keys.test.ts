@@ -63,7 +63,7 @@ describe('version keys', () => {
     );
   });
 
-  test('give their namespace and key back', () => {
+  test('decode to their namespace and key', () => {
     fc.assert(
       fc.property(place, (a) => {
         const bytes = versionKey(a);
@@ -100,7 +100,7 @@ describe('version keys', () => {
     ['no terminator', Uint8Array.of(0x61, 0, 1, 0x62)],
     ['half a terminator', Uint8Array.of(0x61, 0, 1, 0x62, 0)],
     ['bytes behind the key', Uint8Array.of(0x61, 0, 1, 0x62, 0, 1, 7)],
-  ])('%s is no identity', (_, bytes) => {
+  ])('%s is not a valid identity', (_, bytes) => {
     expect(() => decodeIdentity(bytes)).toThrow(expect.objectContaining({ code: 'DECODE' }));
   });
 });
@@ -108,7 +108,7 @@ describe('version keys', () => {
 describe('system keys', () => {
   const numbers = fc.oneof(fc.nat(300), fc.maxSafeNat());
 
-  test('changes sort by revision, then place', () => {
+  test('changes sort by revision, then position', () => {
     fc.assert(
       fc.property(numbers, fc.nat(300), numbers, fc.nat(300), (r1, n1, r2, n2) => {
         const difference = compareBytes(changeKey(revision(r1), n1), changeKey(revision(r2), n2));
@@ -141,7 +141,7 @@ describe('system keys', () => {
     );
   });
 
-  test('idempotency keys of different owners never meet', () => {
+  test('idempotency keys of different owners never collide', () => {
     const parts = fc.tuple(
       fc.string({ maxLength: 3 }),
       fc.constantFrom('a', 'ab'),
@@ -179,7 +179,7 @@ describe('filters', () => {
     expect(filterPrefixLength(changeKey(revision(1), 0))).toBe(0);
   });
 
-  test('do not fail on bytes that are no key of ours', () => {
+  test('do not fail on bytes that are not a valid key', () => {
     expect(filterPrefixLength(new Uint8Array(0))).toBe(0);
     expect(filterPrefixLength(Uint8Array.of(1, 2))).toBe(0);
     expect(filterPrefixLength(Uint8Array.of(9, 9, 9))).toBe(0);

@@ -42,7 +42,7 @@ const batch: fc.Arbitrary<BatchOutcome> = fc.oneof(
   }),
 );
 
-test('batch outcomes come back as they were', () => {
+test('batch outcomes round-trip', () => {
   fc.assert(
     fc.property(batch, (each) => {
       expect(decodeOutcomes(encodeOutcomes(each))).toEqual(each);
@@ -50,7 +50,7 @@ test('batch outcomes come back as they were', () => {
   );
 });
 
-test('outcomes written one by one are the bytes of the whole', () => {
+test('outcomes encoded one by one give the same bytes as when encoded together', () => {
   fc.assert(
     fc.property(fc.array(outcome), (outcomes) => {
       const writer = new ByteWriter();

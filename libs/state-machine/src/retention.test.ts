@@ -71,7 +71,7 @@ describe('a command', () => {
     expect(machine.run([compact(0)])).toMatchObject([{ oldest: 3 }]);
   });
 
-  test('leaves what was the present within the last two minutes', () => {
+  test('keeps every revision that was current within the last two minutes', () => {
     writeUntil(6);
     expect(machine.run([compact(6)])).toMatchObject([{ oldest: 4 }]);
     machine.clock(8 * MINUTE - 1);
@@ -89,7 +89,7 @@ describe('a command', () => {
 });
 
 describe('by itself', () => {
-  test('what is older than the rule says goes, as log time passes', () => {
+  test('history older than the rule allows is dropped as log time passes', () => {
     machine.run([rule(10 * MINUTE, 0)]);
     writeUntil(10);
     expect(oldest()).toBe(0);
@@ -114,7 +114,7 @@ describe('by itself', () => {
     expect(oldest()).toBe(kept);
   });
 
-  test('no more revisions are kept than the rule says, but for the last two minutes', () => {
+  test('no more revisions are kept than the rule says, except for the last two minutes', () => {
     machine.run([rule(DAY, 5)]);
     writeUntil(20);
     machine.clock(20 * MINUTE + 10_000);
@@ -150,7 +150,7 @@ describe('by itself', () => {
     expect(oldest()).toBe(9);
   });
 
-  test('nothing goes below feature level 3', () => {
+  test('nothing is dropped below feature level 3', () => {
     machine = new TestMachine();
     writeUntil(30);
     machine.clock(3 * DAY);
@@ -182,7 +182,7 @@ describe('a store that rises to feature level 3', () => {
     expect(machine.text('k', 1)).toBe('compacted');
   });
 
-  test('does so by way of level 2, too', () => {
+  test('also keeps its past if it rises through level 2', () => {
     raisedAt(3 * DAY, 2, 3);
     expect(machine.machine.retained).toMatchObject({ ageMs: 0, revisions: 0, oldest: 0 });
   });

@@ -17,7 +17,7 @@ function kinds(outcomes: readonly BatchOutcome[]): string[] {
 }
 
 describe('registration', () => {
-  test('the id is made of the index of the entry and the place of the command in it', () => {
+  test('the id is made of the index of the entry and the position of the command in it', () => {
     const machine = new TestMachine();
     machine.clock(1);
     const register: Command = { kind: 'register-session', ttlMs: TTL };
@@ -41,7 +41,7 @@ describe('registration', () => {
     expect(machine.machine.revision).toBe(0);
   });
 
-  test('a time to live that is none is refused', () => {
+  test('an invalid time to live is refused', () => {
     const machine = new TestMachine();
     const register: Command = { kind: 'register-session', ttlMs: 0 };
     expect(applied(machine.entry([batch(0, 1, 1, register)]))[0]).toMatchObject({ code: 1 });
@@ -194,7 +194,7 @@ describe('a batch', () => {
   });
 });
 
-describe('the end of a session', () => {
+describe('the expiry of a session', () => {
   test('an unknown session is refused without effect', () => {
     const machine = new TestMachine();
     const outcomes = machine.entry([
@@ -223,7 +223,7 @@ describe('the end of a session', () => {
     expect(machine.text('k')).toBe('v');
   });
 
-  test('is moved by every applied batch, and by no refused or repeated one', () => {
+  test('is postponed by every applied batch, and by no refused or repeated one', () => {
     const machine = new TestMachine();
     const session = machine.register(100, { stamp: 1000 });
     machine.entry([batch(session, 1, 1, keepAlive)], { stamp: 1050 });
@@ -300,7 +300,7 @@ describe('more than 1,000 removals due at once', () => {
     expect(machine.machine.nextDue).toBeUndefined();
   });
 
-  test('a session past its end that still waits for removal is refused', () => {
+  test('an expired session that still waits for removal is refused', () => {
     const machine = new TestMachine();
     const keys = Array.from({ length: 1000 }, (_, n) => put(`k${n}`, '', { ttlMs: 5 }));
     machine.run(keys, { stamp: 1000 });
@@ -320,7 +320,7 @@ describe('the opening of a term', () => {
     [3000, 53_000],
     [9000, 55_000],
     [1_000_000, 1_001_000],
-  ])('lets a session of %d ms, long past its end, live until %d', (ttlMs, end) => {
+  ])('lets a session of %d ms, long past its expiry, live until %d', (ttlMs, end) => {
     const machine = new TestMachine();
     const session = machine.register(ttlMs, { stamp: 1000 });
     machine.entry([], { stamp: 50_000, opening: true });
@@ -331,7 +331,7 @@ describe('the opening of a term', () => {
     expect(machine.stored(session, 1)).toBe('unknown-session');
   });
 
-  test('brings no session back that ended before it', () => {
+  test('does not revive a session that expired before it', () => {
     const machine = new TestMachine();
     const session = machine.register(100, { stamp: 1000 });
     machine.clock(1100);
@@ -370,7 +370,7 @@ describe('asking for an outcome', () => {
     expect(machine.stored(0, 1)).toBe('unknown-session');
   });
 
-  test('gives the very bytes that the entry answered', () => {
+  test('gives exactly the bytes that the entry returned', () => {
     const machine = new TestMachine();
     const session = machine.register(TTL);
     const index = machine.machine.appliedIndex + 1;

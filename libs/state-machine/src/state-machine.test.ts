@@ -108,7 +108,7 @@ describe('a broken command', () => {
     expect(machine.machine.revision).toBe(1);
   });
 
-  test('may have any reason: a long one is cut, a broken one is stored as U+FFFD', () => {
+  test('may have any reason: a long text is truncated, and invalid characters are stored as U+FFFD', () => {
     const machine = new TestMachine();
     const [long, broken] = machine.run([
       { kind: 'malformed', reason: '€'.repeat(100_000) },

@@ -69,7 +69,7 @@ test('equal content in stores that were compacted differently has equal sums', (
   }
 });
 
-test('a store that has begun anew has the sums of one that has dropped all before', () => {
+test('a store that has started over has the same sums as one that has dropped its earlier history', () => {
   const keys = Array.from({ length: 7 }, (_, n) => del(`k${n}`));
   const to = revision(5_000);
   machine.run([...keys, { kind: 'advance-revision', ...write, to }]);
@@ -91,7 +91,7 @@ test('what is written after the revision of the sum does not change it', () => {
   expect(passOver(machine.store, at).slice(1)).toEqual(before);
 });
 
-test('it has the same result in one step and in many', () => {
+test('the sum is the same in one step and in many', () => {
   let looks = 0;
   const oftenUp = (): boolean => ++looks % 2 === 0;
   for (let minute = 42; minute <= 300; minute++) {

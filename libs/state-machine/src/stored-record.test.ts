@@ -31,7 +31,7 @@ const value: fc.Arbitrary<ValueRecord> = fc.record({
 });
 
 describe('value records', () => {
-  test('come back as they were', () => {
+  test('round-trip', () => {
     fc.assert(
       fc.property(value, (record) => {
         expect(decodeRecord(encodeValueRecord(record))).toEqual(record);

@@ -37,7 +37,7 @@ beforeEach(() => {
 });
 afterEach(() => checkStore(machine.store));
 
-test('a value of chunks is visible at once, and as a whole', () => {
+test('a chunked value becomes visible atomically', () => {
   const upload = machine.upload(['he', 'll', 'o']);
   expect(machine.text('k')).toBe('not-found');
   expect(staged()).toEqual({ uploads: 1, bytes: 5, chunks: 3 });
@@ -61,7 +61,7 @@ test('a chunk that comes again, or before an earlier one, changes nothing', () =
   ]);
 });
 
-test('what the last command says must be there', () => {
+test("the final put must match the upload's id, namespace, chunk count and size", () => {
   const upload = machine.upload(['ab']);
   const at = { upload, count: 1, bytes: 2 };
   const wrong = [{ count: 2 }, { bytes: 3 }].map((more) => putUpload('k', { ...at, ...more }));
@@ -146,7 +146,7 @@ test('an upload is gone an hour after its last chunk, some chunks in each entry'
   expect(machine.run([chunk(upload, 2, 'c')])).toMatchObject([refused('uploadNotFound')]);
 });
 
-test('an upload can be discarded, and its chunks go with the next entries', () => {
+test('an upload can be discarded, and its chunks are removed by the next entries', () => {
   const upload = machine.upload(Array.from({ length: 64 }, () => 'x'));
   machine.run([{ kind: 'upload-discard', ...write, upload }]);
   expect(machine.machine.isBehind).toBe(true);
@@ -214,7 +214,7 @@ describe('the chunks of a value that is replaced', () => {
     expect(machine.text('k', 1)).toBe('ab');
   });
 
-  test('go when a command drops the history', () => {
+  test('are removed when a command drops the history', () => {
     const upload = machine.putChunks('k', ['a', 'b'], { stamp: 1_000 });
     machine.run([put('k', 'new')], { stamp: HOUR });
     const compact = { kind: 'compact', ...write, revision: revision(2) } as const;
@@ -257,7 +257,7 @@ test('a change of the time to live leaves the chunks to both versions', () => {
   expect(machine.chunk(upload, 0)).toBeUndefined();
 });
 
-test('the chunks of a key with a lease go with its history', () => {
+test('the chunks of a key with a lease are removed with its history', () => {
   const [lease] = machine.run([{ kind: 'lease-grant', ...write, ttlMs: 5_000 }], { stamp: 1_000 });
   const id = lease?.kind === 'leased' ? lease.lease : 0;
   const upload = machine.upload(['a', 'b']);
@@ -273,7 +273,7 @@ test('the chunks of a key with a lease go with its history', () => {
   expect(machine.chunk(upload, 0)).toBeUndefined();
 });
 
-test('a transaction compares such a value, but adds nothing to it', () => {
+test('a transaction can compare a chunked value, but cannot add to it', () => {
   machine.putChunks('k', ['12', '34']);
   const key = encodeUtf8('k');
   const compares = (

@@ -20,13 +20,13 @@ test.each([
   expect(parseHostPort(pair)).toEqual({ host, port: 80 });
 });
 
-test('what lacks a host or a port, or has more, is no pair of them', () => {
+test('an address without a host or a port, or with extra parts, is rejected', () => {
   for (const text of ['', 'a', 'a:', ':80', '::1:80', 'a:80/b', 'a b:80', 'a:65536', '[]:80']) {
     expect(parseHostPort(text)).toBeUndefined();
   }
 });
 
-test('what has no host or no port is no origin', () => {
+test('a URL without a host or a port is not an origin', () => {
   for (const text of ['http://::1:80', 'http://a', 'http://a:80/b', 'ftp://a:80', '']) {
     expect(parseHttpOrigin(text)).toBeUndefined();
   }

@@ -18,7 +18,7 @@ describe('an alarm', () => {
     expect(due).toEqual([70]);
   });
 
-  test('put off again and again, costs one timer per time that it was first set to', () => {
+  test('that is postponed repeatedly needs only one timer per original delay', () => {
     for (let ms = 0; ms <= 1_000; ms += 10) {
       time.goTo(ms);
       alarm.set(ms + 100);
@@ -28,7 +28,7 @@ describe('an alarm', () => {
     expect(time.fired).toBeLessThan(20);
   });
 
-  test('can be set anew when it is due, and cancelled', () => {
+  test('can be set again when it is due, and cancelled', () => {
     alarm.set(10);
     time.goTo(10);
     alarm.set(20);

@@ -88,7 +88,7 @@ describe('reader and writer', () => {
     expect(new ByteReader(writer.finish()).u32()).toBe(2);
   });
 
-  test('a patched length stands where it was reserved', () => {
+  test('a patched length is written where it was reserved', () => {
     const writer = new ByteWriter(4).u32(0).u8(7);
     writer.patchU32(0, 0xfeed);
     const reader = new ByteReader(writer.finish());
@@ -96,7 +96,7 @@ describe('reader and writer', () => {
     expect(() => new ByteWriter().patchU32(0, 1)).toThrow(InvariantError);
   });
 
-  test('a list ends at the first item that is not there, whatever its count', () => {
+  test('reading a list stops at the first missing item, whatever its count claims', () => {
     const reader = new ByteReader(new Uint8Array([1, 2, 3]));
     expect(reader.list(2, (from) => from.u8())).toEqual([1, 2]);
     expect(() => reader.list(2 ** 32 - 1, (from) => from.u8())).toThrow(DecodeError);

@@ -16,7 +16,7 @@ describe('CRC-32C', () => {
     expect(crc32c(Uint8Array.from({ length: 32 }, (_, i) => 31 - i))).toBe(0x113f_db5c);
   });
 
-  test('is the remainder of the polynomial for any length, short or over the memory of its module', () => {
+  test('is the remainder of the polynomial for any length, short or larger than the memory of its module', () => {
     const remainder = (bytes: Uint8Array): number => {
       let crc = -1;
       for (const byte of bytes) {
@@ -88,7 +88,7 @@ describe('XXH32', () => {
     expect(xxh32(encodeUtf8('Nobody inspects the spammish repetition'))).toBe(0xe229_3b2f);
   });
 
-  test('is the same by the module and without it, for any length and seed', () => {
+  test('is the same with the module and without it, for any length and seed', () => {
     // Over the memory of the module, all of it is computed in JavaScript.
     const all = Uint8Array.from({ length: XXH32_BYTES + 40 }, (_, i) => (i * i) >>> 3);
     const lengths = [...Array(40).keys()].map((n) => 500 + n);

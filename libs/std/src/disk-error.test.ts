@@ -44,7 +44,7 @@ test.each<[number, string, DiskErrorCode]>([
   });
 });
 
-test('what is no error of the system stays what it is', () => {
+test('an error that is not a system error is unchanged', () => {
   const known = new DiskError('IO', 'known');
   const nodes = Object.assign(new TypeError('not of the system'), { code: 'ERR_INVALID_ARG_TYPE' });
   for (const error of [known, nodes, new Error('a bug'), 'text', undefined]) {
@@ -52,7 +52,7 @@ test('what is no error of the system stays what it is', () => {
   }
 });
 
-test('what passes by itself is worth retrying, damage is not', () => {
+test('transient errors are retryable, and damage is not', () => {
   const codes: readonly DiskErrorCode[] = ['DISK_FULL', 'NO_RESOURCES', 'IO', 'NOT_WRITABLE'];
   expect(codes.map((code) => new DiskError(code, '').retryable)).toEqual([
     true,

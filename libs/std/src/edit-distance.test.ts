@@ -23,7 +23,7 @@ test('two swapped letters count as one mistake', () => {
   expect(nearestName('stauts', ['start', 'status'])).toBe('status');
 });
 
-test('nothing is near when nothing is known', () => {
+test('there is no suggestion without known names', () => {
   expect(nearestName('x', [])).toBeUndefined();
 });
 

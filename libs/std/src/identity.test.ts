@@ -51,7 +51,7 @@ describe('UTF-8', () => {
     }
   });
 
-  test('refuses what is not well-formed: overlong, surrogates, cut', () => {
+  test('refuses malformed input: overlong forms, surrogates and truncated sequences', () => {
     for (const bad of [[0xc0, 0x80], [0xed, 0xa0, 0x80], [0xe2, 0x82], [0xff]]) {
       expect(() => decodeUtf8(new Uint8Array(bad))).toThrow(DecodeError);
     }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { parseExactJson, parseJsonText } from './parse-json-text.ts';
 
-test('a name with an escape is not taken for a name of an earlier text', () => {
+test('a name with an escape is not confused with a name from an earlier text', () => {
   const earlier = parseJsonText('{"a":1,"por\\\\":1}');
   const later = parseJsonText('{"a":1,"por\\u0074":"x"}');
   expect([earlier, later]).toEqual([
@@ -10,7 +10,7 @@ test('a name with an escape is not taken for a name of an earlier text', () => {
   ]);
 });
 
-test('random values with such names are read as they were written', () => {
+test('random values with escaped names are read as they were written', () => {
   const name = fc.constantFrom('a', '\\', '"', '\n', 'a\\', 'a"', '\\":', '__proto__', '1');
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -28,7 +28,7 @@ test('random values with such names are read as they were written', () => {
   fc.assert(roundTrip, { numRuns: 1_000 });
 });
 
-test('such a text may have any depth, and its syntax is checked', () => {
+test('a text with escaped names may have any depth, and its syntax is checked', () => {
   const deep = `${'['.repeat(50_000)}{"\\n" :1}${']'.repeat(50_000)}`;
   expect(Array.isArray(parseJsonText(deep))).toBe(true);
   expect(() => parseJsonText('{"\\n":1,}')).toThrow(/JSON/);

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { shellWord } from './shell-word.ts';
 
-test('what needs no quotes has none', () => {
+test('a word that needs no quoting is not quoted', () => {
   for (const word of ['/srv/data', 'http://127.0.0.1:8080/a', 'a=b,c@d']) {
     expect(shellWord(word)).toBe(word);
   }

@@ -26,7 +26,7 @@ export function busConformance(
   make: () => Promise<BusPair> | BusPair,
   { hasTwoWays = false }: BusTraits = {},
 ): void {
-  describe(`${name} keeps the promises of Bus`, () => {
+  describe(`${name} conforms to Bus`, () => {
     let pair: BusPair;
     let a: Bus;
     let b: Bus;
@@ -85,7 +85,7 @@ export function busConformance(
       }
     });
 
-    test('bytes arrive as they were sent, from none to the largest frame', async () => {
+    test('bytes arrive as they were sent, from empty to the largest frame', async () => {
       const random = Uint8Array.from({ length: 1021 }, (_, i) => (i * i * 31 + i * 7) % 256);
       const payloads = [
         new Uint8Array(0),
@@ -110,7 +110,7 @@ export function busConformance(
       }
     });
 
-    test('a payload stays what it was for as long as it is referenced', async () => {
+    test('a payload stays unchanged for as long as it is referenced', async () => {
       const count = 600;
       const lengthOf = (i: number): number => (i * 997) % 30_000;
       const arrived = received(b, 'x', count);
@@ -136,7 +136,7 @@ export function busConformance(
       expect(seen).toEqual([]);
     });
 
-    test('one subscriber that leaves takes no other with it, also while a message is delivered', async () => {
+    test('unsubscribing does not affect other subscribers, even during a delivery', async () => {
       const seen: string[] = [];
       const first = b.subscribe('x', () => {
         seen.push('first');
@@ -229,7 +229,7 @@ export function busConformance(
       }
     });
 
-    test('an answer to a published message goes nowhere', async () => {
+    test('an answer to a published message is dropped', async () => {
       const ends = received(b, 'end', 1);
       b.subscribe('x', ({ respond }) => {
         respond(X);
@@ -257,7 +257,7 @@ export function busConformance(
       expect(textOf(await a.request('echo', Buffer.from('next'), TIMEOUT_MS))).toBe('next');
     });
 
-    test('each request has a time of its own', async () => {
+    test('each request has its own timeout', async () => {
       const kept: BusMessage[] = [];
       b.subscribe('slow', (message) => void kept.push(message));
       b.subscribe('silent', () => undefined);
@@ -308,7 +308,7 @@ export function busConformance(
       expect(textOf(await a.request('echo', Buffer.from('too'), TIMEOUT_MS))).toBe('too');
     });
 
-    test('closing ends the requests under way as timed out, and delivers nothing more', async () => {
+    test('closing ends the requests in flight as timed out, and delivers nothing more', async () => {
       let delivered = 0;
       a.subscribe('x', () => {
         delivered += 1;
@@ -323,7 +323,7 @@ export function busConformance(
       expect(delivered).toBe(0);
     });
 
-    test('closing ends every request under way, each once, and late answers do no harm', async () => {
+    test('closing ends every request in flight, each once, and late answers do no harm', async () => {
       const kept: BusMessage[] = [];
       b.subscribe('silent', (message) => kept.push(message));
       await pair.settle();
@@ -354,7 +354,7 @@ export function busConformance(
       expect(delivered).toBe(0);
     });
 
-    test('a closed bus takes nothing, and may be closed again', async () => {
+    test('a closed bus accepts nothing, and may be closed again', async () => {
       await a.close();
       await a.close();
       expect(a.status).toBe('closed');

@@ -60,7 +60,7 @@ export function diskConformance(name: string, make: () => Promise<DiskHarness>):
       await file.close();
     });
 
-    test('a read hands out bytes of its own', async () => {
+    test('a read returns its own copy of the bytes', async () => {
       const file = await disk.create('a/file');
       await file.write(0, bytes(1, 2, 3));
       (await file.read(0, 3)).fill(7);
@@ -68,7 +68,7 @@ export function diskConformance(name: string, make: () => Promise<DiskHarness>):
       await file.close();
     });
 
-    test('a write behind the end fills the gap with zeros', async () => {
+    test('a write past the end fills the gap with zeros', async () => {
       const file = await disk.create('a/file');
       await file.write(5000, bytes(1));
       expect(await file.size()).toBe(5001);
@@ -86,7 +86,7 @@ export function diskConformance(name: string, make: () => Promise<DiskHarness>):
       await file.close();
     });
 
-    test('open wants the file to be there, create wants it not to be', async () => {
+    test('open requires the file to exist, and create requires that it does not', async () => {
       await expect(disk.open('a/none')).rejects.toMatchObject({ code: 'NOT_FOUND' });
       const file = await disk.create('a/file');
       await file.close();

@@ -12,7 +12,7 @@ function attempt(
   return attemptOf(encode === undefined ? decoder : { ...decoder, encode }, BYTES);
 }
 
-test('a value and an own error are what a decoder may give', () => {
+test('a decoder may return a value or throw one of its own errors', () => {
   expect(attempt((bytes) => bytes.length)).toEqual({ value: 2 });
   expect(attempt((bytes) => new ByteReader(bytes).u32())).toEqual({ refused: 'truncated' });
 });
@@ -32,7 +32,7 @@ test.each([
   expect(() => Array.from({ length: 20 }, () => attempt(decode))).toThrow(message);
 });
 
-test('bytes that are not looked at are found, and an error of the encoder', () => {
+test('ignored input bytes are detected, and so is an encoder error', () => {
   const first = (bytes: Uint8Array): unknown => bytes[0];
   expect(() => attempt(first, () => Uint8Array.of(0xff))).toThrow('ffff is encoded as ff');
   const fails = (): never => {

@@ -62,7 +62,7 @@ export function hostileBytes<Value>(name: string, decoder: HostileDecoder<Value>
       for (const sample of samples) expect(attempt(sample)).toHaveProperty('value');
     });
 
-    test('every cut, and a byte more', () => {
+    test('every truncation, and one extra byte', () => {
       for (const sample of samples) {
         const cuts = Array.from(sample, (_, length) => sample.subarray(0, length));
         for (const bytes of [...cuts, append(sample, 0), append(sample, 0xff)]) {
@@ -83,11 +83,11 @@ export function hostileBytes<Value>(name: string, decoder: HostileDecoder<Value>
       }
     });
 
-    test('every number as large as can be, as nothing, and one above what is there', () => {
+    test('every number set to its maximum, to zero, and to one more than is available', () => {
       for (const sample of samples) for (const bytes of exaggerations(sample)) attempt(bytes);
     });
 
-    test('bytes at random, alone and behind the beginning of a valid encoding', () => {
+    test('random bytes, alone and after a prefix of a valid encoding', () => {
       const begun = fc.record({
         sample: fc.constantFrom(...samples),
         cut: fc.nat(),

@@ -76,7 +76,7 @@ export function logStoreConformance(
       await Promise.all(appends);
     });
 
-    test('a read is cut by bytes but gives at least one entry', async () => {
+    test('a read is limited by bytes but gives at least one entry', async () => {
       const entries = makeEntries(undefined, 1, bodies(10, 100));
       await log.append(entries, none);
       const indexes = async (from: number, maxBytes: number): Promise<number[]> =>
@@ -125,7 +125,7 @@ export function logStoreConformance(
       expect(log.recovered.spans).toEqual([{ term: 4, firstIndex: 1 }]);
     });
 
-    test('the log goes on after a reopen', async () => {
+    test('the log continues after a reopen', async () => {
       const entries = makeEntries(undefined, 1, bodies(9));
       for (let i = 0; i < 9; i += 3) {
         await log.append(entries.slice(i, i + 3), none);
@@ -142,7 +142,7 @@ export function logStoreConformance(
       expect(await readAll()).toEqual(makeEntries(undefined, 1, bodies(2)));
     });
 
-    test('an append behind a gap is a bug of the caller', () => {
+    test('an append after a gap is a bug of the caller', () => {
       const entries = makeEntries(undefined, 1, bodies(3));
       expect(() => log.append(entries.slice(1), none)).toThrow('gap');
     });
@@ -208,7 +208,7 @@ export function logStoreConformance(
       await expectBegins([...entries, ...more], second);
     });
 
-    test('a cut goes no further than it may and keeps what it shall', async () => {
+    test('a cut stays within its limit, and keeps what it must', async () => {
       const entries = await long();
       expect(log.cutPlace(logIndex(100), Number.MAX_SAFE_INTEGER)).toBeUndefined();
       const free = log.cutPlace(logIndex(100), 0) ?? 0;
@@ -220,7 +220,7 @@ export function logStoreConformance(
       await expectBegins(entries, base);
     });
 
-    test('configurations above the base stay, those at or below it go with their entries', async () => {
+    test('configurations above the base stay, those at or below it are removed with their entries', async () => {
       const plain = makeEntries(undefined, 1, bodies(100, 4_000));
       const entries = plain.map((entry) =>
         entry.index % 10 === 0 ? { ...entry, kind: EntryKind.configuration } : entry,
@@ -239,7 +239,7 @@ export function logStoreConformance(
       expect(kept).toEqual([10, 20, 30, 40, 50, 60, 70, 80, 90, 100].filter((at) => at > base));
     });
 
-    test('a cut above entries that took the place of others', async () => {
+    test('a cut works above entries that have replaced others', async () => {
       const old = makeEntries(undefined, 1, bodies(50, 4_000));
       await log.append(old, none);
       const entries = [...old.slice(0, 20), ...makeEntries(old[19], 2, bodies(80, 4_000, 60))];
@@ -266,7 +266,7 @@ export function logStoreConformance(
       expect(await log.read(logIndex(91), ALL)).toEqual([]);
     });
 
-    test.each([0, 10])('a base is put in place of a log of %d entries', async (count) => {
+    test.each([0, 10])('a base replaces a log of %d entries', async (count) => {
       if (count > 0) await log.append(makeEntries(undefined, 1, bodies(count)), none);
       const leader = makeEntries(undefined, 3, bodies(40, 30, 9));
       const base = makeBase(leader[29] as Entry);
@@ -283,7 +283,7 @@ export function logStoreConformance(
       expect(log.recovered).toMatchObject({ base, last: { index: 40, term: 3 } });
     });
 
-    test('entries go on right after a base was put in place', async () => {
+    test('entries can be appended right after a base is installed', async () => {
       await log.append(makeEntries(undefined, 1, bodies(10)), none);
       const leader = makeEntries(undefined, 3, bodies(40, 30, 9));
       await log.install(makeBase(leader[29] as Entry));
@@ -296,7 +296,7 @@ export function logStoreConformance(
       await expectBegins(twice, 50);
     });
 
-    test('a cut below a base that was put in place meanwhile does nothing', async () => {
+    test('a cut below a base that was installed meanwhile does nothing', async () => {
       const entries = await long();
       const place = log.cutPlace(logIndex(90), 0) as LogIndex;
       const leader = makeEntries(undefined, 3, bodies(120, 30, 9));
@@ -399,7 +399,7 @@ export function hardStateConformance(
       expect([store.recovered, store.repairTerm]).toEqual([state(21), 21]);
     });
 
-    test('a torn tail is recorded with its term, which is left, and stays through saves and repairs', async () => {
+    test('a torn tail is recorded with its term, advances the term, and survives saves and repairs', async () => {
       const reopen = async (): Promise<void> => {
         await store.close();
         store = await harness.open();

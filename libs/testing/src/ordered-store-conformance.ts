@@ -115,7 +115,7 @@ export function orderedStoreConformance<Store extends OrderedStore>(
       expect(plain(store.scan({ from: NOTHING })).map(({ key }) => key)).toEqual(order);
     });
 
-    test('a scan includes its lower bound and excludes its upper, both ways', async () => {
+    test('a scan includes its lower bound and excludes its upper, in both directions', async () => {
       fill('a', 'b', 'c', 'd');
       const check = (): void => {
         expect(keys({ from: bytes('b'), to: bytes('d') })).toEqual(['b', 'c']);
@@ -132,7 +132,7 @@ export function orderedStoreConformance<Store extends OrderedStore>(
       check();
     });
 
-    test('a scan leaves out nothing but what is not wanted behind a pair', async () => {
+    test('a scan skips only the unwanted pairs that follow a pair', async () => {
       const random = new SeededRandom(7);
       const groupOf = (key: string): string => key.slice(0, 4);
       const isLast = (key: string): boolean => key.slice(5) >= '3';
@@ -207,7 +207,7 @@ export function orderedStoreConformance<Store extends OrderedStore>(
       }
     });
 
-    test('a scan that goes on after a write is refused', () => {
+    test('a scan that continues after a write is refused', () => {
       fill('a', 'b');
       const scan = store.scan({ from: NOTHING })[Symbol.iterator]();
       scan.next();
@@ -324,7 +324,7 @@ export function replicaStoreConformance(
       expect(store.applied.index).toBe(3);
     });
 
-    test('a flush with nothing to do, and two at once, both end', async () => {
+    test('an empty flush and two concurrent flushes all complete', async () => {
       await store.flush();
       store.put(bytes('a'), bytes('1'));
       endNext(store);
@@ -333,7 +333,7 @@ export function replicaStoreConformance(
       await store.flush();
     });
 
-    test('writes go on while a flush is under way', async () => {
+    test('writes continue during a flush', async () => {
       store.put(bytes('a'), bytes('1'));
       endNext(store);
       const flushed = store.flush();

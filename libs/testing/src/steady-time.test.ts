@@ -1,6 +1,6 @@
 import { SteadyTime } from './steady-time.ts';
 
-test('a thread that stands still loses no time, and its timers keep their distance', async () => {
+test('steady time does not advance while the thread is blocked, and timers keep their spacing', async () => {
   const time = new SteadyTime();
   const seen: string[] = [];
   time.after(2, () => time.endOfTurn(() => seen.push(`the answer at ${time.monotonicMs()}`)));

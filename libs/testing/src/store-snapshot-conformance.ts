@@ -78,7 +78,7 @@ export function storeSnapshotConformance(
       target = await harnesses[1]!.open();
     };
 
-    test('a copy has what was durable, and goes on from there, also after a reopen', async () => {
+    test('a copy has what was durable, and continues from there, also after a reopen', async () => {
       writeEntry(source, 'not durable');
       await copy(source, target);
       expect(target.applied).toEqual(positionAt(2));
@@ -90,7 +90,7 @@ export function storeSnapshotConformance(
       expect(contents(target)).toEqual(['c', 'd']);
     });
 
-    test('a copy takes the place of everything that was there', async () => {
+    test('a copy replaces all existing data', async () => {
       writeEntry(target, 'old', 'b');
       await target.flush();
       await copy(source, target);
@@ -103,7 +103,7 @@ export function storeSnapshotConformance(
       expect(contents(target)).toEqual(['b', 'c']);
     });
 
-    test('a store tells when a flush made more durable, also after it was replaced', async () => {
+    test('a store reports when a flush advances its durable position, also after it was replaced', async () => {
       const told: number[] = [];
       target.onDurable = () => told.push(target.durable.index);
       writeEntry(target, 'd');
@@ -166,7 +166,7 @@ export function storeSnapshotConformance(
       for (const { received } of fourth.files) expect(received).toBe(0);
     });
 
-    test('a file that is not what the manifest says is noticed, and can come again', async () => {
+    test('a file that does not match the manifest is detected, and can be sent again', async () => {
       const held = source.snapshot();
       const incoming = await target.receive(held.manifest);
       const size = incoming.files[0]!.bytes;
@@ -212,7 +212,7 @@ export function storeSnapshotConformance(
       expect(contents(source)).toEqual(['y']);
     });
 
-    test('a fence outlasts the process, and what is held stays, as far as it was durable', async () => {
+    test('a fence survives a restart, and so does the durable data', async () => {
       await source.flush();
       const before = contents(source);
       const { durable } = source;

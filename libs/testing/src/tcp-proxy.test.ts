@@ -77,7 +77,7 @@ test.each(['both', 'to-server', 'to-client'] as const)(
   },
 );
 
-test('a black hole for some connections is told by their first bytes, and passes all others', async () => {
+test('a black hole can select connections by their first bytes, and passes all others', async () => {
   const old = await dial();
   old.write('a');
   await once(old, 'data');

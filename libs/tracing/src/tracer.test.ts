@@ -14,7 +14,7 @@ const request = (traceparent?: string, tracestate?: string) => ({
 
 afterEach(() => void jest.useRealTimers());
 
-test('a sampled caller is followed whatever the rate, and its state goes on', () => {
+test('a sampled caller is followed whatever the rate, and its trace state is propagated', () => {
   const spans: Span[] = [];
   const trace = new Tracer(0, (span) => spans.push(span)).begin(
     request(`00-${TRACE}-${PARENT}-01`, 'shop=1'),
@@ -83,7 +83,7 @@ test('callers cannot have more than a thousand traces a second', () => {
   expect(tracer.traced).toBe(2_000);
 });
 
-test('a trace is current in the work of its request alone, and until its end', async () => {
+test('a trace is current only within its own request, and only until that ends', async () => {
   const tracer = new Tracer(1, jest.fn());
   const trace = tracer.begin(request())!;
   await tracer.within(trace, async () => {

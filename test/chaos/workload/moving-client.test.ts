@@ -18,7 +18,7 @@ function clientOf(...answers: readonly GetOperation['result'][]) {
   return { client: new MovingClient(stores, 0), asked };
 }
 
-test('a request that no gateway takes at one address goes to the next one, and the client stays there', async () => {
+test('a request to an address without a gateway moves to the next address, and the client stays there', async () => {
   const { client, asked } = clientOf(none(REFUSED), FOUND);
   expect(await client.get('a')).toEqual(FOUND);
   expect(await client.get('a')).toEqual(FOUND);

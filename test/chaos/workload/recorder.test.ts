@@ -42,11 +42,11 @@ test('neither reads nor writes without an answer end a gap', () => {
   });
 });
 
-test('without a write after the fault the gap has no end', () => {
+test('without a write after the fault the gap is unbounded', () => {
   expect(figuresSince(20, [put(0, 10), put(30, 40, 'unknown')]).writeGapMs).toBe(Infinity);
 });
 
-test('the client that waits longest decides since when all are served', () => {
+test('the least recently served client determines since when all are served', () => {
   const recorder = new Recorder();
   recorder.add(put(0, 50, 'written', 1));
   expect(recorder.servedSince([1, 2])).toBe(-Infinity);

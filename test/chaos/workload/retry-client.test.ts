@@ -70,12 +70,12 @@ test('a write repeated after an unknown outcome is one operation under one idemp
   ]);
 });
 
-test('a retry that is applied again shows by its version', async () => {
+test('a retry that is applied again is detected by its version', async () => {
   const store = new OneKey((call) => (call === 1 ? 'apply-unknown' : 'apply'));
   expect((await writeTwice(store)).violations[0]).toBe('k: write 1, sent 2 times, made version 2');
 });
 
-test('an acknowledged write that is gone shows at the end', async () => {
+test('a lost acknowledged write is detected at the end', async () => {
   const store = new OneKey((call) => (call === 2 ? 'lose' : 'apply'));
   const { violations } = await writeTwice(store);
   expect(violations[0]).toBe('k: write 2, sent 1 times, made version 1');

@@ -205,7 +205,7 @@ export function testCollections(store: Store): void {
     expect(await stored('team')).toEqual({ lead: bob, deputy: ada });
   });
 
-  test('an update tells renamed members from unknown ones, and copes with random defaults', async () => {
+  test('an update distinguishes renamed members from unknown ones, and copes with random defaults', async () => {
     await kv.put('user', { ...ada, nick: 'a' });
     const renaming = User.transform(({ name, nick }) => ({ name, alias: nick }));
     for (const schema of [renaming, User.extend({ id: z.string().default(randomUUID) })]) {

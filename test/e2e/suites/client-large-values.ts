@@ -30,7 +30,7 @@ export function testLargeValues(store: Store): void {
   });
   afterEach(() => kv.deleteRange({ start: '\0' }));
 
-  test('every answer has them whole', async () => {
+  test('every call returns large values in full', async () => {
     const value = largeValue(16 * MIB);
     const text = 'é'.repeat(300_000);
     const events = kv.watch('', { previous: true });
@@ -59,7 +59,7 @@ export function testLargeValues(store: Store): void {
     expect([newest?.value, isSame(older, value)]).toEqual(['new', true]);
   });
 
-  test('they can be left out, and read as a stream', async () => {
+  test('large values can be left out, and read as a stream', async () => {
     const value = largeValue(3 * MIB + 1);
     await kv.putStream('a', Readable.from([value.subarray(0, MIB), value.subarray(MIB)]));
     await kv.putStream('b', new Blob([value], { type: 'image/x-odd' }));
@@ -82,7 +82,7 @@ export function testLargeValues(store: Store): void {
     await reader.cancel();
   });
 
-  test('a packed value comes as it was put', async () => {
+  test('a compressed value is returned as it was put', async () => {
     const text = largeValue(MIB).toString('hex');
     const packed = gzipSync(text);
     await kv.put('a', packed, { contentEncoding: 'gzip', contentType: 'text/plain' });
@@ -132,7 +132,7 @@ export function testLargeValues(store: Store): void {
     expect(isSame(await kv.get('b'), value)).toBe(true);
   });
 
-  test('a read goes on where its connection broke', async () => {
+  test('a read resumes where its connection broke', async () => {
     const port = Number(new URL(store.rest).port);
     let cuts = 0;
     const proxy = createServer((near) => {
@@ -157,7 +157,7 @@ export function testLargeValues(store: Store): void {
     proxy.close();
   });
 
-  test('adapters have them, too', async () => {
+  test('adapters support large values too', async () => {
     const text = 'é'.repeat(300_000);
     const keyv = new Keyv({ store: new KeyvKvStore(store.rest) });
     await keyv.set('a', { text }, 600_000);

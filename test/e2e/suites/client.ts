@@ -23,7 +23,7 @@ export function testClient(store: Store): void {
   });
   afterEach(() => kv.deleteRange({ start: '\0' }));
 
-  test('writes take a lease as well as its id', async () => {
+  test('writes accept a lease object or its id', async () => {
     const lease = await kv.lease('1h');
     await kv.put('leased/put', 1, { lease });
     await kv.update('leased/update', () => 1, { lease });
@@ -61,7 +61,7 @@ export function testClient(store: Store): void {
   });
 
   test.each(['.', '..'])(
-    '%s, which no URL has in its path, is a key like any other',
+    '%s, which cannot appear in a URL path, is a key like any other',
     async (key) => {
       const { revision } = await kv.put(key, { a: 1 }, { ttl: '600500ms' });
       await kv.patch(key, { b: 2 });
@@ -121,7 +121,7 @@ export function testClient(store: Store): void {
     expect(some[0]).toBe('k999');
   });
 
-  test('changes of one value by many are all made', async () => {
+  test('concurrent updates of one value are all applied', async () => {
     const add = () => kv.update<number>('sum', (sum = 0) => sum + 1);
     await Promise.all(Array.from({ length: 20 }, add));
     expect((await kv.get('sum'))?.value).toBe(20);
@@ -167,7 +167,7 @@ export function testClient(store: Store): void {
     expect((await kv.get('typed'))?.contentType).toBe('text/markdown');
   });
 
-  test('a watch goes on over a restart, and tells each change once', async () => {
+  test('a watch continues across a restart, and delivers each change once', async () => {
     const events = kv.watch('w/');
     await events.ready;
     await kv.put('w/1', 'before');
@@ -178,7 +178,7 @@ export function testClient(store: Store): void {
     expect(await firstOf(events, 3)).toEqual(['put w/1 before', 'put w/1 after', 'delete w/1']);
   });
 
-  test('a watch that starts with what is there also comes over lost history', async () => {
+  test('a watch that starts with the current keys also survives lost history', async () => {
     await kv.put('w/1', 'old');
     await kv.put('w/2', 'old');
     const events = kv.watch('w/', { current: true });
@@ -193,7 +193,7 @@ export function testClient(store: Store): void {
     expect(await events.next()).toEqual({ value: undefined, done: true });
   });
 
-  test('one holder at a time, and the next one when it is done', async () => {
+  test('a lock has one holder at a time, and passes to the next when released', async () => {
     let holders = 0;
     const order: number[] = [];
     const job = async (i: number): Promise<void> => {
@@ -293,7 +293,7 @@ export function testClient(store: Store): void {
     await expect(kv.patch('none', {})).rejects.toMatchObject({ code: 'KEY_NOT_FOUND' });
   });
 
-  test('a lease that ends tells it', async () => {
+  test('a lease signals when it ends', async () => {
     const lease = await kv.lease('2s');
     await kv.put('mine', 'x', { lease: lease.id });
     await kv.call('LeaseRevoke', { lease: lease.id });
@@ -302,7 +302,7 @@ export function testClient(store: Store): void {
     expect(await kv.get('mine')).toBeUndefined();
   });
 
-  test('a transaction is made as a whole or not at all', async () => {
+  test('a transaction is atomic', async () => {
     const { revision } = await kv.put('user:1', 'Ada');
     const change = () =>
       kv

@@ -46,7 +46,7 @@ export function testGraphql(store: Store): void {
     expect(printed).toBe("{ key: { text: 'hello' } }\n");
   });
 
-  test('so does the one that watches', async () => {
+  test('the watch program of the manual runs in Node', async () => {
     const program = onThisStore(codeOf(MANUAL, 'Watch', 'js'));
     const watcher = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       cwd: root,
@@ -63,7 +63,7 @@ export function testGraphql(store: Store): void {
     }
   });
 
-  test('the page for browsers comes with it, and metrics count what was asked', async () => {
+  test('the page for browsers is served, and metrics count the requests', async () => {
     const page = await fetch(`${store.rest}/graphql`, { headers: { accept: 'text/html' } });
     expect(await page.text()).toContain('<title>KVStore GraphQL</title>');
     const metrics = await (await fetch(store.metrics)).text();

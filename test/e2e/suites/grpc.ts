@@ -100,7 +100,7 @@ export function testGrpc(store: Store): void {
     },
   );
 
-  test('the client in JavaScript that the manual has', async () => {
+  test('the JavaScript client of the manual works', async () => {
     await fetch(store.url('greeting'), { method: 'PUT', body: 'hello' });
     const program = codeOf(MANUAL, 'A client in JavaScript', 'js');
     expect(program).toContain('127.0.0.1:9090');

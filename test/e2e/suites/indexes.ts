@@ -41,7 +41,7 @@ export function testIndexes(store: Store): void {
     });
   });
 
-  test('an index on an array, without case', async () => {
+  test('a case-insensitive index on an array', async () => {
     const { stdout } = await shell(example('Arrays and case', 'sh'));
     expect(stdout.trim()).toBe(example('Arrays and case', 'text').trim());
   });

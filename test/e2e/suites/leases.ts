@@ -48,7 +48,7 @@ export function testLeases(store: Store): void {
     expect(answer).toMatchObject({ status: 409, code: 'CONDITION_FAILED' });
   }
 
-  test('keys end with their client', () => {
+  test('leased keys expire when their client stops', () => {
     const answers = execFileSync(
       'sh',
       ['-euc', onThisStore('Keys that expire with their client', 'sh')],
@@ -67,7 +67,7 @@ export function testLeases(store: Store): void {
     expect(runProgram('A lock')).toBe('written\n');
   });
 
-  test('of three candidates one leads, and another one when its lease has ended', async () => {
+  test('one of three candidates leads, and another takes over when its lease expires', async () => {
     const program = onThisStore('An election', 'js').replace('3_000', '100');
     const printed = ['', '', ''];
     const candidates = printed.map((_, at) => {
@@ -120,7 +120,7 @@ export function testLeases(store: Store): void {
     });
   });
 
-  test('who waits for a lock gets it when it is released, or is told that it is still held', async () => {
+  test('a client that waits for a lock gets it when it is released, or is told that it is still held', async () => {
     const leases = await Promise.all([0, 1, 2].map(() => call('POST', '/leases', { ttl: '1h' })));
     const [holder, ...others] = leases.map((each) => each['lease']);
     await call('POST', '/locks/wanted', { lease: holder });

@@ -63,7 +63,7 @@ export function testRecipes(store: Store): void {
     program.kill();
   });
 
-  test('a session that has ended is not made again, and extending writes no data', async () => {
+  test('a session that has ended is not recreated, and extending writes no data', async () => {
     const told = await outputOf(
       'A session store',
       `

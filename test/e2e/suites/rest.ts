@@ -31,17 +31,17 @@ export function testRest(store: Store): void {
     expect(answers).toBe(codeOf(MANUAL, 'Quick start', 'text'));
   });
 
-  test('so does its transaction that compares', () => {
+  test("the manual's transaction with compares does what it says", () => {
     expect(JSON.parse(run('Transactions'))).toMatchObject({ succeeded: false });
   });
 
-  test('and its program, which loses no change', () => {
+  test("the manual's program loses no change", () => {
     const program = onThisStore(codeOf(MANUAL, 'Read, modify, write', 'js'));
     const words = ['--input-type=module', '--eval', program];
     expect(execFileSync(process.execPath, words, { encoding: 'utf8' })).toBe('{ items: 3 }\n');
   });
 
-  test('its listing comes page by page', async () => {
+  test("the manual's listing comes page by page", async () => {
     for (const name of ['a', 'b', 'c']) {
       await fetch(`${store.rest}/api/v1/keys/users/${name}`, { method: 'PUT', body: name });
     }
@@ -51,14 +51,14 @@ export function testRest(store: Store): void {
     expect(printed).toMatch(/users\/a a\nusers\/b b\nusers\/c c\n$/);
   });
 
-  test('and its wait ends with the change', () => {
+  test("the manual's wait ends with the change", () => {
     expect(run('Wait for a change')).toBe('on\n');
   });
 
   test.each([
     ['EventSource', 'Watching', 'light/hall'],
     ['WebSocket', 'By WebSocket', 'users/3'],
-  ])('its %s tells changes', async (_what, heading, key) => {
+  ])("the manual's %s reports changes", async (_what, heading, key) => {
     // Node has its own EventSource behind an option, in place of the package that users install.
     const program = onThisStore(codeOf(MANUAL, heading, 'js')).replace(/^import .*/, '');
     const words = ['--experimental-eventsource', '--input-type=module', '--eval', program];
@@ -75,7 +75,7 @@ export function testRest(store: Store): void {
     }
   });
 
-  test('and its watch shows what has been written', () => {
+  test("the manual's watch shows what has been written", () => {
     const [opened, changed] = run('Watching').split('\n\n');
     expect(opened).toMatch(
       /^retry: 1000\nid: \d+\nevent: open\ndata: {"revision":\d+,"store":"[\da-f]{13}"}$/,
@@ -83,7 +83,7 @@ export function testRest(store: Store): void {
     expect(changed).toMatch(/^id: \d+\nevent: change\ndata: .*"key":"light\/hall","value":"on"/);
   });
 
-  test('what the README has to try works', () => {
+  test("the README's example requests work", () => {
     const [written, ...answers] = run('Try it', 'README.md').trim().split('\n');
     expect(JSON.parse(String(written))).toMatchObject({ key: 'greeting', version: 1 });
     const [changed, listing, transaction] = answers

@@ -111,7 +111,7 @@ export function testSessions(store: Store): void {
     await ask('/logout', cookie);
   });
 
-  test('a bad session is an error of the callback, and a time to live of 0 is none', async () => {
+  test('a bad session passes an error to the callback, and a time to live of 0 means no expiry', async () => {
     const sessions = sessionStore(kv, { ttl: 0 });
     const set = (data: object) =>
       new Promise((resolve) => sessions.set('s', { cookie: {}, ...data }, resolve));
@@ -124,7 +124,7 @@ export function testSessions(store: Store): void {
     await kv.delete('session/s');
   });
 
-  test('a slower request does not make a destroyed session again', async () => {
+  test('a slower request does not recreate a destroyed session', async () => {
     const { cookie } = await ask('/add');
     const waits = once(slowRequest, 'waits');
     const slow = ask('/slow', cookie);

@@ -28,7 +28,7 @@ test('/readyz of a waiting node names kvstore init, and passes after it', async 
 test.each([
   ['has no effect on a consensus process', 'consensus'],
   ['auto removes no member without peers', 'node'],
-] as const)('it warns that replace_member %s', async (warning, app) => {
+] as const)('a node warns that replace_member %s', async (warning, app) => {
   const nats = await NatsServer.start();
   const service = new ServiceProcess(app, {
     KVSTORE_DATA_DIR: directory.path,

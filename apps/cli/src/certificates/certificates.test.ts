@@ -22,7 +22,7 @@ test('servers and clients get certificates of one authority', () => {
   for (const name of ['node-1', 'ann']) expect(read(name).verify(read('ca').publicKey)).toBe(true);
 });
 
-test('a later run makes only what lacks a host', () => {
+test('a later run reissues only the certificates that lack a host', () => {
   const serials = () => ['ca', 'node-1'].map((name) => read(name).serialNumber);
   make('node-1=::1', 'node-2=a');
   const before = serials();
@@ -51,7 +51,7 @@ test('an authority without its key is not replaced', () => {
   expect(() => make('bob')).toThrow(/ca\.key is missing\. Restore it/);
 });
 
-test('a folder that cannot be made is named', () => {
+test('the error names a folder that cannot be created', () => {
   const file = join(folder, 'file');
   writeFileSync(file, '');
   expect(() => certificates(['--to', file, 'ann'])).toThrow(`cannot use ${file} (EEXIST)`);

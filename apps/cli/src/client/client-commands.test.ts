@@ -24,7 +24,7 @@ test.each(allClientCommands().map((command) => [command.name, command] as const)
   },
 );
 
-test('what is declared becomes words and options', () => {
+test('declared fields become arguments and options', () => {
   const helps = ['member priority', 'lock acquire', 'retention set'].map((name) => {
     const command = clientCommandOf(name.split(' '));
     return [command?.usage, Object.keys(command?.options ?? {})];

@@ -107,7 +107,7 @@ const REPEATABLE = [
   'user set --in-namespace',
 ];
 
-test.each(commands)('%s refuses what is empty, repeated or unknown', async (name, command) => {
+test.each(commands)('%s refuses empty, repeated and unknown arguments', async (name, command) => {
   const refusalOf = async (...options: readonly string[]) =>
     (await run(command, lineOf(command, options))).refusal;
   expect(await refusalOf('--no-such-option')).toMatch(/^there is no option --no-such-option/);
@@ -134,7 +134,7 @@ const LATER =
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 
 test.each(commands)(
-  'each option of %s has an effect or is refused, also beside another',
+  'each option of %s has an effect or is refused, even when combined with another',
   async (name, command) => {
     const options = Object.entries(command.options ?? {});
     const all = [...options, ['namespace', { value: 'NAME', text: '' }] as const];

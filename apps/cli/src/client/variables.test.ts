@@ -20,7 +20,7 @@ test('variables are named by what follows the prefix', async () => {
   });
 });
 
-test('two keys of one name, and what no variable can hold, are errors', async () => {
+test('two keys with the same variable name, and data that a variable cannot hold, are errors', async () => {
   await expect(variablesOf('', [entry('a-b'), entry('a/b')])).rejects.toThrow(
     'a-b and a/b would both be the variable A_B',
   );

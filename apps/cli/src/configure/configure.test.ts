@@ -37,7 +37,7 @@ function natsVerdict(path: string): readonly [number | null, string] {
   return [status, stderr.toString()];
 }
 
-test('each machine gets what its processes understand', async () => {
+test('each machine gets configuration files that its processes accept', async () => {
   expect(run(...THREE, 'gateway-4=10.0.0.4', '--cluster', 'shop').split('\n')).toEqual([
     `${to}/10.0.0.1  node-1, gateway-1`,
     `${to}/10.0.0.2  node-2, gateway-2`,
@@ -62,7 +62,7 @@ test('each machine gets what its processes understand', async () => {
   expect(readdirSync(join(to, '10.0.0.4'))).not.toContain('nats.conf');
 });
 
-test('of the layout nodes, each node has one process, with links of its own to the others', async () => {
+test('with --layout nodes, each node is one process with direct links to the others', async () => {
   expect(run(...THREE, 'gateway-4=10.0.0.4', '--layout', 'nodes', '--token', '--tls')).toMatch(
     /node-3, gateway-3\n.*gateway-4\nOne process for each node .*--layout services changes that\n$/,
   );
@@ -92,7 +92,7 @@ test('of the layout nodes, each node has one process, with links of its own to t
   ]);
 });
 
-test('the layout stays until it is changed, which keeps names and secrets and says what to do', async () => {
+test('the layout persists between runs, and changing it keeps names and secrets and prints the next steps', async () => {
   run(...THREE);
   const secrets = () => [read('secrets/cluster-secret'), read('secrets/nats/storage-node-1')];
   const before = [secrets(), read('10.0.0.1/consensus.yaml'), read('10.0.0.1/nats.conf')];
@@ -141,7 +141,7 @@ test('all gateways ask for one token, which can be changed in its file', async (
   expect(read('10.0.0.4/auth-token').split('\n')).toEqual([token, 'b'.repeat(64)]);
 });
 
-test('with --tls each machine has a certificate for its address, made anew by each run', async () => {
+test('with --tls each machine has a certificate for its address, reissued by each run', async () => {
   run(...THREE, '--tls');
   const files = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' };
   const certificateOf = (address: string): X509Certificate =>
@@ -168,7 +168,7 @@ test('with --tls each machine has a certificate for its address, made anew by ea
   expect(natsVerdict(path)).toEqual([0, expect.stringContaining('is valid')]);
 });
 
-test('nats-server takes its file, with room for the archived log', async () => {
+test('nats-server accepts its configuration, which has room for the archived log', async () => {
   run(...THREE);
   for (const address of ['10.0.0.1', '10.0.0.3']) {
     const verdict = natsVerdict(join(to, address, 'nats.conf'));
@@ -178,13 +178,13 @@ test('nats-server takes its file, with room for the archived log', async () => {
   expect(Number(bytes)).toBe(2 * (await configOf('10.0.0.1', 'consensus')).eventLogSize);
 });
 
-test('only the owner may read what it writes', () => {
+test('the generated files are readable only by their owner', () => {
   run(...THREE);
   const all = readdirSync(to, { recursive: true }).map((path) => statSync(join(to, String(path))));
   expect(all.filter(({ mode }) => (mode & 0o077) !== 0)).toEqual([]);
 });
 
-test('given again it keeps the secrets, and takes those that were changed', async () => {
+test('a second run keeps the secrets, and picks up those that were changed', async () => {
   run(...THREE);
   const before = read('10.0.0.1/nats.conf');
   run();
@@ -198,7 +198,7 @@ test('given again it keeps the secrets, and takes those that were changed', asyn
   expect(read('10.0.0.3/nats.conf')).toContain(natsPassword);
 });
 
-test('a node that is added asks the others, and founders keep their list', async () => {
+test('an added node lists the other nodes in initial_cluster, and founders keep their original list', async () => {
   run(...THREE);
   run('node-4=10.0.0.4', '--without', 'node-3');
   const asked = async (i: number) => (await configOf(`10.0.0.${i}`, 'consensus')).initialCluster;
@@ -234,7 +234,7 @@ test.each([
   expect(readdirSync(to)).toEqual([]);
 });
 
-test('the name of a node that has left is not used again, nor another name for the cluster', () => {
+test('the name of a removed node cannot be reused, and the cluster cannot be renamed', () => {
   run(...THREE);
   run('--without', 'node-3');
   expect(() => run('node-3=10.0.0.3')).toThrow('node-3 has left the cluster permanently');

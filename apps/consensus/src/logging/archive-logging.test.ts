@@ -14,7 +14,7 @@ function told(event: ArchiverEvent): { level: LogLevel; message: string; fields:
   return lines[0]!;
 }
 
-test('streams that may not be deleted: which rights are missing', () => {
+test('if streams may not be deleted, the log names the missing permissions', () => {
   const event = { kind: 'streams-stay', error: StreamErrorKind.denied, detail: 'no' } as const;
   const { level, fields } = told(event);
   expect(level).toBe('warn');
@@ -24,17 +24,17 @@ test('streams that may not be deleted: which rights are missing', () => {
   }
 });
 
-test('no room: the option that says how much is needed', () => {
+test('if there is no room, the log names the option that sets the required size', () => {
   const event = { kind: 'unavailable', error: StreamErrorKind.refused, detail: 'full' } as const;
   expect(told(event).fields.remedy).toMatch(/max_file_store of twice event_log_size/);
 });
 
-test('no answer: after a full disk a nats-server has to be restarted', () => {
+test('if there is no answer, the log says that nats-server needs a restart after a full disk', () => {
   const event = { kind: 'unavailable', error: StreamErrorKind.timeout, detail: 'late' } as const;
   expect(told(event).fields.remedy).toMatch(/restart each whose disk was full/);
 });
 
-test('what heals by itself has no remedy', () => {
+test('a transient error is logged without a remedy', () => {
   const error = StreamErrorKind.disconnected;
   const event = { kind: 'unavailable', error, detail: 'gone' } as const;
   expect(told(event).fields).not.toHaveProperty('remedy');

@@ -48,7 +48,7 @@ const unchanged = (of?: typeof json & { readonly lease?: number }) => {
   return { opened: entry, base: entry };
 };
 
-test('a write names the revision that was read, and keeps tags, lease and end', () => {
+test('a write names the revision that was read, and keeps tags, lease and expiry', () => {
   expect(replacing(unchanged(), '')).toEqual({ ifRevision: 0 });
   expect(replacing(unchanged(json), '')).toEqual(kept);
   expect(replacing(unchanged(ending), '')).toEqual({ ...kept, ttl: 'keep' });
@@ -59,11 +59,11 @@ test.each([
   ['none', {}],
   ['30', { ttl: 30 }],
   ['30m', { ttl: '30m' }],
-])('the time to live %s replaces the end', (ttl, options) => {
+])('the time to live %s replaces the expiry', (ttl, options) => {
   expect(replacing(unchanged(ending), ttl)).toEqual({ ...kept, ...options });
 });
 
-test('an end that cannot be kept is asked for', () => {
+test('the editor asks for a time to live if the expiry cannot be kept', () => {
   const gone = { opened: new Entry(ending), base: undefined };
   expect(replacing(gone, '1h')).toEqual({ ...kept, ifRevision: 0, ttl: '1h' });
   expect(needsTtl(gone)).toBe(true);

@@ -5,7 +5,7 @@ const overlap = (a: Tile, b: Tile): number =>
   Math.max(0, Math.min(a.x + a.width, b.x + b.width) - Math.max(a.x, b.x)) *
   Math.max(0, Math.min(a.y + a.height, b.y + b.height) - Math.max(a.y, b.y));
 
-test('each tile has its share of the area, and covers no other', () =>
+test('each tile has its share of the area, and overlaps no other', () =>
   forSeeds(20, (dice) => {
     const sizes = dice.list(12, () => 1 + dice.below(1_000));
     const total = sizes.reduce((sum, size) => sum + size, 0);

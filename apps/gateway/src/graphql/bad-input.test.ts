@@ -162,14 +162,14 @@ test.each([
     '{"query": "mutation { put(input: {key: \\"a\\", text: \\"\\", tags: [{name: \\"a\\", value: \\"\\"}, {name: \\"a\\", value: \\"\\"}]}) { version } }"}',
     /given twice/,
   ],
-] as const)('%s in the body gets an answer that helps', async (_, body, message) => {
+] as const)('%s in the body gets a helpful error', async (_, body, message) => {
   const { answer, code, errors } = await post(body);
   expect(errors[0]?.message).toMatch(message);
   expect(code).toBe('INVALID_ARGUMENT');
   expect(answer.status).toBeLessThan(500);
 });
 
-test('many mistakes are told, but not all', async () => {
+test('the number of reported errors is limited', async () => {
   const { errors } = await post(
     JSON.stringify({ query: `{ ${Array.from({ length: 90 }, (_, i) => `no${i}`).join(' ')} }` }),
   );
@@ -202,7 +202,7 @@ test.each([
   ['another charset', { 'content-type': 'application/json; charset=latin1' }, /UTF-8/],
   ['gzip', { ...JSON_TYPE, 'content-encoding': 'gzip' }, /Content-Encoding/],
 ] as const)(
-  'the content type %s is refused, which a page could send unasked',
+  'the content type %s is refused, because a page could send it without a preflight',
   async (_, headers, message) => {
     const { code, errors } = await post(JSON.stringify({ query: 'mutation { a }' }), headers);
     expect(code).toBe('INVALID_ARGUMENT');
@@ -219,7 +219,7 @@ test('a byte-order mark, UTF-16 with one, and a charset change nothing', async (
   }
 });
 
-test('a query may stand in the URL, a mutation may not', async () => {
+test('a query may be sent in the URL, a mutation may not', async () => {
   const get = (query: string) => send(gateway, `/graphql?${query}`, {});
   const key = encodeURIComponent('query ($k: String!) { key(key: $k) { key } }');
   expect((await get(`query=${key}&variables=${encodeURIComponent('{"k":"a"}')}`)).data).toEqual({
@@ -255,7 +255,7 @@ test('a timeout has the limits of the other protocols', async () => {
   }
 });
 
-test('answers are of the type that the client takes', async () => {
+test('responses use the content type that the client accepts', async () => {
   const body = JSON.stringify({ query: STATUS });
   const accepting = async (accept: string) => {
     const { answer } = await post(body, { ...JSON_TYPE, accept });
@@ -271,7 +271,7 @@ test('answers are of the type that the client takes', async () => {
   expect(await accepting('image/png')).toEqual([406, 'application/json; charset=utf-8']);
 });
 
-test('other methods, other paths and other origins are refused as everywhere', async () => {
+test('other methods, other paths and other origins are refused as on other routes', async () => {
   const put = await gateway.request('/graphql', { method: 'PUT', body: '{}' });
   expect(problemOf(put)).toMatchObject({ code: 'METHOD_NOT_ALLOWED' });
   expect(put.headers['allow']).toContain('POST');
@@ -287,7 +287,7 @@ test('other methods, other paths and other origins are refused as everywhere', a
   expect(problemOf(large)).toMatchObject({ code: 'VALUE_TOO_LARGE' });
 });
 
-test('a member id, with which clients label a request, is ignored', async () => {
+test('an id field, with which clients label a request, is ignored', async () => {
   const headers = { 'content-type': 'application/json' };
   const body = JSON.stringify({ id: 'Greeting', query: '{ __typename }' });
   const posted = await gateway.request('/graphql', { method: 'POST', headers, body });

@@ -79,7 +79,7 @@ test('the entry of a mutation is what it wrote, and a removal names the id of it
   });
 });
 
-test('Apollo shows a history of three versions, and the past does not replace the present', async () => {
+test('Apollo shows a history of three versions, and past versions do not replace the current one', async () => {
   const { revision } = (await put('past', '1')).json<{ revision: number }>();
   await put('past', '2');
   await put('past', '3');
@@ -147,7 +147,7 @@ test.each([1, 3])('Apollo sends a batch of %i', async (count) => {
   expect(answers).toMatchObject(keys.map((text) => ({ data: { key: { text } } })));
 });
 
-test('the requests of a batch run in order, and each fails by itself', async () => {
+test('the requests of a batch run in order, and each fails independently', async () => {
   const write = { query: 'mutation { put(input: { key: "order", text: "a" }) { version } }' };
   const answer = await gateway.request('/graphql?timeout=60s', {
     method: 'POST',
@@ -182,7 +182,7 @@ test.each([false, true])(
   },
 );
 
-test('a hash runs only the document that it is the hash of, and a mutation not by GET', async () => {
+test('a hash runs only its own document, and cannot run a mutation by GET', async () => {
   const mutation = 'mutation { delete(input: { key: "none" }) { existed } }';
   const sha256Hash = createHash('sha256').update(mutation).digest('hex');
   const extensions = { persistedQuery: { version: 1, sha256Hash } };

@@ -77,7 +77,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(browser.requested.filter((url) => !isOwn(url))).toEqual([]);
   });
 
-  test('a link can bring a document and variables, which do not run by themselves', async () => {
+  test('a link can prefill a document and variables, which do not run automatically', async () => {
     const query = 'mutation ($key: String!) { put(input: { key: $key, text: "" }) { key } }';
     const link = new URLSearchParams({ query, variables: '{"key": "linked"}' });
     await browser.open(`${originOf(gateway)}/graphql?${link.toString()}`);
@@ -88,7 +88,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await shows('"key": "linked"');
   });
 
-  test('it asks for a token when the store does, subscribes with it, and does not store it', async () => {
+  test('the page asks for a token if the store requires one, subscribes with it, and does not store it', async () => {
     const token = 'first-token-0123456789';
     const locked = await new GatewayHarness().start({}, [], new TokenAuthenticator([token]));
     try {
@@ -197,7 +197,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     }
   });
 
-  test('a client in a page of another origin asks when that origin is named', async () => {
+  test('a page of another origin can send queries if that origin is allowed', async () => {
     const pages = createServer((_, response) => response.end('a page')).listen(0, '127.0.0.1');
     await once(pages, 'listening');
     const origin = `http://127.0.0.1:${(pages.address() as AddressInfo).port}`;

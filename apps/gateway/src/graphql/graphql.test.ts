@@ -15,7 +15,7 @@ afterEach(() => gateway.close());
 
 const TIME = '2026-01-02T03:04:05.678Z';
 
-test('a large value is in the answer about its key, and elsewhere only its size', async () => {
+test('a large value is returned when its key is queried, and elsewhere only its size is', async () => {
   const value = Buffer.alloc(12 * 1024 * 1024, 'abcdefg');
   const put = await gateway.put('/api/v1/keys/a', value);
   expect(put.status).toBe(201);
@@ -36,7 +36,7 @@ test('a large value is in the answer about its key, and elsewhere only its size'
   expect(small).toEqual({ key: { version: 1 } });
 });
 
-test('a mutation whose value passes the limit of JSON says where to write it', async () => {
+test('a mutation whose value exceeds the JSON size limit says where to write it', async () => {
   const variables = { input: { key: 'a', text: 'x'.repeat(5_000_000) } };
   const body = JSON.stringify({
     query: 'mutation ($input: PutInput!) { put(input: $input) { version } }',
@@ -48,7 +48,7 @@ test('a mutation whose value passes the limit of JSON says where to write it', a
   expect(problem.detail).toMatch(/limit is 4194304 bytes.*PUT \/api\/v1\/keys/);
 });
 
-test('a key is written with all that it can have, read, and deleted', async () => {
+test('a key is written with all attributes, read, and deleted', async () => {
   const put = await ask(
     gateway,
     `mutation ($input: PutInput!) {
@@ -105,7 +105,7 @@ test('a key is written with all that it can have, read, and deleted', async () =
   expect((await ask(gateway, remove)).data).toEqual({ delete: { existed: false, revision: 2 } });
 });
 
-test('bytes that are no text have no text', async () => {
+test('a binary value has no text', async () => {
   const bytes = Buffer.from([0, 255, 1]);
   await ask(
     gateway,
@@ -121,7 +121,7 @@ test('bytes that are no text have no text', async () => {
   });
 });
 
-test('base64 is taken in either alphabet, with and without padding', async () => {
+test('base64 is accepted in either alphabet, with and without padding', async () => {
   const put = 'mutation ($value: Bytes!) { put(input: { key: "a", value: $value }) { version } }';
   for (const value of ['+/8=', '+/8', '-_8=', '-_8']) {
     expect((await ask(gateway, put, { value })).errors).toEqual([]);
@@ -129,7 +129,7 @@ test('base64 is taken in either alphabet, with and without padding', async () =>
   }
 });
 
-test('the past can be read, and a read can wait for a revision', async () => {
+test('a past revision can be read, and a read can wait for a revision', async () => {
   await gateway.put('/api/v1/keys/a', 'one');
   await gateway.put('/api/v1/keys/a', 'two');
   const { data } = await ask(
@@ -142,7 +142,7 @@ test('the past can be read, and a read can wait for a revision', async () => {
   });
 });
 
-test('mutations of a document run in its order, and go on after one that failed', async () => {
+test('the mutations of a document run in order, and continue after one fails', async () => {
   const { data, errors } = await ask(
     gateway,
     `mutation {
@@ -221,7 +221,7 @@ test('a repeated write with an idempotency key is applied once', async () => {
   expect(await ask(gateway, other)).toMatchObject({ code: 'IDEMPOTENCY_CONFLICT' });
 });
 
-test('the status is that of the other protocols', async () => {
+test('the status matches that of the other protocols', async () => {
   const { data } = await ask(
     gateway,
     `{ status {
@@ -244,7 +244,7 @@ test('the status is that of the other protocols', async () => {
 });
 
 test.each(['NO_LEADER', 'OVERLOADED', 'COMMIT_UNKNOWN', 'REVISION_COMPACTED'] as const)(
-  'the cluster’s %s is the error of a field',
+  'the cluster’s %s becomes a field error',
   async (code) => {
     gateway.client.failing = failure(code, 'As the cluster says.');
     const read = await ask(gateway, '{ key(key: "a") { text } }');
@@ -254,7 +254,7 @@ test.each(['NO_LEADER', 'OVERLOADED', 'COMMIT_UNKNOWN', 'REVISION_COMPACTED'] as
   },
 );
 
-test('a bug below is INTERNAL and tells nothing', async () => {
+test('a bug in a lower layer is INTERNAL and reveals no details', async () => {
   gateway.client.write = () => Promise.reject(new TypeError('secret'));
   const result = await ask(gateway, 'mutation { put(input: { key: "a", text: "" }) { version } }');
   expect(result.code).toBe('INTERNAL');
@@ -262,13 +262,13 @@ test('a bug below is INTERNAL and tells nothing', async () => {
   expect(gateway.logged.join('')).toContain('secret');
 });
 
-test('the timeout is that of the whole document', async () => {
+test('the timeout applies to the whole document', async () => {
   await ask(gateway, '{ key(key: "a") { text } }', {}, { parameters: '?timeout=2s' });
   expect(gateway.client.lastTimeoutMs).toBeLessThanOrEqual(2_000);
   expect(gateway.client.lastTimeoutMs).toBeGreaterThan(0);
 });
 
-test('loading the code of GraphQL takes nothing from the time of the first document', async () => {
+test('loading the GraphQL code does not count against the timeout of the first document', async () => {
   const [now, start] = [performance.now.bind(performance), Engine.start.bind(Engine)];
   const clock = jest.spyOn(performance, 'now');
   const starting = jest.spyOn(Engine, 'start').mockImplementation(() => {
@@ -284,7 +284,7 @@ test('loading the code of GraphQL takes nothing from the time of the first docum
   }
 });
 
-test('a field that begins after the time of its document asks for nothing', async () => {
+test('a field that starts after its document has timed out sends no request', async () => {
   const run = jest.spyOn(gateway.client, 'write');
   const document = {
     credentials: undefined,

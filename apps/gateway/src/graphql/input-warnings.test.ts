@@ -53,7 +53,7 @@ test.each([
   },
 );
 
-test('strict inputs refuse the whole document, which by default runs', async () => {
+test('strict inputs refuse a whole document that would run by default', async () => {
   const document = `mutation ($v: BigInt) {
     first: put(input: {key: "x", text: ""}) { key }
     second: put(input: {key: "y", text: "", conditions: {version: $v}}) { key }

@@ -56,7 +56,7 @@ test('a value of 16 MiB is one message, and a larger one is refused', async () =
   expect(error.details).toContain('has 16777217 bytes, the limit is 16777216');
 });
 
-test('a large value whose rest cannot be read is an error, and no short value', async () => {
+test('a large value whose rest cannot be read is an error, not a truncated value', async () => {
   await client.call('Put', { key: 'a', value: Buffer.alloc(2_000_000) });
   const query = gateway.client.query.bind(gateway.client);
   gateway.client.query = (asked, options, timeoutMs) =>
@@ -92,7 +92,7 @@ test('a message over 24 MB is RESOURCE_EXHAUSTED', async () => {
   expect(error.code).toBe(status.RESOURCE_EXHAUSTED);
 });
 
-test('the caller’s deadline becomes the timeout, within the limit, less the way of the answer', async () => {
+test('the caller’s deadline becomes the timeout, capped at the limit and minus time to send the answer', async () => {
   await client.call('Get', { key: 'a' }).catch(() => undefined);
   expect(gateway.client.lastTimeoutMs).toBe(5_000);
   await client
@@ -113,7 +113,7 @@ test('a deadline that has passed is DEADLINE_EXCEEDED', async () => {
   expect(error.code).toBe(status.DEADLINE_EXCEEDED);
 });
 
-test('a status tells reason, request id, further members and when to retry', async () => {
+test('an error status carries the reason, request id, extra fields and retry delay', async () => {
   gateway.client.failing = failure('OVERLOADED', 'Too much.', {
     retryAfterMs: 1_500,
     extra: { queued: 9 },
@@ -166,7 +166,7 @@ test.each(['v1', 'v1alpha'])('reflection %s lists the service', async (version) 
   expect(listing.includes('kvstore.v1.KVStore')).toBe(true);
 });
 
-test('the status has the cluster as its nodes tell it', async () => {
+test('the status shows the cluster as its nodes report it', async () => {
   expect(await client.call('Status', {})).toMatchObject({
     cluster_id: '',
     cluster: 'dev',
@@ -220,7 +220,7 @@ describe('members', () => {
       { kind: 'priority', node: 'node-4', priority: 2 ** 32 - 1 },
     ],
     ['LeaderTransfer', { node: 'node-2' }, { kind: 'transfer', node: 'node-2' }],
-  ])('%s asks for it and answers with them', async (method, request, asked) => {
+  ])('%s forwards the request and returns the members', async (method, request, asked) => {
     gateway.client.memberList = {
       kind: 'members',
       index: 12,
@@ -247,7 +247,7 @@ describe('members', () => {
     expect(members).not.toHaveProperty('leader');
   });
 
-  test('a name that is none is INVALID_ARGUMENT, what the cluster refuses is its code', async () => {
+  test('an invalid node name is INVALID_ARGUMENT, and a refusal by the cluster keeps its code', async () => {
     const none = await refusal(client.call('MemberAdd', { node: 'Node 4' }));
     expect(none.code).toBe(status.INVALID_ARGUMENT);
     gateway.client.failing = failure('CONDITION_FAILED', 'node-4 has not caught up.');

@@ -42,7 +42,7 @@ function watch(name: string) {
   return { call, end, next: async () => (await told.next()).value as object };
 }
 
-test('each service has the health of the port, and no other has any', async () => {
+test('each service reports the health of the port, and unknown services have none', async () => {
   for (const name of ['', KVSTORE]) {
     expect(await ask('Check', { service: name })).toEqual({ status: 'SERVING' });
   }
@@ -55,7 +55,7 @@ test('each service has the health of the port, and no other has any', async () =
   });
 });
 
-test('a watcher is told what is, and what changes', async () => {
+test('a watcher receives the current health and each change', async () => {
   const [port, store, none] = [watch(''), watch(KVSTORE), watch('none')];
   for (const each of [port, store]) expect(await each.next()).toEqual({ status: 'SERVING' });
   expect(await none.next()).toEqual({ status: 'SERVICE_UNKNOWN' });
@@ -67,7 +67,7 @@ test('a watcher is told what is, and what changes', async () => {
   expect(await store.next()).toEqual({ status: 'SERVING' });
 });
 
-test('bytes that are no message are INVALID_ARGUMENT', async () => {
+test('a malformed message is INVALID_ARGUMENT', async () => {
   const same = (bytes: Buffer): Buffer => bytes;
   for (const name of ['Check', 'Watch'] as const) {
     const call = client.makeServerStreamRequest(

@@ -125,7 +125,7 @@ function attempt(decode: () => unknown): Fields | undefined {
   }
 }
 
-test('every message is read as protobufjs reads it, and written so', async () => {
+test('every message is decoded and encoded compatibly with protobufjs', async () => {
   const seeds = amount(2_000, 15_000);
   let compared = 0;
   await forSeeds(seeds, (dice) => {

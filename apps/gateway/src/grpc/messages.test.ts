@@ -126,7 +126,7 @@ function shownTimes(of: { createdAt: number; updatedAt: number; expiresAt: numbe
   };
 }
 
-test('what is answered is what clients read', () => {
+test('clients decode responses as they were written', () => {
   const entries = fc.record({
     value: fc.uint8Array({ maxLength: 40_000 }),
     contentType: texts,
@@ -185,7 +185,7 @@ test('what is answered is what clients read', () => {
 
 const readers = { Put: readPut, Get: readGet, Delete: readDelete };
 
-test('bytes at random are a message or a DecodeError', () => {
+test('random bytes decode to a message or throw DecodeError', () => {
   fc.assert(
     fc.property(fc.constantFrom(...Object.values(readers)), fc.uint8Array(), (read, bytes) => {
       try {
@@ -198,7 +198,7 @@ test('bytes at random are a message or a DecodeError', () => {
   );
 });
 
-test('a message cut at any byte is refused or read up to a field', () => {
+test('a message truncated at any byte is refused or read up to a field', () => {
   const whole = request('Put', {
     namespace: 'n',
     key: 'k',
@@ -245,12 +245,12 @@ test('unknown fields, groups and wrong wire types are skipped, and lists may be 
   });
 });
 
-test('a nested message that comes twice is merged', () => {
+test('a nested message that occurs twice is merged', () => {
   const twice = Buffer.from('3a0208013a021005', 'hex');
   expect(readPut(twice).conditions).toMatchObject({ exists: true, version: 5 });
 });
 
-test('a nested message that comes a million times is still one, and its lists are not copied', () => {
+test('a nested message that occurs a million times is merged into one, and its lists are not copied', () => {
   const lists = '3a0a'.concat('1a03010203', '2203040506');
   const bytes = Buffer.concat([Buffer.from(lists, 'hex'), Buffer.alloc(2_000_000, '3a00', 'hex')]);
   expect(readPut(bytes).conditions).toEqual({
@@ -261,7 +261,7 @@ test('a nested message that comes a million times is still one, and its lists ar
   });
 });
 
-test('more revisions or tags than a request can name are told, and a flood of them is no message', () => {
+test('revisions or tags just above the limit are decoded, and a flood of them is rejected', () => {
   const put = (revisions: number, tags: number): ReturnType<typeof readPut> =>
     readPut(
       request('Put', {
@@ -281,7 +281,7 @@ test('more revisions or tags than a request can name are told, and a flood of th
   expect(() => readDelete(unpacked)).toThrow('too many revisions');
 });
 
-test('64-bit numbers at their ends', () => {
+test('64-bit numbers are handled at the limits of their range', () => {
   const read = (hex: string): readonly [number, number] => {
     const bytes = Buffer.from(hex, 'hex');
     return [new ProtoReader(bytes).uint64(), new ProtoReader(bytes).int64()];
@@ -293,7 +293,7 @@ test('64-bit numbers at their ends', () => {
   expect(() => read('ffffffffffffffffffff01')).toThrow(DecodeError);
 });
 
-test('a nested message of any length keeps what follows', () => {
+test('a nested message of any length leaves the following fields intact', () => {
   for (const length of [0, 1, 125, 126, 127, 128, 129, 16_381, 16_383, 16_384, 20_000]) {
     const writer = new ProtoWriter();
     writer.message(1, (inner) => inner.bytes(1, Buffer.alloc(length, 7))).uint(2, 9);

@@ -77,7 +77,7 @@ test('the health service is listed and found, and so are the details of errors',
   }
 });
 
-test('what does not exist is told within the stream', async () => {
+test('an unknown name is reported as an error within the stream', async () => {
   expect((await ask(4, 'kvstore.v1.None')).includes('not found: kvstore.v1.None')).toBe(true);
   expect((await ask(5, '')).includes('not found')).toBe(true);
 });

@@ -77,7 +77,7 @@ test('each revision is a message, after one that says where the watch begins', a
   ]);
 });
 
-test('what is gone, and what never was, ends the call with its reason', async () => {
+test('a compacted or future revision ends the call with its reason', async () => {
   for (const value of ['1', '2', '3']) await put('k', value);
   await gateway.client.compact();
   const endOf = async (request: object): Promise<ServiceError> => {
@@ -95,7 +95,7 @@ test('what is gone, and what never was, ends the call with its reason', async ()
   expect((await endOf({ key: 'a', prefix: 'b' })).code).toBe(status.INVALID_ARGUMENT);
 });
 
-test('a thousand watches of one connection are each told their own, and are gone when they are cancelled', async () => {
+test('a thousand watches on one connection each receive their own changes, and are removed when cancelled', async () => {
   const others: ClientReadableStream<Message>[] = [];
   const told: number[] = Array.from({ length: 1_000 }, () => 0);
   let opened = 0;
@@ -135,7 +135,7 @@ test('large values are read once for all watchers', async () => {
   expect(ownReads()).toBe(0);
 });
 
-test('a call that does not read misses nothing, and its end names what it was given', async () => {
+test('a call that does not read misses nothing, and its end names the last delivered revision', async () => {
   const slow = watch({ prefix: 'k' });
   const quick = watch({ prefix: 'k' });
   await eventually('both are open', () => slow.messages.length + quick.messages.length === 2);
@@ -158,7 +158,7 @@ test('a call that does not read misses nothing, and its end names what it was gi
   expect(errorDetails(slow.error as ServiceError).metadata['revision']).toBe(String(last));
 });
 
-test('a call that is cancelled is over', async () => {
+test('a cancelled call receives no more messages', async () => {
   const { call, messages } = watch({ prefix: 'a' });
   await eventually('it is open', () => messages.length === 1);
   call.cancel();

@@ -400,7 +400,7 @@ test('a transfer coding other than chunked is refused', async () => {
   expect(problemOf(answer)).toMatchObject({ status: 400, code: 'INVALID_ARGUMENT' });
 });
 
-test('a client that leaves in the middle of a body does not disturb the others', async () => {
+test('a client that disconnects in the middle of a body does not disturb the others', async () => {
   const { connect } = await import('node:net');
   const socket = connect(gateway.gateway.httpPort, '127.0.0.1');
   await new Promise<void>((resolve) =>

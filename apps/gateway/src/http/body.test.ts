@@ -6,7 +6,7 @@ import { readValue } from './body.ts';
 
 afterEach(() => jest.useRealTimers());
 
-test('a large value that stalls for 30 s fails then, and its rest is dropped', async () => {
+test('a large value fails after stalling for 30 s, and the rest of it is discarded', async () => {
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask'] });
   const request = Object.assign(new PassThrough(), { headers: { 'content-length': '1000000' } });
   const { parts } = readValue(request as unknown as IncomingMessage) as IncomingValue;

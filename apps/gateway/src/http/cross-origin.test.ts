@@ -15,7 +15,7 @@ async function start(...origins: string[]): Promise<void> {
 
 afterEach(() => gateway.close());
 
-test('a page of a named origin sees answers, problems and their headers, another one does not', async () => {
+test('a page of an allowed origin sees answers, problems and their headers, another one does not', async () => {
   await start(PAGE);
   for (const edge of EDGES) {
     for (const path of [KEY, '/api/v1/keys/none', '/api/v1/admin/status', '/readyz', '/nothing']) {
@@ -52,7 +52,7 @@ test('a preflight is answered for an allowed origin only', async () => {
   expect(other.headers).not.toHaveProperty('access-control-allow-origin');
 });
 
-test('without the option nothing is said about origins, as in released versions', async () => {
+test('without the option no CORS headers are sent, as in released versions', async () => {
   await start();
   for (const edge of EDGES) {
     const answer = await gateway.request(KEY, { headers: { origin: PAGE } }, edge);

@@ -44,7 +44,7 @@ test.each([
   expect(proxies.read(undefined, header).spiffeId).toBe(id);
 });
 
-test('nothing that a client sends before the entry of the proxy is taken for it', () => {
+test('nothing that a client sends before the entry of the proxy is mistaken for that entry', () => {
   const pieces = ['"', '\\', ',', ';', ' ', 'Subject=', 'URI=', ROOT, '10.0.0.1', '198.51.100.9'];
   const sent = fc.array(fc.constantFrom(...pieces)).map((each) => each.join(''));
   const appended = fc.constantFrom(OF_SIDECAR, `Hash=0a1b;URI=${ANN}`);

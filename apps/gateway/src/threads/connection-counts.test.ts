@@ -4,7 +4,7 @@ import { ConnectionCounts } from './connection-counts.ts';
 const INDEXES = [1, 2, 3, 4];
 const newCounts = () => new ConnectionCounts(linkedThreads(4)[0]!, 'grpc');
 
-test('a connection goes to a thread with the fewest, and the limit counts all threads', async () => {
+test('a connection goes to the thread with the fewest connections, and the limit counts all threads', async () => {
   await forSeeds(3, async (dice) => {
     const counts = newCounts();
     const open: number[] = [];
@@ -19,7 +19,7 @@ test('a connection goes to a thread with the fewest, and the limit counts all th
   });
 });
 
-test('short connections take turns', () => {
+test('short-lived connections are distributed round-robin', () => {
   const counts = newCounts();
   for (const index of [...INDEXES, ...INDEXES]) {
     expect(counts.assign(10)).toBe(index);

@@ -33,7 +33,7 @@ function recordingRounds() {
   return { time, sent, rounds, ask };
 }
 
-test('a thread gets the reply to a later request to the leader that it asked', async () => {
+test('a thread gets its reply from the leader that it asked, for a request sent after its call', async () => {
   const step = fc.record({
     thread: fc.integer({ min: 1, max: 5 }),
     leader: fc.constantFrom('a', 'b'),

@@ -171,7 +171,7 @@ describe('at the etcd port', () => {
   const range = (key: string, end: string) => ({ key: btoa(key), range_end: btoa(end) });
   const etcdEntries = async () => (await entries()).filter(({ protocol }) => protocol === 'etcd');
 
-  test('a Txn has its ranges, the deletes first', async () => {
+  test('a Txn is recorded with its ranges, deletes first', async () => {
     const nested = { request_txn: { failure: [{ request_delete_range: range('d/', 'd0') }] } };
     const reads = Array.from({ length: 20 }, () => ({ request_range: range('r', '\0') }));
     const success = [...reads, { request_delete_range: range('one', '') }, nested];
@@ -186,7 +186,7 @@ describe('at the etcd port', () => {
     ]);
   });
 
-  test('disarming an alarm can be told from listing alarms', async () => {
+  test('disarming an alarm is recorded differently from listing alarms', async () => {
     await etcd.post('maintenance/alarm', {}, root);
     await etcd.post('maintenance/alarm', { action: 'DEACTIVATE' }, root);
     const [listed, disarmed] = await etcdEntries();
@@ -290,7 +290,7 @@ test('a wrong password has one entry in every protocol', async () => {
   }
 });
 
-test('a refusal has the id of its answer, and no name that may be a secret', async () => {
+test('a refusal is recorded with the id of its response, and without any name that may be a secret', async () => {
   const ids: unknown[] = [];
   for (const headers of [{}, headersOf(`${SECRET}:`), { authorization: `Bearer ${SECRET}` }]) {
     const answer = await gateway.request(`/api/v1/admin/users?a=${SECRET}`, { headers });
@@ -302,7 +302,7 @@ test('a refusal has the id of its answer, and no name that may be a secret', asy
   );
 });
 
-test('a deletion of samples has its series and its range of time', async () => {
+test('a deletion of samples is recorded with its series and time range', async () => {
   await clientOf('ann').series('own/load').deleteRange({ from: 0, to: 1798372800000 });
   expect(await entries()).toMatchObject([
     {
@@ -314,7 +314,7 @@ test('a deletion of samples has its series and its range of time', async () => {
   ]);
 });
 
-test('a search has its index, and not the fields of values that it looks for', async () => {
+test('a search is recorded with its index, but without the field values that it looks for', async () => {
   const kv = clientOf('root');
   await Promise.allSettled([
     kv.call('Traverse', { index: 'own', start: [SECRET], follow: '/to', eq: [SECRET] }),
@@ -347,7 +347,7 @@ test('every operation is recorded, and each change of the cluster before it runs
   }
 });
 
-test('a batch has its first keys and their number, and shows the keys that were denied', async () => {
+test('a batch is recorded with its first keys, its key count and the denied keys', async () => {
   const keys = [...Array.from({ length: 999 }, (_, n) => `own/${n}`), 'other/a'];
   await clientOf('ann').call('BatchGet', { keys });
   expect(await entries()).toMatchObject([

@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => gateway.close());
 
-test('a user is asked about as one that was right, and stays while the directory is away', async () => {
+test('a user is rechecked as previously valid, and stays logged in while the directory is down', async () => {
   ldap.mockResolvedValue(true);
   await authenticator.verify(ANN);
   const ann = authenticator.admit(ANN);

@@ -8,7 +8,7 @@ import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 const VALID_MS = 500;
 const EXPIRED = failure('UNAUTHENTICATED', 'The token has expired.');
 
-test('a watch ends with its token, and none begins with an expired one', async () => {
+test('a watch ends when its token expires, and cannot be opened with an expired token', async () => {
   const gateway = new GatewayHarness();
   const validUntilMs = Date.now() + VALID_MS;
   const jwt = async () => (Date.now() < validUntilMs ? { username: 'ann', validUntilMs } : EXPIRED);

@@ -38,15 +38,20 @@ test.each(FORGED)('a subscription with %j is refused', async (authorization) => 
   expect(await asked).toMatchObject({ code: 4403 });
 });
 
-test.each(['hot', 'node'] as const)('a header with it is refused (%s)', async (edge) => {
-  for (const authorization of FORGED) {
-    const { status } = await gateway.request(
-      '/api/v1/keys/a',
-      { headers: { authorization } },
-      edge,
-    );
-    expect([400, 401]).toContain(status);
-  }
-});
+test.each(['hot', 'node'] as const)(
+  'a header with a forged certificate is refused (%s)',
+  async (edge) => {
+    for (const authorization of FORGED) {
+      const { status } = await gateway.request(
+        '/api/v1/keys/a',
+        { headers: { authorization } },
+        edge,
+      );
+      expect([400, 401]).toContain(status);
+    }
+  },
+);
 
-test.each(FORGED)('%j proves nothing', (text) => expect(readCredentials(text)).toBeUndefined());
+test.each(FORGED)('%j does not authenticate', (text) =>
+  expect(readCredentials(text)).toBeUndefined(),
+);

@@ -70,7 +70,7 @@ async function member(sub: string, ...groups: readonly string[]): Promise<KvClie
   return as({ token: await claims.setProtectedHeader({ alg: 'EdDSA' }).sign(privateKey) });
 }
 
-test('groups give nothing unless they are mapped', async () => {
+test('groups grant nothing unless they are mapped', async () => {
   await start(JWT);
   await as().call('UserSet', { username: 'root', roles: ['admin'], auth_method: 'jwt' });
   await expect((await member('ann', 'admin', 'ops')).get('a')).rejects.toMatchObject(
@@ -78,7 +78,7 @@ test('groups give nothing unless they are mapped', async () => {
   );
 });
 
-test('members have the roles of their groups, and nobody else gets in', async () => {
+test('members have the roles of their groups, and non-members are refused', async () => {
   await start({ ...JWT, jwtGroupRoles });
   await expect(as().get('app:a')).rejects.toMatchObject(UNAUTHENTICATED);
   await expect((await member('eve', 'admin')).get('app:a')).rejects.toThrow(
@@ -97,7 +97,7 @@ test('members have the roles of their groups, and nobody else gets in', async ()
   await expect(bob.call('UserList', {})).rejects.toMatchObject(DENIED);
 });
 
-test('a member owns its leases, from one token to the next', async () => {
+test('a member keeps its leases when it gets a new token', async () => {
   await start({ ...JWT, jwtGroupRoles });
   const { lease = 0 } = await (await member('bob', 'dev')).call('LeaseGrant', { ttl_seconds: 600 });
   await expect((await member('eve', 'dev')).call('LeaseRevoke', { lease })).rejects.toMatchObject(
@@ -106,7 +106,7 @@ test('a member owns its leases, from one token to the next', async () => {
   await (await member('bob', 'dev', 'new')).call('LeaseRevoke', { lease });
 });
 
-test('changes of roles and limits hold at once, and the last administrating role stays', async () => {
+test('changes to roles and limits apply immediately, and the last admin role cannot be removed', async () => {
   await start({ ...JWT, jwtGroupRoles });
   const [ann, bob] = [await member('ann', 'ops'), await member('bob', 'dev', 'new')];
   await bob.put('app:a', 'v');
@@ -197,6 +197,6 @@ test.each<[Settings, string]>([
   [{ guestRoles: ['app'], guestNamespaces: ['*'] }, 'guest needs namespaces'],
   [{ guestWatches: 1 }, 'guest needs roles'],
   [{ ...JWT, jwtGroupRoles: [...jwtGroupRoles, ...jwtGroupRoles] }, '[3] repeats the group ops'],
-])('a mapping that cannot work ends the start (%#)', async (settings, message) => {
+])('an invalid mapping fails startup (%#)', async (settings, message) => {
   await expect(openGate(settings)).rejects.toThrow(message);
 });

@@ -57,7 +57,7 @@ async function guess(ca?: Buffer): Promise<void> {
   expect(await ask(HOME, key, 'right', ca)).toBe(404);
 }
 
-test('a user that is logged in goes on, and does not help a guesser', async () => {
+test('a logged-in user is still served, and its requests do not help a guesser', async () => {
   gateway = new GatewayHarness();
   await start();
   await guess();

@@ -126,7 +126,7 @@ test('findOne never returns the first key for a match without a value', async ()
   expect(await kv.findOne('mail', '')).toBeUndefined();
 });
 
-test('a user with a prefix finds, counts and traverses its part, and no wider one', async () => {
+test('a user with a prefix can find, count and traverse only within that prefix', async () => {
   const kv = as('part');
   const own = kv.collection('u/own/', z.unknown());
   expect(await keysOf(own.find('mail', {}))).toEqual(['1']);
@@ -181,7 +181,7 @@ async function observedIn(namespace: string): Promise<unknown[]> {
   return observed;
 }
 
-test('pages, cursors and counts of a part do not depend on other keys, wherever a storage pauses', async () => {
+test('pages, cursors and counts within a prefix do not depend on other keys, wherever a storage pauses', async () => {
   gateway.client.isTimeUp = () => true;
   let round = 0;
   await forSeeds(3, async (dice) => {

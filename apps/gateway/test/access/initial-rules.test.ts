@@ -11,14 +11,14 @@ const base = {
 } as const;
 const ann = { username: 'ann', roles: ['admin'], auth_method: 'certificate' };
 
-test('an administrator with a certificate is taken, and a token opens what is locked', () => {
+test('an administrator with a certificate is accepted, and a token unlocks a locked store', () => {
   const given = { ...base, roles: [ADMIN], users: [ann] };
   expect(initialRules(given)).toEqual({ roles: [ADMIN], users: [ann] });
   const locked = { ...given, tlsClientAuth: 'no_client_cert', authTokenFile: 'token' } as const;
   expect(initialRules(locked)).toEqual({ roles: [ADMIN], users: [ann] });
 });
 
-test('a user with the hash of a password is taken', () => {
+test('a user with a password hash is accepted', () => {
   const hash = `scrypt$16384$8$5$${'A'.repeat(22)}$${'A'.repeat(43)}`;
   const given = {
     roles: [ADMIN],

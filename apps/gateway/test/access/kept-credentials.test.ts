@@ -38,7 +38,7 @@ async function start(verifiers: Partial<Verifiers> = {}) {
   return { gateway, authenticator };
 }
 
-test('a password that is replaced while it is checked lets nothing in', async () => {
+test('a password that is replaced during its check is rejected', async () => {
   let isChecking = false;
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
@@ -62,7 +62,7 @@ test('a password that is replaced while it is checked lets nothing in', async ()
   expect(await ask('second')).toBe(404);
 });
 
-test('wrong credentials end nothing that a user has begun', async () => {
+test("wrong credentials do not interrupt a user's running operations", async () => {
   const { authenticator } = await start();
   const right = basic('ann', 'first');
   await authenticator.verify(right);
@@ -72,7 +72,7 @@ test('wrong credentials end nothing that a user has begun', async () => {
   expect(authenticator.admit(right)).toBe(ann);
 });
 
-test('a token that is checked by keys which are withdrawn meanwhile lets nothing in', async () => {
+test('a token is rejected if its signing keys are withdrawn during the check', async () => {
   let [isChecking, isWithdrawn] = [false, false];
   let [end, withdraw] = [(): void => undefined, (): void => undefined];
   const ended = new Promise<void>((resolve) => (end = resolve));

@@ -73,7 +73,7 @@ test.each<[User, User[], string, string]>([
   },
 );
 
-test('another user can neither prolong nor end a lock through its lease', async () => {
+test('another user can neither extend nor release a lock through its lease', async () => {
   const lease = await grant('pay');
   await as('pay').call('LockAcquire', { name: 'pay/lock', lease });
   await as('shop').call('LockAcquire', { name: 'shop/lock', lease });

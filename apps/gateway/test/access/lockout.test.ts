@@ -46,13 +46,13 @@ test('the first administrator needs a method that the gateway is configured for'
   expect(await as().call('WhoAmI', {})).toMatchObject({ everything_allowed: true });
 });
 
-test('with tls.client_auth it may have a certificate', async () => {
+test('with tls.client_auth, the first administrator may log in by certificate', async () => {
   await start({ tlsClientAuth: 'verify_client_cert_if_given' });
   await as().call('UserSet', admin('ann', 'certificate'));
   await expect(as().get('a')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
-test('the last one that can log in keeps its method, its role and its account', async () => {
+test('the last administrator who can log in keeps its method, its role and its account', async () => {
   await start();
   await as().call('RoleSet', { role: 'own', permissions: ['cluster:access'] });
   await as().call('UserSet', { ...ann, roles: ['own'] });

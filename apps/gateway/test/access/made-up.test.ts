@@ -41,7 +41,7 @@ afterAll(() => gateway.close());
 test.each([
   [false, 'a/'],
   [true, 'd/'],
-])('a cursor behind the range of its listing (reverse: %s)', async (reverse, key) => {
+])('a cursor beyond the range of its listing (reverse: %s)', async (reverse, key) => {
   const position = new ByteWriter(32).u64(0).u64(0).bytes16(Buffer.from(key)).finish();
   const cursor = encodeCursor(['list', 'default', 'b/', '', '', '', reverse, 0], position);
   const { entries } = await as('bob').call('List', { prefix: 'b/', reverse, cursor });

@@ -139,7 +139,7 @@ test.each(ofSchema)('GraphQL: %s %s', async (kind, field) => {
   }
 });
 
-test('without credentials, or with wrong ones, nothing is answered', async () => {
+test('requests with missing or wrong credentials are refused', async () => {
   const wrong = `Basic ${Buffer.from('admin:other').toString('base64')}`;
   for (const headers of [{}, { authorization: wrong }, { authorization: 'Bearer x' }]) {
     for (const edge of ['hot', 'node'] as const) {
@@ -149,7 +149,7 @@ test('without credentials, or with wrong ones, nothing is answered', async () =>
   }
 });
 
-test('a watch needs the right to read and to list what it is about', async () => {
+test('a watch needs read and list permissions on the watched keys', async () => {
   for (const role of cases) {
     const headers = { authorization: authorizationOf(role) };
     const address = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/own/`;

@@ -137,7 +137,7 @@ describe.each<[string, Selector]>([
   });
 });
 
-test('credentials in connectionParams are used or refused, and make no guest', async () => {
+test('credentials in connectionParams are used or refused, and never fall back to guest access', async () => {
   const { authorization } = await loginOf('ann');
   const url = `ws://${store.address}/graphql`;
   for (const [connectionParams, expected] of [
@@ -162,7 +162,7 @@ test('credentials in connectionParams are used or refused, and make no guest', a
   }
 });
 
-test('a watch that a change of its user ends names that change', async () => {
+test('a watch that is closed by a change to its user reports that change', async () => {
   const headers = await loginOf('bob');
   for (const [login, cause] of [
     [{ auth_method: 'jwt' }, 'has created a user with this name'],

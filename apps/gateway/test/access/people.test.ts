@@ -63,7 +63,7 @@ test('a role is listed as it was written, and a doubtful one gets a warning', as
   await expect(store.setRole('new', 'kvstore:*:${sub}*')).rejects.toThrow('needs a separator');
 });
 
-test('users of the store have claims too, and no JWT gets the folder of a password', async () => {
+test('users of the store have claims too, and no JWT gets the folder of a password user', async () => {
   await start();
   const user = { username: 'ann', password: 'correct horse battery' };
   await store.admin.call('UserSet', { ...user, roles: ['member'] });
@@ -91,7 +91,7 @@ test('each mapping gives its roles in its own namespaces, and one without any ge
   ]);
 });
 
-test('limits hold for each person across tokens and changes of the rules, and for all guests together', async () => {
+test('limits apply to each person across tokens and changes of the rules, and for all guests together', async () => {
   await start({
     jwtGroupRoles: [{ ...EVERYBODY, bytes_per_second: 1, watches: 1 }],
     guestBytesPerSecond: 1,
@@ -110,7 +110,7 @@ test('limits hold for each person across tokens and changes of the rules, and fo
   await watch.return();
 });
 
-test('a user without roles bars a person, and deleting it warns', async () => {
+test('a user without roles blocks the person of that name, and deleting the user gives a warning', async () => {
   await start();
   const ann = await person('ann');
   await ann.put('users/ann/a', 'v');
@@ -129,7 +129,7 @@ test('a refusal names the claim of the groups if the token lacks it', async () =
   await expect(overage.get('a')).rejects.toThrow('a reference in _claim_names');
 });
 
-test('wrong, empty and expired credentials do not make a guest', async () => {
+test('wrong, empty and expired credentials do not fall back to guest access', async () => {
   await start();
   const wrong = ['', 'Bearer', 'Bearer x', `Basic ${btoa('(guest):x')}`].map((authorization) => ({
     authorization,
@@ -145,7 +145,7 @@ test('wrong, empty and expired credentials do not make a guest', async () => {
   await expect(store.as({}).namespace('new').put('public/a', 'v')).rejects.toMatchObject(DENIED);
 });
 
-test('a lease serves only its owner', async () => {
+test('only its owner can use a lease', async () => {
   await start();
   const [ann, bob] = [await person('ann'), await person('bob')];
   const { lease = 0 } = await ann.call('LeaseGrant', { ttl_seconds: 600 });
@@ -203,7 +203,7 @@ test('the idempotency key of a guest matches only a retry of the same write', as
   }
 });
 
-test('a full quota does not tell how much others have stored', async () => {
+test('a full quota does not reveal how much others have stored', async () => {
   await start();
   await store.admin.put('users/bob/a', 'v');
   await store.admin.call('QuotaSet', { namespace: 'default', keys: 1 });
@@ -221,7 +221,7 @@ test('whoami and a refusal say that a claim is stored as literal text', async ()
   await expect(ann.get('users/ann/a')).rejects.toThrow(warning);
 });
 
-test('the start warns of roles for guests and groups that do not exist', async () => {
+test('startup warns if the roles for guests and groups do not exist', async () => {
   await start({ guestRoles: ['typo'], jwtGroupRoles: [{ ...EVERYBODY, roles: ['typo'] }] });
   await eventually('there is a warning', () => store.gateway.logged.length > 0);
   expect(store.gateway.logged).toEqual([

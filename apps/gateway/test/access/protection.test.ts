@@ -78,7 +78,7 @@ describe.each(['hot', 'node'] as const)('REST at the %s edge', (edge) => {
     expect((await gateway.request(path, { headers }, edge)).status).toBe(200);
   });
 
-  test('with the token all goes on, and commands name the principal', async () => {
+  test('with the token, requests succeed and commands name the principal', async () => {
     const key = '/api/v1/keys/a';
     expect(
       (await gateway.request(key, { ...withToken, method: 'PUT', body: 'v' }, edge)).status,
@@ -104,7 +104,7 @@ test.each([
   expect(errorDetails(error).reason).toBe('UNAUTHENTICATED');
 });
 
-test('the health of the gRPC port is open', async () => {
+test('the gRPC health check needs no token', async () => {
   const path = '/grpc.health.v1.Health/Check';
   expect((await grpc.raw(path, Buffer.alloc(0))).length).toBeGreaterThan(0);
 });
@@ -139,7 +139,7 @@ test.each([...fields, ['query', '__schema']])(
 const bearer = (token: string): string =>
   `kvstore.bearer.${Buffer.from(token).toString('base64url')}`;
 
-test('a WebSocket for watches takes the token as a page can send it, else it says why not', async () => {
+test('a watch WebSocket accepts the token as a browser sends it, and explains a refusal', async () => {
   const { httpPort } = gateway.gateway;
   const refused = await WatchClient.open(httpPort, ['kvstore', bearer(NEXT)]);
   expect(await refused.next(1)).toMatchObject([{ op: 'error', code: 'UNAUTHENTICATED' }]);

@@ -78,22 +78,26 @@ test.each<[string, () => Promise<unknown>, unknown]>([
 test.each([
   ['a put', () => kv.put('a', LARGE), 6],
   ['a transaction', putLarge, 36],
-])('%s above the rate of bytes is written, and later puts wait for it', async (_, ask, seconds) => {
-  await limit({ bytes_per_second: 100_000 });
-  await ask();
-  nowMs += (seconds - 1) * 1_000;
-  for (const value of ['v', LARGE]) await expect(kv.put('b', value)).rejects.toMatchObject(LIMITED);
-  expect(await putLarge()).toContain('RATE_LIMITED');
-  // These write no value.
-  expect((await kv.get('a'))?.version).toBe(2);
-  const { lease = 0 } = await kv.call('LeaseGrant', { namespace, ttl_seconds: 600 });
-  await kv.call('LeaseKeepAlive', { namespace, lease });
-  await kv.delete('c');
-  nowMs += 1;
-  await kv.put('b', 'v');
-});
+])(
+  '%s above the byte rate limit is written, and later puts wait for it',
+  async (_, ask, seconds) => {
+    await limit({ bytes_per_second: 100_000 });
+    await ask();
+    nowMs += (seconds - 1) * 1_000;
+    for (const value of ['v', LARGE])
+      await expect(kv.put('b', value)).rejects.toMatchObject(LIMITED);
+    expect(await putLarge()).toContain('RATE_LIMITED');
+    // These write no value.
+    expect((await kv.get('a'))?.version).toBe(2);
+    const { lease = 0 } = await kv.call('LeaseGrant', { namespace, ttl_seconds: 600 });
+    await kv.call('LeaseKeepAlive', { namespace, lease });
+    await kv.delete('c');
+    nowMs += 1;
+    await kv.put('b', 'v');
+  },
+);
 
-test('a raised limit holds at once', async () => {
+test('a raised limit applies immediately', async () => {
   await limit({ bytes_per_second: 1 });
   await kv.put('a', PAGE);
   await expect(kv.put('b', 'v')).rejects.toMatchObject(LIMITED);

@@ -35,7 +35,7 @@ test.each([
   expect(answer.status).toBe(status);
 });
 
-test('without credentials, only whether it is ready is told', async () => {
+test('without credentials, the response says only whether the gateway is ready', async () => {
   expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
   expect((await gateway.request('/readyz?verbose')).status).toBe(401);
 });

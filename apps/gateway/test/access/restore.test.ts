@@ -48,7 +48,7 @@ const codeOf = (call: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => (KvError.is(error) ? error.code : error),
   );
 
-test('a ticket shows its restore without credentials, and nothing else', async () => {
+test('a ticket gives access to its own restore without credentials, and to nothing else', async () => {
   const asked = { restore_ticket: ticket ?? '' };
   const done = { backups: { restore: { phase: 'done' } } };
   for (const user of [undefined, 'stranger']) {

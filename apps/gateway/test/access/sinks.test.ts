@@ -220,7 +220,7 @@ test('a replay has new ids, so that a receiver does not drop it, and they are cu
   });
 });
 
-test('it carries nothing while its owner may not read it, also of what was read before', async () => {
+test('a sink delivers nothing while its owner lacks read permission, not even events that it has already read', async () => {
   await as('maker').call('SinkResume', { name: 'out' });
   misbehave = (_, answer) => answer.writeHead(503).end();
   await admin.put('own/before', '');
@@ -341,7 +341,7 @@ test.each<[object, RegExp]>([
   [{ headers: { 'Webhook-Id': 'a' } }, /webhook-id cannot be set/],
   [{ name: 'pull' }, /name pull/],
   [{ uri: '' }, /no field "uri"/],
-])('a destination with %j is refused at the start', async (fields, message) => {
+])('a destination with %j is refused at startup', async (fields, message) => {
   await expect(configuredDestinations([hook(fields)], env, NO_LOG)).rejects.toThrow(message);
 });
 

@@ -82,7 +82,7 @@ test('the first user has to be an administrator, and from then on credentials ar
   expect(JSON.stringify(users)).not.toMatch(/scrypt|horse/);
 });
 
-test('the last administrator stays, unless the token of the store asks', async () => {
+test("the last administrator can be removed only with the store's token", async () => {
   const gateway = await start(new TokenAuthenticator([TOKEN]));
   const owner = as(gateway, { token: TOKEN });
   await owner.call('RoleSet', { role: 'admin', permissions: ADMIN });
@@ -101,7 +101,7 @@ test('the last administrator stays, unless the token of the store asks', async (
   expect(await codeOf(owner.call('RoleDelete', { role: 'admin' }))).toBe('OK');
 });
 
-test('what a role allows holds for a range, and a refusal names it', async () => {
+test("a role's permission applies to a key range, and a refusal names the permission", async () => {
   const gateway = await withAnn();
   const ann = as(gateway, userOf('ann'));
   const permissions = ['kvstore:read:a/*', 'kvstore:list:a/*'];
@@ -121,7 +121,7 @@ test('what a role allows holds for a range, and a refusal names it', async () =>
   expect(await bob.call('Namespaces', {})).toMatchObject({ namespaces: [] });
 });
 
-test('a watch ends with the right to it, and with its user', async () => {
+test('a watch ends when its permission or its user is removed', async () => {
   const gateway = await withAnn();
   const ann = as(gateway, userOf('ann'));
   const role = { role: 'watcher', permissions: ['kvstore:read', 'kvstore:list'] };
@@ -138,7 +138,7 @@ test('a watch ends with the right to it, and with its user', async () => {
   expect(await ended[1]).toBe('UNAUTHENTICATED');
 });
 
-test('limits are told with the time to wait', async () => {
+test('a rate limit error says how long to wait', async () => {
   const gateway = await withAnn();
   const ann = as(gateway, userOf('ann'));
   const limits = { requests_per_second: 1, watches: 1 };

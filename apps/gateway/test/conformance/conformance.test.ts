@@ -57,7 +57,7 @@ describe.each(operations.map((each) => [each.method, each] as const))(
 );
 
 test.each(operations.map((each) => [each.method, each] as const))(
-  '%s: what the cluster refuses has its code in every protocol',
+  '%s: a refusal by the cluster has the same code in every protocol',
   async (_method, operation) => {
     const steps = Object.values(operation.cases).flat();
     const request = steps.map((step) => 'ask' in step && step.ask).find((ask) => ask !== false);
@@ -73,7 +73,7 @@ test.each(operations.map((each) => [each.method, each] as const))(
   },
 );
 
-test('the client reads a large value that is older than all history, and each that history has', async () => {
+test('the client reads a large value that is older than all history, and every version that is still in history', async () => {
   const gateway = gateways['client'] as GatewayHarness;
   const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
   const [old, next] = ['x', 'y'].map((each) => each.repeat(400_000));

@@ -445,7 +445,7 @@ describe.each(Object.keys(drivers) as (keyof typeof drivers)[])('%s', (protocol)
     'DEADLINE_EXCEEDED',
     'COMMIT_UNKNOWN',
     'REVISION_COMPACTED',
-  ] as const)('the cluster’s %s is answered as it is', async (code) => {
+  ] as const)('the cluster’s %s is passed on unchanged', async (code) => {
     gateway.client.failing = failure(code, 'As the cluster says.');
     for (const op of ['put', 'get', 'delete'] as const) {
       expect(await driver.run({ op, key: 'a' })).toMatchObject({
@@ -455,7 +455,7 @@ describe.each(Object.keys(drivers) as (keyof typeof drivers)[])('%s', (protocol)
     }
   });
 
-  test('a revision whose history was dropped is told, with the oldest that is left', async () => {
+  test('reading a compacted revision fails, and reports the oldest available revision', async () => {
     for (const value of ['1', '2', '3']) await driver.run({ op: 'put', key: 'a', value });
     await gateway.client.compact();
     expect(await driver.run({ op: 'get', key: 'a', revision: 2 })).toMatchObject({
@@ -465,7 +465,7 @@ describe.each(Object.keys(drivers) as (keyof typeof drivers)[])('%s', (protocol)
     expect(await driver.run({ op: 'get', key: 'a', revision: 3 })).toMatchObject({ value: '3' });
   });
 
-  test('a bug below is INTERNAL and tells nothing', async () => {
+  test('a bug in a lower layer is reported as INTERNAL, without details', async () => {
     gateway.client.write = () => Promise.reject(new TypeError('secret'));
     const result = await driver.run({ op: 'put', key: 'a' });
     expect(result.code).toBe('INTERNAL');

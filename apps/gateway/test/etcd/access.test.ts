@@ -101,7 +101,7 @@ test.each(['Range', 'Txn', 'Status', 'MemberList', 'Alarm', 'LeaseLeases'])(
   },
 );
 
-test('a token is valid at every gateway of its cluster, for an hour, and only whole', async () => {
+test('a token is valid at every gateway of its cluster, for an hour, and only if intact', async () => {
   const issued = (secret: number, minutesAgo: number) =>
     new EtcdTokens(Buffer.alloc(32, secret)).issue(
       { name: 'ann', password },
@@ -132,7 +132,7 @@ test('a token holds the password only while older gateways need it', async () =>
   }
 });
 
-test('a token follows the roles of its user, and ends with its password, as its streams do', async () => {
+test('a token follows the roles of its user, and a password change invalidates the token and its streams', async () => {
   const stream = etcd.stream('LeaseKeepAlive', ann);
   stream.write({ ID: 1 });
   await once(stream, 'data');
@@ -175,7 +175,7 @@ test.each<[string, boolean, keyof typeof FIELDS, object]>([
   ['compares a key without read', false, 'Txn', { compare: [one('write')] }],
   ['compares values without read', false, 'Txn', { compare: [{ ...all('list'), target: 3 }] }],
   ['compares a range without list', false, 'Txn', { compare: [all('read')] }],
-])('ann %s: %s, alone, nested and beside a write', async (_, isAllowed, method, request) => {
+])('ann %s: %s, alone, nested and together with a write', async (_, isAllowed, method, request) => {
   const nested = { request_txn: { success: [{ [FIELDS[method]]: request }] } };
   const before = await etcd.call('Alarm', {}, root);
   const answers = [
@@ -189,7 +189,7 @@ test.each<[string, boolean, keyof typeof FIELDS, object]>([
   if (!isAllowed) expect(await etcd.call('Alarm', {}, root)).toEqual(before);
 });
 
-test('JSON streams refuse a bad token in the shapes of etcd', async () => {
+test("JSON streams refuse a bad token in etcd's error formats", async () => {
   const headers = { authorization: 'bad' };
   const error = { grpc_code: 16, http_code: 401, message: INVALID.error };
   const watch = new JsonStream(port, 'watch', headers).send({ create_request: one('own') });
@@ -205,7 +205,7 @@ test('JSON streams refuse a bad token in the shapes of etcd', async () => {
     expect(await port.post(route, {}, headers)).toMatchObject({ status: 401, error, detail });
 });
 
-test('a user without permissions gets the time of a lease, and not its keys', async () => {
+test('a user without permissions gets the TTL of a lease, and not its keys', async () => {
   const { ID } = await etcd.call('LeaseGrant', { TTL: 600 }, root);
   await setRules({ roles: [] });
   expect(await etcd.call('LeaseTimeToLive', { ID }, ann)).toMatchObject({ grantedTTL: '600' });

@@ -64,7 +64,7 @@ test('a repeated request keeps its place when the first one is cancelled', async
   expect(await second.next()).toMatchObject({ key: btoa('job/b') });
 });
 
-test('a lock without a lease gets one of a minute, and an unknown lease is refused', async () => {
+test('a lock without a lease gets a one-minute lease, and an unknown lease is refused', async () => {
   const { key } = await port.post('lock/lock', { name });
   const { kvs } = await port.post('kv/range', { key });
   expect(await port.post('lease/timetolive', { ID: kvs[0].lease })).toMatchObject({

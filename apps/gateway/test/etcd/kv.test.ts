@@ -36,7 +36,7 @@ test('the gateway is a member and its leader, at the address that was reached', 
   expect(await etcd.call('Alarm', { action: 1 })).toMatchObject({ code: 12 });
 });
 
-test('a range of many pages has its limit, its order and the count of all keys', async () => {
+test('a multi-page range respects its limit and order, and counts all keys', async () => {
   const keys = Array.from({ length: 900 }, (_, n) => `many/${100 + n}`);
   await etcd.call('Txn', { success: keys.map((key) => put(key)) });
   jest.spyOn(port.harness.client, 'isTimeUp').mockReturnValue(true);
@@ -67,7 +67,7 @@ test('a range in a Txn sees the writes before it, and not those after it', async
   ]);
 });
 
-test('a large value is whole in ranges and previous keys, and in our own API', async () => {
+test('a large value is returned in full in ranges and previous keys, and in our own API', async () => {
   const large = kv('large/a', 'x'.repeat(1_500_000));
   await etcd.call('Put', large);
   const { prev_kv: previous } = await etcd.call('Put', {
@@ -140,7 +140,7 @@ test('Compact leaves the history of other namespaces', async () => {
   expect((await port.harness.request(`/api/v1/keys/other?revision=${revision}`)).text).toBe('old');
 });
 
-test('a lease lives while it is kept alive, and takes its keys with it', async () => {
+test('a lease lives while it is kept alive, and its keys are deleted with it', async () => {
   const { ID, TTL } = await etcd.call('LeaseGrant', { TTL: 60 });
   await etcd.call('Put', { ...kv('leased'), lease: ID });
   port.harness.client.nowMs += 50_000;

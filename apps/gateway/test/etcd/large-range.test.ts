@@ -63,7 +63,7 @@ test('a large range keeps its order, filter, limit and count, in gRPC and JSON',
   }
 });
 
-test('a response above 256 MiB begins before it is read, and one above 2 GiB is refused', async () => {
+test('a response above 256 MiB is streamed before it is fully read, and one above 2 GiB is refused', async () => {
   const times = (length: number) => ({
     success: Array.from({ length }, () => ({ request_range: ALL })),
   });
@@ -83,7 +83,7 @@ test('a read that fails halfway is an error, and never a shorter range', async (
   await expect(port.post('kv/range', ALL)).rejects.toThrow('terminated');
 });
 
-test('a large range is of one revision, while its connection serves a Txn that deletes it', async () => {
+test('a large range is read at one revision, while its connection serves a Txn that deletes it', async () => {
   const reached = Promise.withResolvers<void>();
   const deleted = Promise.withResolvers<void>();
   onLaterPage(() => {

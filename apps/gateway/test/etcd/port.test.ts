@@ -22,7 +22,7 @@ test('one port answers gRPC and JSON with the same header', async () => {
 
 const textOf = async (path: string) => (await fetch(port.url + path)).text();
 
-test('Defragment succeeds, and what is not built names the command to use', async () => {
+test('Defragment succeeds, and an unimplemented method names the command to use', async () => {
   expect(await port.etcd3.maintenance.defragment()).toHaveProperty('header');
   await expect(port.etcd3.getRoles()).rejects.toThrow(/UNIMPLEMENTED.*`kvstore role list`/);
   const { status, message } = await port.post('maintenance/snapshot');
@@ -88,7 +88,7 @@ test('a full quota raises NOSPACE until there is room, and shows in /metrics', a
   await admin.call('QuotaDelete', { namespace: 'etcd' });
 });
 
-test('/version names the etcd that it behaves as, and /health follows the cluster', async () => {
+test('/version names the emulated etcd version, and /health follows the cluster', async () => {
   const get = async (path: string) => {
     const response = await fetch(port.url + path);
     return [response.status, await response.json()];
@@ -107,7 +107,7 @@ test('a client that requires a leader is refused while there is none', async () 
   expect(answer).toMatchObject({ status: 503, code: 14, error: 'etcdserver: no leader' });
 });
 
-test('a gateway that starts takes gRPC connections only when it is ready', async () => {
+test('a starting gateway accepts gRPC connections only once it is ready', async () => {
   const starting = await EtcdHarness.start();
   const client = new EtcdClient(starting.url);
   try {

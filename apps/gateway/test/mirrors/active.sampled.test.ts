@@ -47,7 +47,7 @@ async function joined(): Promise<readonly [Region, Region]> {
 }
 
 test(
-  'both regions end with the same keys, through cuts, lost steps and restarts',
+  'both regions converge despite dropped connections, lost steps and restarts',
   async () => {
     const random = new SeededRandom(Number(process.env['SEED'] ?? 1));
     const both = await joined();
@@ -97,7 +97,7 @@ test(
 );
 
 test(
-  'a peer that is away beyond all history misses nothing, and the conflict is shown',
+  'a peer that is down for longer than history is kept misses nothing, and the conflict is shown',
   async () => {
     const [east, west] = await joined();
     for (const { proxy } of [east, west]) {
@@ -138,7 +138,7 @@ test(
 );
 
 test(
-  'it is refused with itself, with its standby, at a standby, and with keys in both regions',
+  'active-active is refused with the region itself, with its standby, at a standby, and if both regions have keys',
   async () => {
     expect(await (await Region.start()).call(...ADD)).toMatchObject(refused('its own peer'));
     const [primary, standby] = await pair();
@@ -223,7 +223,7 @@ test('a region that starts from an older disk stops, even if it is written befor
   expect([await west.text('forgotten'), await west.text('later')]).toEqual(['v', 404]);
 });
 
-test('a clock of the other region that is ahead or behind is reported', async () => {
+test('clock skew between the regions is reported in either direction', async () => {
   const [east] = await joined();
   expect(await shown(east)).not.toHaveProperty('detail');
   const { peer } = east.harness.mirror!.link;

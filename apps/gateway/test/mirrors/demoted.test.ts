@@ -4,7 +4,7 @@ import { pair, Region, until } from './pair.test-support.ts';
 
 afterEach(() => Region.closeAll());
 
-test('an edge of a demoted region grows old, and moves once it knows the new primary', async () => {
+test('an edge of a demoted region becomes stale, and switches over once it knows the new primary', async () => {
   const [east, west] = await pair();
   const edge = await Region.start(east, { namespace: 'default', prefix: '' });
   await edge.catchUp(east);

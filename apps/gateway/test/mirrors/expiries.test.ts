@@ -19,7 +19,7 @@ async function restartAfter(meanwhile: (primary: Region, standby: Region) => Pro
   return { east, west, watch, receiver: new Receiver() };
 }
 
-test('a primary that was replaced reports no expiry, before or after it has learned of that', async () => {
+test('a primary that was replaced reports no expiry, before or after it has learned of its replacement', async () => {
   const { east, west, watch, receiver } = await restartAfter((primary, standby) => {
     // It tries every address before it gives up, which leaves the test a minute.
     primary.urls.push(...Array<string>(30).fill(standby.url));
@@ -35,7 +35,7 @@ test('a primary that was replaced reports no expiry, before or after it has lear
   expect(await east.call('GET', 'changes?sink=out')).toMatchObject({ code: 'NOT_PRIMARY' });
 });
 
-test('a primary whose standby is away reports the expiry', async () => {
+test('a primary whose standby is unreachable reports the expiry', async () => {
   const { east, west, watch, receiver } = await restartAfter(() => Promise.resolve());
   west.cutOff();
   await receiver.drain(east);

@@ -133,7 +133,7 @@ test('a standby that has the keys and no definitions yet is incomplete', async (
   expect(standby.harness.mirror?.follower.notUsable).toMatch(/no complete copy/);
 });
 
-test('the primary warns of an index that stops an older standby, until that is upgraded', async () => {
+test('the primary warns of an index that stops an older standby, until the standby is upgraded', async () => {
   const east = await Region.start();
   const west = await Region.start(east);
   west.client.featureLevel = 17;

@@ -16,7 +16,7 @@ const SEEDS = process.env['SEED']
   : Array.from({ length: amount(1, 3) }, (_, n) => n + 1);
 
 test.each(SEEDS)(
-  'a standby makes the revisions of its primary, seed %i',
+  'a standby reproduces the revisions of its primary, seed %i',
   async (seed) => {
     const random = new SeededRandom(seed);
     const [primary, standby] = await pair();

@@ -117,7 +117,7 @@ longTest()(
   },
 );
 
-test('a mirror of itself, a circle and a target with keys are refused', async () => {
+test('a mirror of itself, a cycle and a target with keys are refused', async () => {
   const one = await Region.start();
   expect(await one.mirror('follow')).toMatchObject(refused(/cannot follow itself/));
   const other = await Region.start(one);

@@ -3,7 +3,7 @@ import { pair, Region, until } from './pair.test-support.ts';
 
 afterEach(() => Region.closeAll());
 
-test('until its promotion it is unhealthy, and serves only serializable reads and watches', async () => {
+test('until its promotion a standby is unhealthy, and serves only serializable reads and watches', async () => {
   const [east, west] = await pair();
   await until(async () => west.harness.mirror?.follower.notUsable === undefined);
   const originOf = (region: Region) => `http://127.0.0.1:${region.harness.gateway.etcdPort}`;
@@ -37,7 +37,7 @@ test('until its promotion it is unhealthy, and serves only serializable reads an
   await until(async () => (await health()) === 200);
 });
 
-test('a standby goes on following a primary whose revision an import has raised', async () => {
+test('a standby keeps following a primary whose revision an import has raised', async () => {
   const [east, west] = await pair();
   const url = `http://127.0.0.1:${east.harness.gateway.etcdPort}/v3/migration/revision`;
   const body = JSON.stringify({ revision: 500, drop_history: true });

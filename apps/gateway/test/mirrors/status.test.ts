@@ -8,7 +8,7 @@ function statusOf(region: Region) {
   return region.call('GET', 'admin/status');
 }
 
-test('it shows a new role and a finished copy at once', async () => {
+test('the status shows a new role and a finished copy at once', async () => {
   const east = await Region.start();
   const west = await Region.start(east);
   await west.mirror('follow');
@@ -20,7 +20,7 @@ test('it shows a new role and a finished copy at once', async () => {
   expect(await statusOf(east)).toMatchObject({ mirror: { role: 'demoted' } });
 });
 
-test('it names the same lost writes as the status of the mirror', async () => {
+test('the cluster status names the same lost writes as the status of the mirror', async () => {
   const [east, west] = await pair();
   east.cutOff();
   west.cutOff();
@@ -34,7 +34,7 @@ test('it names the same lost writes as the status of the mirror', async () => {
   }
 });
 
-test('it shows an added and a removed active-active namespace at once', async () => {
+test('the status shows an added and a removed active-active namespace at once', async () => {
   const region = await Region.start(await Region.start());
   await region.call('PUT', 'admin/active/carts', {});
   expect(await statusOf(region)).toMatchObject({ active: [{ namespace: 'carts' }] });
@@ -45,7 +45,7 @@ test('it shows an added and a removed active-active namespace at once', async ()
 test.each([
   ['fail', () => Promise.resolve(failure('UNAVAILABLE', 'no quorum'))],
   ['hang', () => new Promise<never>(() => undefined)],
-])('it shows the last known role if reads %s', async (_how, read) => {
+])('the status shows the last known role if reads %s', async (_how, read) => {
   const region = await Region.start();
   await region.mirror('demote');
   await until(async () => (await region.readiness()).join(' ').includes('was demoted'));

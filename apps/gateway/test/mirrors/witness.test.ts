@@ -9,7 +9,7 @@ function passTimeUntil(witness: Witness, holds: () => Promise<boolean>): Promise
   return until(() => witness.leap().then(holds));
 }
 
-test('a region that is promoted after its successor was lost serves, and that one yields when it returns', async () => {
+test('a region that is promoted after its successor was lost serves, and the successor yields when it returns', async () => {
   const [east, west, witness] = await witnessedPair();
   await west.mirror('promote', { force: true });
   await passTimeUntil(witness, () => west.isServing());
@@ -34,7 +34,7 @@ test('a region that is promoted after its successor was lost serves, and that on
   expect(await east.text('of-east')).toBe('v');
 });
 
-test('a fenced primary lets its edge grow old and reports no expiry, until it serves again', async () => {
+test('a fenced primary lets its edge become stale and reports no expiry, until it serves again', async () => {
   const [east, west, witness] = await witnessedPair();
   const edge = await Region.start(east, { namespace: 'default', prefix: '' });
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });

@@ -200,7 +200,7 @@ describe.each(Object.entries(EDGES))('%s', (_name, ask) => {
     expect(await sender(ask, PROXY, repeated)).toEqual([ANN, CLIENT]);
   });
 
-  test('without trusted_proxies no peer does', async () => {
+  test('without trusted_proxies, no peer can name the user or the address', async () => {
     await start(undefined);
     expect(await sender(ask, PROXY, OF_ANN)).toEqual(['UNAUTHENTICATED', PROXY]);
   });

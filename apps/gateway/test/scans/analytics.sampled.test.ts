@@ -111,7 +111,7 @@ test('an aggregate counts every key of one revision once: in its group, or as sk
   }));
 
 test.each(['Usage', 'Aggregate'] as const)(
-  '%s that runs out of time gives no part of an answer, unless it is paged',
+  '%s that runs out of time gives no partial answer, unless it is paged',
   (name) =>
     forSeeds(1, async (dice) => {
       await fill(dice, '');

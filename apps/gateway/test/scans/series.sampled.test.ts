@@ -274,7 +274,7 @@ test('no sample without a time replaces another, in one call or from many client
   expect(await valuesOf({ limit: 2 })).toEqual([1, 1]);
 });
 
-test('a deletion does not bring back what another one has deleted from the same block', async () => {
+test('a deletion does not bring back what another deletion has deleted from the same block', async () => {
   const series = harness.kv.series('s');
   await series.append([1, 2, 3].map((value) => ({ time: MIDNIGHT + value, value })));
   harness.onQuery = async () => {
@@ -285,7 +285,7 @@ test('a deletion does not bring back what another one has deleted from the same 
   expect(await valuesOf()).toEqual([2]);
 });
 
-test('an empty bound is not taken for an open range', async () => {
+test('an empty bound is not treated as an open range', async () => {
   await expect(harness.kv.call('SeriesDelete', { name: 's', from: '0', to: '' })).rejects.toThrow(
     'is empty',
   );

@@ -22,7 +22,7 @@ async function graphql(query: string): Promise<unknown> {
   return (await gateway.request('/graphql', { method: 'POST', headers, body })).json();
 }
 
-test('addIndex throws over duplicates, and reports the keys that it leaves out', async () => {
+test('addIndex throws on duplicates, and reports the keys that it leaves out', async () => {
   await kv.put('u/twin', { mail: 'ANN' });
   await expect(kv.addIndex('mail', MAIL)).rejects.toMatchObject({
     code: 'CONDITION_FAILED',
@@ -71,7 +71,7 @@ test('a unique violation names its index in every protocol, also in a batch and 
   expect(errorDetails(error as ServiceError)).toMatchObject({ metadata: { index: named.index } });
 });
 
-test('a count is that of all pages, and takes no option of a page', async () => {
+test('a count covers all pages, and accepts no paging options', async () => {
   await kv.put('u/bob', { mail: 'bob' });
   await kv.addIndex('mail', MAIL);
   expect(

@@ -177,7 +177,7 @@ test('a put keeps the time to live if it asks to', async () => {
   expect(await put('json: 3')).toContain('"expiresAt":null');
 });
 
-test('a condition on json: null is refused, and not taken for no condition', async () => {
+test('a condition on json: null is refused, and not ignored', async () => {
   const query = `mutation { transaction(input: {
     operations: [{ type: PUT, key: "k", json: 1, conditions: { exists: false, json: null } }]
   }) { revision } }`;

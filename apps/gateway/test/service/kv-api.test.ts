@@ -23,7 +23,7 @@ const get: GetRequest = {
   atRevision: undefined,
 };
 
-test('what is refused never reaches the cluster', async () => {
+test('a refused request never reaches the cluster', async () => {
   const client = new MemoryKvClient();
   const api = new KvApi(client);
   const refused: Partial<PutRequest>[] = [
@@ -62,7 +62,7 @@ test('what is refused never reaches the cluster', async () => {
   expect(client.lastGet).toBeUndefined();
 });
 
-test('the limits themselves are accepted', async () => {
+test('requests exactly at the limits are accepted', async () => {
   const api = new KvApi(new MemoryKvClient());
   const largest: PutRequest = {
     ...put,

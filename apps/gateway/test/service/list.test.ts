@@ -21,7 +21,7 @@ async function start() {
   return { client, put, list };
 }
 
-test('a page is gathered from answers of one state, and only the first one costs a round', async () => {
+test('a page is assembled from responses at one revision, and only the first costs a consensus round', async () => {
   const { client, list } = await start();
   const query = jest.spyOn(client, 'query');
   const page = (await list({})) as ReplyOf<'List'>;
@@ -36,7 +36,7 @@ test('a page is gathered from answers of one state, and only the first one costs
   for (const later of asked.slice(1)) expect(later).toEqual([20, 'session']);
 });
 
-test('a failure while a page is gathered is the answer, not half a page', async () => {
+test('a failure while a page is assembled returns the error, not a partial page', async () => {
   const { client, list } = await start();
   const served = client.query.bind(client);
   let answers = 0;
@@ -48,7 +48,7 @@ test('a failure while a page is gathered is the answer, not half a page', async 
   expect(answers).toBe(4);
 });
 
-test('a page that takes long ends with what it has, and says where the next one begins', async () => {
+test('a slow page is returned early, and says where the next page begins', async () => {
   const { client, list } = await start();
   const served = client.query.bind(client);
   let nowMs = 0;
@@ -65,7 +65,7 @@ test('a page that takes long ends with what it has, and says where the next one 
   expect(lengths).toEqual([9, 9, 2]);
 });
 
-test('a cursor whose revision was compacted is refused, with one that goes on at the present', async () => {
+test('a cursor whose revision was compacted is refused, and the error has a cursor that resumes at the current revision', async () => {
   const { client, put, list } = await start();
   const { next_cursor: cursor } = (await list({ limit: 5 })) as ReplyOf<'List'>;
   await client.compact();

@@ -27,7 +27,7 @@ function start() {
   return { client, logged, operations: openOperations(client, log) };
 }
 
-test('a put is read back with the names of the declaration', async () => {
+test('a put is read back with the declared field names', async () => {
   const { operations: served } = start();
   expect(await served.run('Put', putRequest, call)).toMatchObject({ key: 'é', version: 1 });
   const request = {
@@ -48,7 +48,7 @@ test('a put is read back with the names of the declaration', async () => {
   });
 });
 
-test('whatever happens is an answer', async () => {
+test('every outcome is returned as a result, never thrown', async () => {
   const { client, logged, operations: served } = start();
   const refused = await served.run('Put', { ...putRequest, key: '' }, call);
   expect(refused).toMatchObject({ kind: 'failure', code: 'INVALID_ARGUMENT' });

@@ -41,7 +41,7 @@ test('a patch keeps digits, content type, tags and lease', async () => {
   expect((await send('k?if_version=1', '{}')).status).toBe(412);
 });
 
-test('a body beside ttl is applied or refused, and never dropped', async () => {
+test('a body sent with ttl is applied or refused, and never dropped', async () => {
   await kv.put('k', {});
   const asJson = { 'content-type': 'application/json' };
   expect(problemOf(await send('k?ttl=1h', '{"b":1}', asJson)).detail).toMatch(/merge-patch/);

@@ -106,7 +106,7 @@ test('gRPC has the trace in its trailers, whether a call fails or not', async ()
   ]);
 });
 
-test('the last minute leaves administrative and waiting requests out of its sums', async () => {
+test('the totals for the last minute exclude administrative and waiting requests', async () => {
   const own = await new GatewayHarness().start();
   await own.put('/api/v1/keys/a');
   await own.request('/api/v1/keys/none');
@@ -147,7 +147,7 @@ test('recent metrics exclude console requests only when a console asks', async (
   });
 });
 
-test('of slow and failed requests, a hundred a second are logged and the rest is counted', () => {
+test('up to 100 slow or failed requests per second are logged, and the rest are counted', () => {
   jest.useFakeTimers();
   const requestLog = new RequestLog({ which: 'slow_and_failed', slowMs: 100 }, log);
   const monitor = new RequestMonitor(gateway.metrics, { requestLog });

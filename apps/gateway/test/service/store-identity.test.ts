@@ -125,7 +125,7 @@ describe('a client with several endpoints', () => {
     for (const each of gateways) expect(await hasKey(each, 'k')).toBe(false);
   });
 
-  test('notices them when they start after its first call', async () => {
+  test('notices unrelated stores that start after its first call', async () => {
     const gateways = await Promise.all([B, A].map(gatewayOf));
     const down = new Set(gateways);
     await using kv = new KvClient(gateways.map(urlOf), { fetch: fetchWithout(down), retry: false });
@@ -141,7 +141,7 @@ describe('a client with several endpoints', () => {
     expect(await kv.put('k', 'v')).toMatchObject({ version: 1 });
   });
 
-  test('avoids an endpoint that comes back as another store, until all serve that one', async () => {
+  test('avoids an endpoint that comes back as another store, until all serve that store', async () => {
     const [wiped, intact] = [await gatewayOf(A), await gatewayOf(A)];
     const down = new Set<GatewayHarness>();
     await using kv = new KvClient([wiped, intact].map(urlOf), { fetch: fetchWithout(down) });

@@ -53,7 +53,7 @@ function reachable(
   return [...nodes.values()];
 }
 
-test('it equals a search of the graph at its revision, whatever is written meanwhile', async () => {
+test('a traversal equals a search of the graph at its revision, whatever is written meanwhile', async () => {
   const endings = new Set<unknown>();
   await forSeeds(amount(15, 150), async (dice) => {
     const size = dice.pick([3, 20, 80]);
@@ -105,7 +105,7 @@ longTest()('an answer ends at 10,000 nodes, and at 3.5 MiB', async () => {
   expect([long.nodes.length > 2_500, long.truncatedBy]).toEqual([true, 'size']);
 });
 
-test('it answers what it has when the time is nearly up', async () => {
+test('a traversal returns a partial result shortly before its timeout', async () => {
   await storeGraph(star(3));
   const { now } = performance;
   betweenQueries(async () => (performance.now = () => now.call(performance) + 41_000));

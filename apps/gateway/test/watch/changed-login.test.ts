@@ -73,16 +73,19 @@ describe('after another person has logged in', () => {
     connect(async () => `Basic ${btoa(`${person}:secret`)}`);
   });
 
-  test.each(['open', 'opening'])('new watches on an %s socket have their rights', async (state) => {
-    const shared = kv.watch('all/');
-    if (state === 'open') await shared.ready;
-    person = 'bob';
-    await expect(kv.watch('ann/').ready).rejects.toMatchObject(DENIED);
-    await Promise.all([kv.watch('bob/').ready, shared.ready]);
-    await kv.put('all/1', 1);
-    expect((await shared.next()).value?.key).toBe('all/1');
-    expect(sockets).toBe(2);
-  });
+  test.each(['open', 'opening'])(
+    "new watches on an %s socket have the new person's permissions",
+    async (state) => {
+      const shared = kv.watch('all/');
+      if (state === 'open') await shared.ready;
+      person = 'bob';
+      await expect(kv.watch('ann/').ready).rejects.toMatchObject(DENIED);
+      await Promise.all([kv.watch('bob/').ready, shared.ready]);
+      await kv.put('all/1', 1);
+      expect((await shared.next()).value?.key).toBe('all/1');
+      expect(sockets).toBe(2);
+    },
+  );
 
   test('a new subscriber of a running view gets no entry of the former person', async () => {
     await kv.put('ann/1', 1);

@@ -67,7 +67,7 @@ describe.each(Object.entries(CLIENTS))('resuming %s', (_name, connect) => {
     }
   }
 
-  test('each change comes once through an outage and a rotation of the token', async () => {
+  test('each change is delivered once across an outage and a token rotation', async () => {
     const results = watch();
     await writer.put('k', 'one');
     expect(await nextText(results)).toBe('one');
@@ -128,7 +128,7 @@ describe('LiveView', () => {
     events: [{ type: 'PUT', key }],
   });
 
-  test('it shows the old keys until a snapshot is complete, and drops an interrupted one', () => {
+  test('the view shows the old keys until a snapshot is complete, and drops an interrupted one', () => {
     const view = new LiveView();
     const pages = [
       page('old', true, true),
@@ -144,7 +144,7 @@ describe('LiveView', () => {
     ]);
   });
 
-  test('it refuses results that would make it incomplete', () => {
+  test('the view refuses results that would make it incomplete', () => {
     const view = new LiveView();
     const last = page('k', false, true);
     expect(() => view.apply(last)).toThrow('current: true');
@@ -158,7 +158,7 @@ describe('kv.watch with current', () => {
   beforeEach(() => void (kv = new KvClient(`127.0.0.1:${detour.port}`, { token, retry: false })));
   afterEach(() => kv.close());
 
-  test('it waits for a store that is down', async () => {
+  test('waits for a store that is down', async () => {
     await writer.put('k', 'v');
     detour.close();
     const next = kv.watch('k', { current: true }).next();
@@ -167,7 +167,7 @@ describe('kv.watch with current', () => {
     expect((await next).value).toMatchObject({ key: 'k', value: 'v' });
   });
 
-  test('it lists again in a store whose revision is lower', async () => {
+  test('lists the keys again if the store has a lower revision', async () => {
     for (const key of ['k1', 'k2']) await writer.put(key, 'old');
     const watch = kv.watch('k', { current: true });
     await Promise.all([watch.ready, watch.next(), watch.next()]);

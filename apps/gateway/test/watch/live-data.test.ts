@@ -175,7 +175,7 @@ test('an outage that ends a GraphQL subscription closes its socket with a code t
   await expectMessages('graphql', CURRENT, ['0', '0 [ k1@1', 'close 1013']);
 });
 
-test('pages are read as the client takes them, and a client that takes none is dropped', async () => {
+test('pages are read as the client consumes them, and a stalled client is dropped', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick', 'queueMicrotask'] });
   try {
     const query = jest.spyOn(gateway.client, 'query');

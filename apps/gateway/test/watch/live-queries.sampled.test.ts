@@ -77,7 +77,7 @@ test('at every revision, the view of a live query equals the index query', async
   expect(Object.values(counts)).not.toContain(0);
 }, 250_000);
 
-test('a key that leaves shows nothing of its new value, and a rebuilt index ends the watch', async () => {
+test('a key that leaves the result shows nothing of its new value, and a rebuilt index ends the watch', async () => {
   const watches = await Promise.all(
     PROTOCOLS.map((each) => watch(each, { live: OF_ANN, previous: true })),
   );
@@ -163,7 +163,7 @@ test.each([
   expect(await answer.text()).toContain(why);
 });
 
-test('an empty key is refused, except in gRPC, where it is an absent one', async () => {
+test('an empty key is refused, except in gRPC, where it means no key', async () => {
   for (const protocol of ['sse', 'websocket', 'graphql'] as const) {
     const { end } = await watch(protocol, { key: '' });
     expect(await end).toMatch(/INVALID_ARGUMENT|400/);

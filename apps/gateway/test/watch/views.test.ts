@@ -84,7 +84,7 @@ describe.each(['websocket', 'graphql'] as const)('over %s', (protocol) => {
       }),
   );
 
-  test('a late subscriber gets the snapshot of the one watch, and unchanged entries keep their identity', async () => {
+  test('a late subscriber gets the snapshot of the shared watch, and unchanged entries keep their identity', async () => {
     const prefix = `${protocol}/`;
     await kv.put(`${prefix}b`, 1);
     const first = await until(viewOf(prefix), ({ status }) => status === 'ready');

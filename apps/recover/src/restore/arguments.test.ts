@@ -1,6 +1,6 @@
 import { parseOptions } from './arguments.ts';
 
-test('the point is read, and the options of the node are passed on', () => {
+test("the restore point is parsed, and the node's options are passed on", () => {
   expect(parseOptions(['--time', '2026-12-23T02:00:00+01:00', '--data-dir', 'new'])).toEqual({
     point: { time: '2026-12-23T02:00:00+01:00' },
     nodeFlags: ['--data-dir=new'],

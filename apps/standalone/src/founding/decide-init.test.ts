@@ -6,13 +6,13 @@ type State = 'down' | 'waiting' | 'founding' | 'store';
 
 const ALONE = { process: 'self', nodes: [], isCalled: false, isListening: false };
 
-test('a node without join founds once it has listened, unless a cluster calls', () => {
+test('a node without join founds a cluster after listening, unless an existing cluster contacts it', () => {
   expect(decideInit(ALONE)).toBe('found');
   expect(decideInit({ ...ALONE, isListening: true })).toMatchObject({ code: 'UNAVAILABLE' });
   expect(decideInit({ ...ALONE, isListening: true, isCalled: true })).toBe('exists');
 });
 
-test('no node founds beside data that has arrived, at itself or at another node', () => {
+test('no node founds a cluster once data has appeared on it or on another node', () => {
   const lateData = { cause: 'it has data', remedy: 'restart it' };
   const node = { process: 'other', founding: false, has_data: true };
   const nodes = [{ address: 'b', kind: 'waiting', node }] as const;
@@ -56,7 +56,7 @@ function foundersOfRun(seed: number): number {
   return nodes.filter(({ hasFounded }) => hasFounded).length;
 }
 
-test('of three nodes that get kvstore init at once and crash at any time, at most one founds', () => {
+test('at most one of three nodes founds a cluster, despite concurrent kvstore init and random crashes', () => {
   const founders = Array.from({ length: 1_000 }, (_, seed) => foundersOfRun(seed));
   expect(new Set(founders)).toEqual(new Set([0, 1]));
 });

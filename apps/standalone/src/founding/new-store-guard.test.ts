@@ -2,7 +2,7 @@ import type { OtherStoreAlarm, ServiceStart } from '@kvstore/process';
 import type { ClusterCalls } from './cluster-calls.ts';
 import { NewStoreGuard } from './new-store-guard.ts';
 
-test('a store whose replay does not end opens its ports, and does not give way to a call', async () => {
+test('a store whose replay does not end opens its ports, and does not yield when a cluster contacts it', async () => {
   const stops: string[] = [];
   const shutdown = { add: () => undefined, run: (reason: string) => stops.push(reason) };
   const calls = { listenMs: 0, recent: { from: 'node-2', to: 'node-1', address: '10.0.0.2' } };

@@ -24,14 +24,14 @@ function daysOf(count: number, of: (day: number) => Partial<Day>): readonly Day[
 describe('storage', () => {
   const disk = { used: 500 * GB, limit: 700 * GB, nowMs };
 
-  test('500 GB that grow by 10 GB a month are 620 GB in a year, and pass 560 GB after half of it', () => {
+  test('500 GB that grow by 10 GB a month are 620 GB in a year, and pass 560 GB after six months', () => {
     const days = daysOf(40, (day) => ({ diskBytes: 500 * GB + (day * 120 * GB) / 365 }));
     const { projection, ...present } = storageCapacity({ ...disk, days }, STORAGE);
     expect(present).toMatchObject({ level: 'ok', horizonDays: 365 });
     expect(projection).toEqual({ growth: 10 * GB, used: 620 * GB, warningInDays: 182 });
   });
 
-  test('two days tell no growth; that of the plan stands in until it is measured', () => {
+  test('two days are too few to measure growth, so the planned growth is used meanwhile', () => {
     const days = daysOf(2, (day) => ({ diskBytes: (500 + day) * GB }));
     expect(storageCapacity({ ...disk, days }, STORAGE).projection).toBeUndefined();
     const plan = { ...STORAGE, growth: 20 * GB, current: 600 * GB };
@@ -43,7 +43,7 @@ describe('storage', () => {
     expect(storageCapacity({ ...disk, days: flat }, plan).projection?.growth).toBe(0);
   });
 
-  test('what shrinks ends at nothing, and reaches no threshold', () => {
+  test('shrinking usage stops at zero, and reaches no threshold', () => {
     const days = daysOf(5, (day) => ({ diskBytes: (500 - 50 * day) * GB }));
     const { projection } = storageCapacity({ ...disk, days }, STORAGE);
     expect(projection).toEqual({ growth: expect.any(Number), used: 0 });

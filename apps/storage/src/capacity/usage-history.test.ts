@@ -10,7 +10,7 @@ const open = (name: string) => UsageHistory.open(join(directory.path, name), log
 afterEach(() => log.event.mockClear());
 afterAll(() => directory.remove());
 
-test('a day has its last size and its highest rate, also after a restart', async () => {
+test('a day records its last size and its highest rate, also after a restart', async () => {
   const history = await open('days');
   history.note({ atMs: DAY_MS, diskBytes: 1, peakRate: 9 });
   history.note({ atMs: DAY_MS + 5, diskBytes: 2, peakRate: 3 });

@@ -15,7 +15,7 @@ const options = (line: string, env: Environment = {}) => {
   return command.options;
 };
 
-test('without arguments it is three nodes, one gateway and one nats-server on the known ports', () => {
+test('the default is three nodes, one gateway and one nats-server on the standard ports', () => {
   expect(options('')).toEqual({
     dataDir: resolve('data'),
     cluster: 'dev',
@@ -57,7 +57,7 @@ test('a variable that is empty counts as unset', () => {
   });
 });
 
-test('the home folder stands for ~ in the data directory', () => {
+test('~ in the data directory expands to the home folder', () => {
   const env = { HOME: '/home/ada' };
   expect(options('--data-dir=~/data', env).dataDir).toBe('/home/ada/data');
   expect(options('', { ...env, KVSTORE_DATA_DIR: '~/data' }).dataDir).toBe('/home/ada/data');
@@ -98,14 +98,14 @@ test('a command names its process and finds its cluster by the data directory', 
   }
 });
 
-test('gateways are added and removed by the same words as nodes', () => {
+test('gateways are added and removed with the same commands as nodes', () => {
   const dataDir = resolve('data');
   expect(parse('add gateway')).toEqual({ kind: 'add-gateway', name: undefined, dataDir });
   expect(parse('add gateway-3')).toEqual({ kind: 'add-gateway', name: 'gateway-3', dataDir });
   expect(parse('remove gateway-2')).toEqual({ kind: 'remove-gateway', name: 'gateway-2', dataDir });
 });
 
-test('a priority is a number behind the node', () => {
+test('a priority is a number after the node name', () => {
   const expected = { kind: 'priority', name: 'node-2', dataDir: resolve('data') };
   expect(parse('priority node-2 0')).toEqual({ ...expected, priority: 0 });
   expect(parse('priority node-2 4294967295')).toEqual({ ...expected, priority: 4_294_967_295 });
@@ -154,7 +154,7 @@ test.each([
   expect(() => parse(line)).toThrow(new Error(message));
 });
 
-test('a value from a variable is refused by the name of the variable', () => {
+test('the error for an invalid environment variable names the variable', () => {
   expect(() => parse('', { KVSTORE_GRPC_PORT: 'x' })).toThrow(
     /^KVSTORE_GRPC_PORT has the value "x"/,
   );
@@ -181,7 +181,7 @@ test('the help names every flag', () => {
     expect(helpOf({})).toContain(`--${flag}`);
 });
 
-test('`kvstore cluster` has its own name in what it says, and one process for each node', () => {
+test('`kvstore cluster` uses its own name in messages, and runs one process for each node', () => {
   const env = {};
   const of = (layout: string, program: string) =>
     expect([helpOf(env), options('', env).layout]).toEqual([

@@ -13,7 +13,7 @@ async function outcomeOf(file: string, line = '', env: Environment = {}) {
   return withConfigFile(command.options, env, sources);
 }
 
-test('the command looks for its processes where the file has them listen', async () => {
+test('the command looks for its processes at the addresses in the config file', async () => {
   expect((await outcomeOf('')).options.host).toBe('127.0.0.1');
   expect((await outcomeOf("host: '[::1]'")).options.host).toBe('::1');
   const variable = { KVSTORE_HOST: '127.0.0.2' };
@@ -40,10 +40,13 @@ test.each([
   ['--layout services', { nats: 1, backups: true }],
   ['--layout nodes --nats 1', { nats: 1, backups: true }],
   ['--layout nodes', { nats: 0, backups: false }],
-])('%s: the backup service is a process only beside nats-servers', async (line, expected) => {
-  const { options } = await outcomeOf('', line, { KVSTORE_BACKUP_FOLDER: '/backups' });
-  expect(options).toMatchObject(expected);
-});
+])(
+  '%s: the backup service is a separate process only with nats-servers',
+  async (line, expected) => {
+    const { options } = await outcomeOf('', line, { KVSTORE_BACKUP_FOLDER: '/backups' });
+    expect(options).toMatchObject(expected);
+  },
+);
 
 test('the options say whether the file or a variable names a destination for backups', async () => {
   const hasDestination = async (file: string, variables = {}) =>
@@ -62,7 +65,7 @@ test('a master key that no process could use is refused at once', async () => {
   await expect(outcomeOf('encryption: { vault: { key: a } }')).rejects.toThrow('address of Vault');
 });
 
-test('a data_dir of the file is not taken silently for that of the cluster', async () => {
+test("a data_dir in the file is not silently used as the cluster's data directory", async () => {
   const { options, notice } = await outcomeOf('data_dir: ~/data', '', { HOME: '/home/ada' });
   expect(options.dataDir).toBe(resolve('data'));
   expect(notice).toContain('npm run cluster -- --data-dir /home/ada/data');
@@ -70,7 +73,7 @@ test('a data_dir of the file is not taken silently for that of the cluster', asy
   expect((await outcomeOf('data_dir: data')).notice).toBeUndefined();
 });
 
-test('what no process could read ends the command in one line', async () => {
+test('a config that no process could read fails the command with a one-line error', async () => {
   await expect(outcomeOf('hots: a')).rejects.toMatchObject({
     name: 'CommandError',
     message: expect.stringContaining('the nearest is host') as string,
@@ -83,7 +86,7 @@ describe('a cluster that speaks TLS', () => {
   const secure = `--data-dir ${folder.path}`;
   const require = 'tls: {client_auth: require_and_verify_client_cert}';
 
-  test('goes on to do so without --tls', async () => {
+  test('keeps using TLS when restarted without --tls', async () => {
     expect((await outcomeOf('', secure)).options.isSecure).toBe(false);
     expect((await outcomeOf('', `${secure} --tls`)).options.isSecure).toBe(true);
     const { caFile } = Authority.open(join(folder.path, 'tls'), 'own');
@@ -92,7 +95,7 @@ describe('a cluster that speaks TLS', () => {
     expect((await outcomeOf('', secure)).options.isSecure).toBe(true);
   });
 
-  test('has a certificate for its own questions, unless the authority is that of the user', async () => {
+  test("has a certificate for the command's own requests, unless the user supplies the CA", async () => {
     const { tls } = (await outcomeOf(require, `${secure} --tls`)).options;
     expect(tls).toEqual({ needsClientCertificate: true });
     const other = require.replace('{', '{ca_file: other.crt, ');

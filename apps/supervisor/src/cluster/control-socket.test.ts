@@ -37,7 +37,7 @@ async function raw(line: string): Promise<string> {
   return answer.toString();
 }
 
-test('a request is answered, and the working directory is as before', async () => {
+test('a request is answered, and the working directory is unchanged', async () => {
   const before = process.cwd();
   server = await ControlServer.listen(directory, handle);
   expect(await askSupervisor(directory, { kind: 'stop', name: 'nats-1' })).toEqual(reply);
@@ -51,7 +51,7 @@ test('a socket that a dead supervisor left is replaced', async () => {
   expect(await askSupervisor(directory, { kind: 'status' })).toEqual(reply);
 });
 
-test('where nobody listens there is no answer', async () => {
+test('a request gets no answer if no supervisor is listening', async () => {
   expect(await askSupervisor(directory, { kind: 'status' })).toBeUndefined();
   expect(await askSupervisor(join(directory, 'absent'), { kind: 'status' })).toBeUndefined();
   const closed = await ControlServer.listen(directory, handle);
@@ -60,7 +60,7 @@ test('where nobody listens there is no answer', async () => {
   expect(await askSupervisor(directory, { kind: 'status' })).toBeUndefined();
 });
 
-test('what is no request is refused, and never handled', async () => {
+test('a malformed request is refused, and never handled', async () => {
   server = await ControlServer.listen(directory, handle);
   for (const line of [
     'nonsense\n',

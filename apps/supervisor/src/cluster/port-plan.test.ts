@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { ANY_PORTS as bases, freeBase } from './free-ports.test-support.ts';
 import { allPorts, laterGatewayPorts, laterMetricsPorts, planPorts } from './port-plan.ts';
 
-test('a base gives every process the next number, gateways first', async () => {
+test('processes get consecutive ports from the base port, gateways first', async () => {
   const base = await freeBase();
   const plan = await planPorts({ ...bases, metricsPort: base });
   expect(plan.gateways.map(({ metrics }) => metrics)).toEqual([base, base + 1]);
@@ -19,7 +19,7 @@ test('with an etcd port, each gateway has its own, also one that is added', asyn
   expect(all.map(({ etcd }) => etcd)).toEqual([etcdPort, etcdPort + 1, etcdPort + 2]);
 });
 
-test('processes that come later get the next numbers that nobody has', async () => {
+test('processes that are added later get the next unassigned ports', async () => {
   const base = await freeBase();
   const metricsPort = base;
   const plan = await planPorts({ ...bases, metricsPort, httpPort: base + 9 });
@@ -29,14 +29,14 @@ test('processes that come later get the next numbers that nobody has', async () 
   expect(new Set([...allPorts(plan), ...later]).size).toBe(20);
 });
 
-test('a base of 0 gives everyone a port of its own that is free', async () => {
+test('a base of 0 gives every process its own free port', async () => {
   const ports = allPorts(await planPorts(bases));
   expect(ports).toHaveLength(18);
   expect(new Set(ports).size).toBe(18);
   expect(Math.min(...ports)).toBeGreaterThanOrEqual(10_000);
 });
 
-test('a free port is none that another base gives to a process', async () => {
+test('a free port never collides with a port assigned from another base', async () => {
   const base = await freeBase();
   const offered = [base, base + 1, base + 2000, base + 2002];
   const plan = await planPorts(
@@ -47,7 +47,7 @@ test('a free port is none that another base gives to a process', async () => {
   expect(new Set(allPorts(plan)).size).toBe(18);
 });
 
-test('a free port is none of another plan, though nothing listens there yet', async () => {
+test('a free port never collides with another plan, even if nothing listens there yet', async () => {
   const others = allPorts(await planPorts(bases));
   const offered = [...others];
   const plan = await planPorts(bases, (low, high) => offered.shift() ?? randomInt(low, high));
@@ -76,14 +76,14 @@ test('routes exist only between nats-servers, 2000 above their ports', async () 
   ]);
 });
 
-test('two processes on one port are refused by their flags', async () => {
+test('two processes on one port are refused, and the error names their flags', async () => {
   const base = await freeBase();
   await expect(planPorts({ ...bases, httpPort: base, grpcPort: base + 1 })).rejects.toThrow(
     `port ${base + 1} would be of gateway-2 (--http-port) and of gateway-1 (--grpc-port)`,
   );
 });
 
-test('a port above the last one is refused', async () => {
+test('a port above 65535 is refused', async () => {
   await expect(planPorts({ ...bases, natsPort: 65_000 })).rejects.toThrow(
     'nats-1 would get port 67000: choose a lower --nats-port',
   );

@@ -67,7 +67,7 @@ test('a gateway that is removed meanwhile is not waited for', async () => {
   expect(readiness.missing).toEqual([]);
 });
 
-test('it resolves when all are ready', async () => {
+test('the wait resolves when all are ready', async () => {
   const readiness = new Readiness();
   const one = await gateway('gateway-1', () => [200, '{}']);
   await readiness.untilReady([one], isThere, new AbortController().signal);

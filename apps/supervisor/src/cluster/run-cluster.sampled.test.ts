@@ -41,7 +41,7 @@ async function restarted(supervisor: SupervisorProcess, name: string, before: nu
 }
 
 describe('a cluster', () => {
-  test('is eight processes in groups of their own, named in cluster.json before it is ready', async () => {
+  test('runs eight processes in separate process groups, listed in cluster.json before it is ready', async () => {
     harness.behave('gateway-1', 'not-ready');
     const supervisor = harness.start('--nodes', '3');
     const { processes, gateways, nats, supervisor_pid } = await supervisor.spawned();
@@ -98,7 +98,7 @@ describe('a cluster', () => {
     expect(secrets()).toEqual(before);
   });
 
-  test('stops its services before the bus, and everything has ended when it has', async () => {
+  test('stops its services before the bus, and leaves no process running', async () => {
     const supervisor = harness.start();
     await supervisor.ready();
     const pids = pidsOf(supervisor);
@@ -127,7 +127,7 @@ describe('a cluster', () => {
     await supervisor.ready();
   });
 
-  test('rotates a log of 16 MB: of a running nats-server, and of a process that starts', async () => {
+  test('rotates a 16 MB log, both for a running nats-server and for a starting process', async () => {
     const supervisor = harness.start();
     const { processes } = await supervisor.ready();
     const grow = (name: string): string => {
@@ -505,7 +505,7 @@ describe('a cluster', () => {
 });
 
 describe('a process that is killed', () => {
-  test('is started again, and cluster.json is whole at every moment', async () => {
+  test('is restarted, and cluster.json is never partly written', async () => {
     const supervisor = harness.start();
     await supervisor.ready();
     for (const name of ['consensus-1', 'nats-1', 'consensus-1']) {
@@ -540,7 +540,7 @@ describe('a process that is killed', () => {
     expect(isAlive(pid as number)).toBe(true);
   });
 
-  test('by a start error tells it once, in its own words', async () => {
+  test('by a startup error has its own error message reported once', async () => {
     harness.behave('consensus-1', 'start-error');
     const supervisor = harness.start();
     await supervisor.ready();
@@ -554,7 +554,7 @@ describe('a process that is killed', () => {
 });
 
 describe('from another terminal', () => {
-  test('a process is stopped, stays so, and is started again', async () => {
+  test('a process is stopped, stays stopped, and is started again', async () => {
     const supervisor = harness.start();
     await supervisor.ready();
     const before = supervisor.entry('storage-1').pid as number;
@@ -587,7 +587,7 @@ describe('from another terminal', () => {
     });
   });
 
-  test('status shows every process; without a cluster it fails in one line', async () => {
+  test('status shows every process; without a cluster it fails with a one-line error', async () => {
     const none = await harness.command('status');
     expect(none.code).toBe(1);
     expect(none.err).toMatch(/^kvstore: no cluster runs on .*\n$/);
@@ -665,7 +665,7 @@ describe('a supervisor that is killed', () => {
     }
   };
 
-  test('takes its children with it, and the next one starts', async () => {
+  test('takes its children with it, and a new supervisor can start', async () => {
     const supervisor = harness.start();
     await supervisor.ready();
     const pids = [...pidsOf(supervisor), sentinelOf(supervisor.pid)];

@@ -66,7 +66,7 @@ async function configOf(environment: Environment) {
   return outcome.config;
 }
 
-test('every service understands its environment', async () => {
+test('every service can parse its environment', async () => {
   const cluster = plan();
   for (const { app, node, name, environment } of cluster.processes) {
     if (app === 'nats') continue;
@@ -123,24 +123,24 @@ test('in the layout of nodes, each process is a member with its gateway, and has
   );
 });
 
-describe('whom a consensus asks at its first start', () => {
+describe('the initial cluster of a consensus process', () => {
   const initial = (members: ReturnType<typeof foundingMemberList>, number: number) =>
     environmentOf(plan({}, members), `consensus-${number}`)['KVSTORE_INITIAL_CLUSTER']?.split(',');
 
-  test('of a founder: the founders, whoever came and went since', () => {
+  test('lists the founders for a founder, regardless of later membership changes', () => {
     const members = withoutMember(withMember(foundingMemberList(3), 4), 2);
     expect(initial(members, 1)).toEqual(['node-1', 'node-2', 'node-3']);
     expect(initial(members, 3)).toEqual(['node-1', 'node-2', 'node-3']);
   });
 
-  test('of a node that is added: whoever is there, and never itself', () => {
+  test('lists the current members for an added node, but never the node itself', () => {
     const members = withMember(foundingMemberList(3), 4);
     expect(initial(members, 4)).toEqual(['node-1', 'node-2', 'node-3']);
     const later = [1, 2, 3].reduce(withoutMember, withMember(members, 5));
     expect(initial(later, 5)).toEqual(['node-4']);
   });
 
-  test('a node that is added before the cluster is founded founds none with it', () => {
+  test('a node that is added before the cluster is founded does not become a founder', () => {
     const members = withMember(foundingMemberList(3), 4);
     const decisions = members.numbers.map((number): Founding => {
       const asked = initial(members, number)!.filter((node) => node !== nodeName(number));
@@ -157,7 +157,7 @@ describe('whom a consensus asks at its first start', () => {
   });
 });
 
-test('no two users have one password', () => {
+test('no two users share a password', () => {
   const passwords = plan().processes.flatMap(({ environment }) => {
     const path = environment['KVSTORE_NATS_PASSWORD_FILE'];
     return path === undefined ? [] : [readFileSync(path, 'utf8')];
@@ -166,7 +166,7 @@ test('no two users have one password', () => {
   expect(new Set(passwords).size).toBe(9);
 });
 
-test('what the user sets reaches every process, but for what each has of its own', () => {
+test("the user's settings reach every process, except for per-process settings", () => {
   const cluster = plan({
     KVSTORE_LOG_LEVEL: 'debug',
     KVSTORE_NODE_ID: 'other',
@@ -211,7 +211,7 @@ test('with --tls each process has a certificate, and the gateways one with their
   expect(admin.subject).toBe('CN=admin');
 });
 
-test('a secret of the user is used instead of a generated one', () => {
+test('a user-supplied secret is used instead of a generated one', () => {
   const secret = 'a secret of the user';
   const environment = environmentOf(plan({ KVSTORE_CLUSTER_SECRET: secret }), 'storage-1');
   expect(environment['KVSTORE_CLUSTER_SECRET']).toBe(secret);

@@ -16,13 +16,13 @@ afterAll(() => server.close());
 test.each([
   ['users', {}, /: No[.] KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user/],
   ['a token, which is found by itself', { auth_token_file: '/none' }, /: No[.]$/],
-])('a refusal of a store with %s says what to do', async (_what, gateway, message) => {
+])('a refusal by a store with %s says what to do', async (_what, gateway, message) => {
   const http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const client = new AdminClient([{ name: 'gateway-1', http, grpc: '', ...gateway }]);
   await expect(client.list()).rejects.toThrow(message);
 });
 
-test('gateways that do not answer are waited for by the commands: they may be starting', async () => {
+test('commands wait for gateways that do not answer, because they may be starting', async () => {
   const ended = createServer();
   await new Promise<void>((resolve) => ended.listen(0, '127.0.0.1', resolve));
   const http = `http://127.0.0.1:${(ended.address() as AddressInfo).port}`;

@@ -50,7 +50,7 @@ function expectAdopted(node = 'node-1', number = 1): void {
   });
 }
 
-test('one node becomes the only member of a cluster, under its names', async () => {
+test('a standalone node becomes the only member of a cluster, and keeps its names', async () => {
   standalone({ ...IDENTITY, cluster: 'prod', node: 'node-7' });
   expect(await adoptNode(dataDir)).toContain(
     `npm run cluster -- --cluster prod --data-dir "${dataDir}"`,
@@ -61,7 +61,7 @@ test('one node becomes the only member of a cluster, under its names', async () 
   );
 });
 
-test('another folder is refused with where to look, and nothing is made in it', async () => {
+test('a wrong folder is refused with a hint where to look, and nothing is created in it', async () => {
   await expect(adoptNode(join(dataDir, 'x'))).rejects.toThrow(
     /no data of one node .* --data-dir DIR$/,
   );
@@ -78,7 +78,7 @@ test('a damaged identity is refused, and stays as it was', async () => {
   }
 });
 
-test('what was cut off before the data moved is done again', async () => {
+test('an adoption that was interrupted before the data moved can be repeated', async () => {
   standalone();
   mkdirSync(join(dataDir, 'node-1'));
   writeFileSync(join(dataDir, 'node-1/in-the-way'), '');
@@ -89,7 +89,7 @@ test('what was cut off before the data moved is done again', async () => {
   expectAdopted();
 });
 
-test('a cluster that is there is put aside by the command that is shown, also the next one', async () => {
+test('the suggested command moves an existing cluster aside, also a second time', async () => {
   for (const aside of ['former-cluster', 'former-cluster-2']) {
     standalone();
     for (const name of ['node-1', 'node-2', 'nats-1', 'cluster']) {
@@ -114,7 +114,7 @@ test.each([
   expect(existsSync(join(dataDir, 'standalone/identity.json'))).toBe(true);
 });
 
-test('data that cannot be moved, as it is a mount, stays that of one node', async () => {
+test('data on a mount point cannot be moved, and stays standalone', async () => {
   mkdirSync(join(dataDir, 'standalone'));
   const { unmount } = mountTmpfs(join(dataDir, 'standalone'), 'size=1m');
   try {
@@ -127,7 +127,7 @@ test('data that cannot be moved, as it is a mount, stays that of one node', asyn
   }
 });
 
-test('a node that runs is refused', async () => {
+test('a running node is refused', async () => {
   standalone();
   const lock = acquireDirectoryLock(join(dataDir, 'standalone'));
   await expect(adoptNode(dataDir)).rejects.toThrow('is in use by another process: stop it');

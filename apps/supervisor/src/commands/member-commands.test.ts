@@ -86,19 +86,19 @@ beforeEach(() => {
   cluster = new Cluster();
 });
 
-test('a node is added once its process answers, and done when it votes', async () => {
+test('a node is added once its process answers, and the command finishes when it is a voter', async () => {
   cluster.refusals = [new Refused('UNAVAILABLE', 'nobody answers'), new Refused('NO_LEADER', '')];
   await addMember(cluster.commands, undefined);
   expect(cluster.done).toEqual(['spawn node-4', 'add node-4', 'node-4 votes']);
   expect(cluster.members.at(-1)).toEqual(voter('node-4'));
 });
 
-test('what the cluster refuses for good ends the command', async () => {
+test('a permanent refusal by the cluster fails the command', async () => {
   cluster.refusals = [new Refused('INVALID_ARGUMENT', 'node-4 was removed')];
   await expect(addMember(cluster.commands, 'node-4')).rejects.toThrow('node-4 was removed');
 });
 
-test('a member leaves before its processes end; what is no member only ends', async () => {
+test('a member is removed before its processes stop, and a non-member is only stopped', async () => {
   await removeMember(cluster.commands, 'node-2');
   await removeMember(cluster.commands, 'node-7');
   expect(cluster.done).toEqual(['remove node-2', 'end node-2', 'end node-7']);
@@ -114,7 +114,7 @@ test('the removal of a node with a gateway names the addresses that remain', asy
   );
 });
 
-test('a member leaves when the storages of the others have flushed; what does not pass ends the command', async () => {
+test('a removal waits until the other storages have flushed, and fails on a permanent refusal', async () => {
   cluster.refusals = [1, 2].map(() => new Refused('CONDITION_FAILED', '', 'storages-behind'));
   await removeMember(cluster.commands, 'node-2');
   expect(cluster.done).toEqual(['remove node-2', 'end node-2']);
@@ -122,14 +122,14 @@ test('a member leaves when the storages of the others have flushed; what does no
   await expect(removeMember(cluster.commands, 'node-3')).rejects.toThrow('no majority');
 });
 
-test('a lost node is replaced by one that votes before it goes', async () => {
+test('a lost node is removed only after its replacement is a voter', async () => {
   await replaceMember(cluster.commands, 'node-3');
   const begin = ['spawn node-4 for node-3', 'add node-4'];
   expect(cluster.done).toEqual([...begin, 'remove node-3', 'end node-3']);
 });
 
 test.each(['CONDITION_FAILED', 'INVALID_ARGUMENT'])(
-  'a replacement that ended with %s in the middle goes on with the same node',
+  'a replacement that was interrupted by %s resumes with the same node',
   async (code) => {
     const begin = ['spawn node-4 for node-3', 'add node-4'];
     cluster.failRemoval = new Refused(code, 'not now');
@@ -140,14 +140,14 @@ test.each(['CONDITION_FAILED', 'INVALID_ARGUMENT'])(
   },
 );
 
-test('a replacement that was cut off before the processes had ended only ends them', async () => {
+test('a replacement that was interrupted before it stopped the processes only stops them when resumed', async () => {
   await replaceMember(cluster.commands, 'node-3');
   cluster.done.length = 0;
   await replaceMember(cluster.commands, 'node-3');
   expect(cluster.done).toEqual(['spawn node-4 for node-3', 'add node-4', 'end node-3']);
 });
 
-test('members are a table in the order of their numbers', () => {
+test('members are printed as a table, sorted by number', () => {
   const members = [
     voter('node-10'),
     { ...voter('node-2'), role: 'learner', change: 'joining' } as const,
@@ -167,7 +167,7 @@ test('members are a table in the order of their numbers', () => {
   );
 });
 
-test('who sets a priority, or moves leadership against one, reads when it acts', async () => {
+test('setting a priority, or moving leadership against one, prints when the priority takes effect', async () => {
   const lines: string[] = [];
   const list = (...members: readonly Member[]): Members => ({
     term: 1,

@@ -68,7 +68,7 @@ test('a node that the cluster cannot spare is not stopped, although all processe
   expect(steps).toEqual(stepsOf(2));
 });
 
-test('a process that does not come back ends it, before a second node is touched', async () => {
+test('a process that does not come back aborts the upgrade before a second node is touched', async () => {
   const { steps, run } = clusterOf(SERVICES, { broken: 'storage-2' });
   await expect(run()).rejects.toThrow(
     'stops after storage-2 and consensus-2: storage-2 does not run',
@@ -76,7 +76,7 @@ test('a process that does not come back ends it, before a second node is touched
   expect(steps).toEqual(stepsOf(2));
 });
 
-test('what an earlier upgrade has left down comes first, and nothing that is ready with it', async () => {
+test('a process that an earlier upgrade left down is restarted first, without any ready process', async () => {
   const last = ['storage-3', 'consensus-3'];
   const { steps, run } = clusterOf(SERVICES, { last, down: ['storage-3'] });
   await run();
@@ -87,19 +87,19 @@ test('what an earlier upgrade has left down comes first, and nothing that is rea
   expect(other.steps).toEqual([]);
 });
 
-test.each([2, 3])('with %i voters, it is told whether requests will wait', async (voters) => {
+test.each([2, 3])('with %i voters, the output says whether requests will wait', async (voters) => {
   const { told, run } = clusterOf(SERVICES, { voters });
   await run();
   expect(told[0]?.includes('requests wait')).toBe(voters === 2);
 });
 
-test('what is upgraded already is left alone', async () => {
+test('processes that are already upgraded are left alone', async () => {
   const { steps, run } = clusterOf(SERVICES.filter(({ node }) => node === 'node-3'));
   await run();
   expect(steps).toEqual(stepsOf(3));
 });
 
-test('it is told if the release was started again', async () => {
+test('the upgrade fails if the old release was started again', async () => {
   await expect(clusterOf(SERVICES, { staysReleased: true }).run()).rejects.toThrow(
     'another checkout',
   );

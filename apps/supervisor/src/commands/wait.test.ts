@@ -71,7 +71,7 @@ test('a node is ready when both of its processes are', async () => {
   expect(await wait([])).toEqual({ kind: 'late', missing: ['gateway-1: no'] });
 });
 
-test('a storage need not catch up with what is written while it is waited for', async () => {
+test('a storage need not catch up with writes made during the wait', async () => {
   let applied = 0;
   body = () => {
     applied += 5;
@@ -83,7 +83,7 @@ test('a storage need not catch up with what is written while it is waited for', 
   expect(await wait(['storage-1'], 10_000)).toEqual({ kind: 'ready' });
 });
 
-test('without a gateway that knows, a node is not called ready', async () => {
+test('a node is not reported ready unless a gateway confirms it', async () => {
   const missing = ['storage-1: no gateway answers'];
   for (const text of ['nonsense', '{}']) {
     body = () => text;
@@ -97,7 +97,7 @@ test('without a gateway that knows, a node is not called ready', async () => {
   });
 });
 
-test('a gateway that wants credentials is not called absent', async () => {
+test('a gateway that requires credentials is not reported as absent', async () => {
   server.removeAllListeners('request');
   server.on('request', (_request, response) => response.writeHead(401).end('{}'));
   const missing = [expect.stringMatching(/HTTP 401.*KVSTORE_CERT_FILE/)];

@@ -23,7 +23,7 @@ const writer = `
   }
 `;
 
-test('whoever reads it while it changes reads one state or the other', async () => {
+test('a concurrent reader sees either the old or the new state', async () => {
   const flags = ['--conditions=kvstore-source', '--input-type=module-typescript'];
   const child = spawn(process.execPath, [...flags, '-e', writer, directory], { stdio: 'inherit' });
   const exited = once(child, 'exit');
@@ -44,7 +44,7 @@ test('whoever reads it while it changes reads one state or the other', async () 
   }
 });
 
-test('one that is absent or damaged says nothing', () => {
+test('a missing or damaged file yields no state', () => {
   expect(readClusterFile(directory)).toBeUndefined();
   writeFileSync(clusterFilePath(directory), '{"processes":');
   expect(readClusterFile(directory)).toBeUndefined();

@@ -22,14 +22,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory.dataDir, { recursive: true }));
 
-test('a number is never free again, also of a member that has left', () => {
+test('a node number is never reused, even after its member has left', () => {
   const list = withoutMember(withMember(foundingMemberList(3), 4), 4);
   expect(list).toEqual({ founders: [1, 2, 3], numbers: [1, 2, 3], highest: 4, begun: [] });
   writeMemberList(directory, list);
   expect(readMemberList(directory)).toEqual(list);
 });
 
-test('a new directory has none, one of an earlier version has those of its processes', () => {
+test('a new directory has no member list, and one from an earlier version derives it from its processes', () => {
   expect(readMemberList(directory)).toBeUndefined();
   const entry = { pid: null, state: 'exited', exit: null, metrics: null, log: '' } as const;
   writeClusterFile(directory.dataDir, {
@@ -50,7 +50,7 @@ test('a new directory has none, one of an earlier version has those of its proce
   });
 });
 
-test('the founders stay the same, and are those that are there in a list of an earlier version', () => {
+test('the founders never change, and default to the members in a list from an earlier version', () => {
   expect(withoutMember(withMember(foundingMemberList(3), 4), 1).founders).toEqual([1, 2, 3]);
   const { founders: _, begun: __, ...earlier } = foundingMemberList(3);
   directory.write(join(directory.path, 'members.json'), JSON.stringify(earlier));
@@ -63,7 +63,7 @@ test('a list that cannot be read is an error, never a new cluster', () => {
   expect(() => readMemberList(directory)).toThrow(`${path} cannot be read`);
 });
 
-test('what was begun for one purpose is found for it until that has its end', () => {
+test('a pending addition or replacement is remembered until it completes', () => {
   const begun = withBegun(withBegun(foundingMemberList(3), undefined), 2);
   expect(begun.numbers).toEqual([1, 2, 3, 4, 5]);
   expect([undefined, 2, 3].map((replaces) => begunFor(begun, replaces))).toEqual([4, 5, undefined]);
@@ -75,7 +75,7 @@ test('what was begun for one purpose is found for it until that has its end', ()
 });
 
 test.each(['node-0', 'node-01', 'node-', 'node-x', 'node-1234567890', 'a-1', ''])(
-  '"%s" is no node',
+  '"%s" is not a node name',
   (name) => {
     expect(nodeNumber(name)).toBeUndefined();
   },

@@ -64,7 +64,7 @@ const words = ['--conditions=kvstore-source', '--input-type=module-typescript', 
 const keptFor = (node = process.execPath): string =>
   spawnSync(node, [...words, `${root}/`, folder], { input: '', encoding: 'utf8' }).stdout.trim();
 
-test('it stays as it was when the cluster began, and the next start takes what is new', async () => {
+test('the kept build does not change while the cluster runs, and the next start uses the new build', async () => {
   buildInCheckout('old');
   const running = spawn(process.execPath, [...words, `${root}/`, folder], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -83,7 +83,7 @@ test('it stays as it was when the cluster began, and the next start takes what i
   for (const each of [beside, kept]) expect(textsIn(each)).toEqual(['new', 'new', 'new']);
 });
 
-test('without a place for it the build of the checkout runs, and that is told', () => {
+test("if the build cannot be kept, the checkout's build runs, with a notice", () => {
   buildInCheckout('old');
   write('../running', '');
   expect(keptFor().split('\n')).toEqual([
@@ -98,7 +98,7 @@ function installPackage(text: string): void {
   copyFileSync(process.execPath, join(root, 'node'));
 }
 
-test('of the installed package it is kept with the cluster, whole, until the next start', () => {
+test('a complete copy of the installed package is kept with the cluster until the next start', () => {
   installPackage('old');
   const node = join(root, 'node');
   const kept = keptFor(node);
@@ -112,7 +112,7 @@ test('of the installed package it is kept with the cluster, whole, until the nex
   expect(textsIn(kept)).toEqual(['new', 'new', 'new']);
 });
 
-test('where the disk of the cluster has no room for it, or runs no program, the installed one runs', () => {
+test("the installed build runs if the cluster's disk is full or cannot execute programs", () => {
   installPackage('old');
   for (const [options, reason] of [
     ['size=1m', /^what is installed while the cluster runs .*ENOSPC/],
@@ -140,7 +140,7 @@ test('the addons that npm has installed beside the package are kept with it', ()
   expect(readdirSync(join(kept, '@addons'))).toEqual(['this-platform']);
 });
 
-test('only the start of a cluster builds', () => {
+test('only starting a cluster triggers a build', () => {
   // Stands in for the bundler, which inherits it.
   const preload = `if (process.argv[1].endsWith('bundle.mjs')) {
     require('node:fs').appendFileSync(${JSON.stringify(join(root, 'built'))}, 'once');

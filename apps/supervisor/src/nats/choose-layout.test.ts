@@ -34,7 +34,7 @@ test('with a nats-server, the default layout is services', () => {
   });
 });
 
-test('without one, a new cluster starts as nodes, and the notice says how to install it', () => {
+test('without a nats-server, a new cluster starts as nodes, and the notice says how to install it', () => {
   const { options, notices } = choose(['--nodes', '5']);
   expect(options).toEqual(choose(['--nodes', '5', '--layout', 'nodes']).options);
   expect(notices.join('\n')).toMatch(/layout `nodes`.*brew install.*apt-get install/s);

@@ -6,7 +6,7 @@ import { fileStoreBytes } from './file-store.ts';
 
 const MB = 1024 ** 2;
 
-test('it is twice the size of the archive, by variable, by file and by default', async () => {
+test('the file store is twice the archive size, whether set by variable, by file or by default', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kvstore-file-store-'));
   const file = join(directory, 'kvstore.yaml');
   writeFileSync(file, 'event_log_size: 100MB\n');
@@ -19,6 +19,6 @@ test('it is twice the size of the archive, by variable, by file and by default',
   }
 });
 
-test('what cannot be read is for the processes to say', async () => {
+test('an unreadable configuration is left for the processes to report', async () => {
   expect(await fileStoreBytes({ KVSTORE_EVENT_LOG_SIZE: 'much' })).toBe(1024 * MB);
 });

@@ -28,7 +28,7 @@ function foundIn(folder: string) {
   return { kind: 'found', path: join(folder, 'nats-server') };
 }
 
-test('the order is KVSTORE_NATS_BIN, PATH, the directories of the system, the cache', () => {
+test('the search order is KVSTORE_NATS_BIN, PATH, the directories of the system, the cache', () => {
   const named = script('named/nats-server');
   const onPath = script('path/nats-server');
   const system = script('system/nats-server');
@@ -44,7 +44,7 @@ test('the order is KVSTORE_NATS_BIN, PATH, the directories of the system, the ca
   expect(find({})).toEqual(foundIn(cache));
 });
 
-test('what cannot be executed is not a server', () => {
+test('a file that is not executable is skipped', () => {
   const plain = script('plain/nats-server', '', 0o644);
   mkdirSync(join(directory, 'nats-server'));
   expect(find({ PATH: `${plain}:${directory}` })).toEqual({
@@ -53,7 +53,7 @@ test('what cannot be executed is not a server', () => {
   });
 });
 
-test('a KVSTORE_NATS_BIN that cannot be executed is an error, whatever else there is', () => {
+test('a KVSTORE_NATS_BIN that cannot be executed is an error, even if another server exists', () => {
   const PATH = script('path/nats-server');
   for (const bin of ['/nonexistent/nats-server', directory]) {
     expect(() => find({ KVSTORE_NATS_BIN: bin, PATH })).toThrow(`KVSTORE_NATS_BIN names ${bin}`);

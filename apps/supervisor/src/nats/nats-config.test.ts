@@ -101,7 +101,7 @@ test.each([
 });
 
 describe('a nats-server of the cluster', () => {
-  test('lets nobody in without the password of a user', async () => {
+  test("rejects clients without a user's password", async () => {
     const config = await configOf(1);
     await startAll(config);
     const port = config.servers[0]!.client;
@@ -118,7 +118,7 @@ describe('a nats-server of the cluster', () => {
     expect((await client(port, 'consensus')).text).not.toContain('-ERR');
   });
 
-  test('lets each user say and hear what busPermissions lists, and nothing else', async () => {
+  test('lets each user publish and subscribe to what busPermissions lists, and nothing else', async () => {
     const config = await configOf(1);
     await startAll(config);
     for (const identity of identities) {
@@ -152,7 +152,7 @@ describe('a nats-server of the cluster', () => {
     );
   });
 
-  test('lets streams take so much of its disk and no more', async () => {
+  test('limits the disk space that streams may use', async () => {
     const config = await configOf(1);
     await startAll(config);
     const one = await client(config.servers[0]!.client, 'consensus');
@@ -184,13 +184,13 @@ test('three nats-servers are one cluster, with one JetStream', async () => {
   await eventually('JetStream has a leader', created, 25_000);
 });
 
-test('a server that does not know the password of the routes is turned away', async () => {
+test('a server without the route password is rejected', async () => {
   const config = await configOf(3);
   const stranger = { ...config, routePassword: 'another-password-of-routes' };
   await expectRefused(config, stranger, /rid:\d+ - authentication error/);
 });
 
-test('servers speak TLS to each other, and turn one away with the certificate of another authority', async () => {
+test('servers speak TLS to each other, and reject a server with a certificate from another authority', async () => {
   const plain = await configOf(3);
   await expectRefused(
     withTls(plain),

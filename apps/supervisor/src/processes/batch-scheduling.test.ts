@@ -17,6 +17,9 @@ test('a program runs under SCHED_BATCH, as the process that was spawned', () => 
   expect(stdout).toBe(`3 ${pid}\n`);
 });
 
-test.each([undefined, '', '/nowhere'])('without chrt in PATH (%s) it runs as it is', (path) => {
-  expect(batchScheduled(program, path)).toBe(program);
-});
+test.each([undefined, '', '/nowhere'])(
+  'without chrt in PATH (%s) the program runs unchanged',
+  (path) => {
+    expect(batchScheduled(program, path)).toBe(program);
+  },
+);

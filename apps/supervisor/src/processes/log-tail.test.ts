@@ -16,13 +16,13 @@ function last(text: string, offset = 0): string | undefined {
   return lastLine(path, offset);
 }
 
-test('the last line since the offset is what the process said last', () => {
+test("the last line after the offset is reported as the process's last message", () => {
   expect(last('a\nb\n')).toBe('b');
   expect(last('a\nb\n', 4)).toBeUndefined();
   expect(last(`${'x'.repeat(100_000)}\nb\n`)).toBe('b');
 });
 
-test('of an error that nobody caught it is the message', () => {
+test('for an uncaught error, the error message is reported', () => {
   const text = `node:internal/modules/esm/resolve:1
     throw new ERR_MODULE_NOT_FOUND(
           ^
@@ -37,7 +37,7 @@ Node.js v24.0.0
   expect(last(text)).toBe("Error [ERR_MODULE_NOT_FOUND]: Cannot find module 'x'");
 });
 
-test('what a process logs as it stops itself is told in words', () => {
+test('the log entry of a process that stops itself is reported as plain text', () => {
   const line = JSON.stringify({ level: 'fatal', msg: 'the disk is broken', remedy: 'Change it.' });
   expect(fatalWords(line)).toBe('the disk is broken. Change it.');
   expect(fatalWords(line.replace('fatal', 'info'))).toBeUndefined();

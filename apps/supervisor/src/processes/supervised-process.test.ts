@@ -49,14 +49,14 @@ function supervise(program: Program, restart = true): SupervisedProcess {
 
 const logOf = (one: SupervisedProcess): string => readFileSync(one.plan.log, 'utf8');
 
-test('output is appended over restarts', async () => {
+test('output is appended across restarts', async () => {
   const one = supervise(['sh', '-c', 'echo out; echo err >&2; exit 3']);
   one.start();
   await eventually('two runs', () => logOf(one) === 'out\nerr\nout\nerr\n');
   expect(notices).toEqual(['storage-1 ended (3); it is started again']);
 });
 
-test('every run that ends at once is followed by a longer pause', async () => {
+test('each immediate exit increases the restart delay', async () => {
   const one = supervise(['true']);
   one.start();
   await eventually('four runs', () => changes.filter(({ runs }) => runs).length === 4);
@@ -67,7 +67,7 @@ test('every run that ends at once is followed by a longer pause', async () => {
   for (const [i, ms] of [100, 200, 400].entries()) expect(pauses[i]).toBeGreaterThan(ms - 2);
 });
 
-test('one that does not end on SIGTERM is killed after the grace period', async () => {
+test('a process that ignores SIGTERM is killed after the grace period', async () => {
   const one = supervise(DEAF);
   one.start();
   await eventually('its trap is set', () => logOf(one) === 'deaf\n');
@@ -79,7 +79,7 @@ test('one that does not end on SIGTERM is killed after the grace period', async 
   expect(notices).toEqual([]);
 });
 
-test('one that ends on SIGTERM is not killed', async () => {
+test('a process that exits on SIGTERM is not killed', async () => {
   const one = supervise(ORDERLY);
   one.start();
   await eventually('its trap is set', () => logOf(one) === 'orderly\n');
@@ -87,7 +87,7 @@ test('one that ends on SIGTERM is not killed', async () => {
   expect(one.exit).toBe(0);
 });
 
-test('a frozen one is killed after the grace period', async () => {
+test('a frozen process is killed after the grace period', async () => {
   const one = supervise(ORDERLY);
   one.start();
   await eventually('its trap is set', () => logOf(one) === 'orderly\n');
@@ -96,7 +96,7 @@ test('a frozen one is killed after the grace period', async () => {
   expect(one.exit).toBe('SIGKILL');
 });
 
-test('what a process leaves in its group ends with it when it is killed', async () => {
+test('killing a process also kills the rest of its process group', async () => {
   const one = supervise(['sh', '-c', 'sleep 1000 & echo $!; wait']);
   one.start();
   await eventually('its child', () => logOf(one).endsWith('\n'));
@@ -106,7 +106,7 @@ test('what a process leaves in its group ends with it when it is killed', async 
   killIfAlive(child);
 });
 
-test('one that waits to be started again is stopped, and started, at once', async () => {
+test('a process that is waiting for its restart can be stopped and started immediately', async () => {
   const one = supervise(['false']);
   one.start();
   await eventually('it waits', () => one.pid === undefined && one.isWanted);
@@ -116,7 +116,7 @@ test('one that waits to be started again is stopped, and started, at once', asyn
   expect(one.pid).toBeDefined();
 });
 
-test('a program that does not exist is told once, and tried again', async () => {
+test('a missing program is reported once, and retried', async () => {
   const one = supervise([join(directory, 'absent')]);
   one.start();
   expect(one.pid).toBeUndefined();
@@ -127,7 +127,7 @@ test('a program that does not exist is told once, and tried again', async () => 
   expect(one.isWanted).toBe(true);
 });
 
-test('one whose log was taken away is started again, with a new one', async () => {
+test('a process whose log was deleted restarts with a new log', async () => {
   const one = supervise([
     'sh',
     '-c',
@@ -139,7 +139,7 @@ test('one whose log was taken away is started again, with a new one', async () =
   expect(notices).toEqual(['storage-1 ended (1); it is started again']);
 });
 
-test('without restart it stays dead', async () => {
+test('with restarts disabled, a process stays dead', async () => {
   const one = supervise(['sh', '-c', 'kill -9 $$'], false);
   one.start();
   await eventually('it is dead', () => one.pid === undefined);

@@ -6,7 +6,7 @@ function written(put: typeof putInt, bytesMax: number, value: number): string {
   return Buffer.from(bytes.subarray(0, put(new DataView(bytes.buffer), 0, value))).toString();
 }
 
-test('an integer of every length is written as JSON has it, within its maximum', () => {
+test('an integer of any length is written as JSON, within its maximum size', () => {
   const powers = Array.from({ length: 16 }, (_, digits) => 10 ** digits);
   const values = powers.flatMap((power) => [power - 1, power, Math.floor(1.2345678 * power)]);
   for (const value of [...values, 2 ** 31 - 1, 2 ** 31, Number.MIN_SAFE_INTEGER]) {
@@ -14,7 +14,7 @@ test('an integer of every length is written as JSON has it, within its maximum',
   }
 });
 
-test('a time is written as JSON has it, within its maximum', () => {
+test('a time is written as JSON, within its maximum size', () => {
   const dayEnds = fc.integer({ min: 0, max: 2_932_897 }).map((day) => day * 86_400_000 - 1);
   const times = [Date.UTC(10_001, 0), 8.64e15].map((max) => fc.integer({ min: -max / 2, max }));
   fc.assert(

@@ -16,7 +16,7 @@ function accepts(parse: (text: string) => unknown, text: string): boolean {
   }
 }
 
-test('a text is accepted, opened and stored exactly as its tree would be', () =>
+test('a text is accepted, opened and stored exactly as its parsed tree would be', () =>
   forSeeds(1_500, (dice) => {
     const text = `[${jsonLike(dice).toString()}]`;
     const isJson = accepts(JSON.parse, text);

@@ -11,7 +11,7 @@ const read = <M>(schema: MessageSchema<M>, text: string | Buffer): M =>
 const PUT =
   '{"key":"é","value":"aGk=","encoding":"base64","tags":{"__proto__":"x"},"ttl_seconds":9}';
 
-test('a body has the names of the declaration, and the rest is at its default', () => {
+test('a body uses the declared field names, and omitted fields get their defaults', () => {
   expect(read(Put.request, PUT)).toEqual({
     namespace: '',
     key: 'é',
@@ -71,7 +71,7 @@ test.each<[string, string | Buffer, string]>([
   expect(() => read(Put.request, text)).toThrow(fault);
 });
 
-test('what a method needs is named, and so is a value that is none of an enum', () => {
+test('errors name a missing required field and an unknown enum value', () => {
   const priority = (text: string) => (): unknown => read(MemberPriority.request, text);
   expect(priority('{"node":"a"}')).toThrow('The body needs priority, an integer.');
   expect(priority('{"priority":4294967296}')).toThrow('0 to 4294967295');
@@ -96,7 +96,7 @@ test.each([
   expect(() => parseJson(Buffer.from(body.replace('NAME', 'b')))).toThrow('has "b" twice');
 });
 
-test('an answer has what its handler gave, in that order', () => {
+test('a response has the fields that its handler returned, in the same order', () => {
   const reply = {
     key: 'a"',
     value: Buffer.from('é'),
@@ -129,7 +129,7 @@ test.each([
     },
   ],
   ['bytes of its own', operations.Get.reply, { key: 'a', value: Buffer.from([0xff]) }],
-])('the parts of an answer with %s are its JSON', (_what, schema, message) => {
+])('the parts of an answer with %s concatenate to its JSON', (_what, schema, message) => {
   const whole = schema as MessageSchema;
   expect([...jsonParts(whole, message)].join('')).toBe(encodeJson(whole, message));
 });

@@ -124,7 +124,7 @@ test('there are generated functions for the entries of a page', () => {
   expect(Object.keys(itemWriters)).toEqual(expect.arrayContaining(['Entry', 'Change']));
 });
 
-test('a message has the shortest length before it, whatever the length of the one before', () => {
+test("a message gets the shortest length prefix, regardless of the previous message's length", () => {
   const lengths = [
     0, 200, 1, 20_000, 120, 121, 122, 123, 124, 3_000_000, 2, 16_376, 16_377, 16_378,
   ];
@@ -146,7 +146,7 @@ test('a time far from 1970 is exact', () => {
   }
 });
 
-test('numbers that are not exact, and values that an enum does not have, are named', () => {
+test('errors name inexact numbers and unknown enum values', () => {
   const { request } = operations.Get;
   const read = (hex: string) => (): unknown => decodeMessage(request, Buffer.from(hex, 'hex'));
   expect(read('288080808080808010')).toThrow('The field revision is above 2^53-1.');
@@ -157,7 +157,7 @@ test('numbers that are not exact, and values that an enum does not have, are nam
   );
 });
 
-test('a time that comes twice is merged, and what others would read differently is refused', () => {
+test('a time that occurs twice is merged, and input that other decoders would read differently is refused', () => {
   const read = (hex: string): unknown =>
     decodeMessage(operations.Put.reply, Buffer.from(hex, 'hex')).created_at;
   expect(read('32020803320410c0843d')).toBe(3_001);
@@ -167,7 +167,7 @@ test('a time that comes twice is merged, and what others would read differently 
   expect(() => decodeMessage(operations.Delete.request, strict)).toThrow('more than 64 bits');
 });
 
-test('a nested message that comes twice is merged, and a flood of items is no message', () => {
+test('a nested message that occurs twice is merged, and a message with too many items is refused', () => {
   const { request } = operations.Put;
   const read = decodeMessage(request, Buffer.from('3a0208013a0210053a021802', 'hex'));
   expect(read.conditions).toEqual({

@@ -40,7 +40,7 @@ async function load(text: string) {
   return outcome.config;
 }
 
-test('the block of the specification loads unchanged', async () => {
+test('the complete example section loads unchanged', async () => {
   const { auditEnabled, auditEvents, auditDestinations = [] } = await load(SPECIFIED);
   expect([auditEnabled, auditEvents.length]).toEqual(['true', 4]);
   const made = configuredDestinations(auditDestinations, alone);

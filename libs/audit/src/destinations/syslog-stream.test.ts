@@ -97,7 +97,7 @@ test('a refusal during the probation fails the write, and earlier frames stay ke
   expect(await send('bc')).toBe('abc');
 });
 
-test('late refusals are reported without a break, until a connection lasts twice as long', async () => {
+test('late refusals are reported continuously, until a connection lasts twice as long', async () => {
   await send('a');
   for (const frame of 'bcd') {
     await end('close', 5_000);

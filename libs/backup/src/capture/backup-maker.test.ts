@@ -65,7 +65,7 @@ test('a storage whose flush takes long is asked again', async () => {
   });
 });
 
-test('but not for ever', async () => {
+test('a storage whose flush never finishes is not retried forever', async () => {
   expect(await refusedBy(SnapshotRefusal.behind)).toMatchObject({
     asked: 6,
     error: { code: 'NO_SOURCE', message: 'no storage could give its data (node-1: behind)' },

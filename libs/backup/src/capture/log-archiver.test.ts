@@ -84,7 +84,7 @@ test('the next piece is read while one is written', async () => {
   expect(archived).toBe(2);
 });
 
-test('what the target refuses is thrown, even when nothing more is written', async () => {
+test("a target's error is thrown, even if nothing more is written", async () => {
   const [entry] = log([1]) as [LogEntry];
   const denied = new Error('denied');
   target.onChange = () => {

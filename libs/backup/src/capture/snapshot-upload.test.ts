@@ -19,7 +19,7 @@ async function revisionIn({ manifest }: TestBackup): Promise<number | undefined>
   return upload.uploaded?.revision;
 }
 
-test('nothing is left on its way when a backup is given up within a file', async () => {
+test('no upload stays in flight when a backup is aborted in the middle of a file', async () => {
   const history = await TestHistory.begin(6);
   await history.write(60);
   const { manifest } = await history.backup();
@@ -41,7 +41,7 @@ test('nothing is left on its way when a backup is given up within a file', async
   await history.close();
 });
 
-test('a large file is compressed unless its blocks are, and comes back from many pieces', async () => {
+test('a large file is compressed unless its blocks are, and is reassembled from many pieces', async () => {
   const history = await TestHistory.begin(6);
   const state = decodeSnapshotManifest((await history.backup()).manifest);
   await history.close();

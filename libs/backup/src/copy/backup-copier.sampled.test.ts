@@ -171,7 +171,7 @@ test('nothing is sent twice, also if the copy keeps less than the source', async
   expect(changed).toEqual(['/writer.json', '/about.json']);
 });
 
-test('small pieces give way to the merged one, also if they are merged while they are copied', async () => {
+test('small pieces are replaced by the merged one, also if they are merged while they are copied', async () => {
   const site = await new Site().start(1);
   await site.backUp();
   for (let n = 0; n < 140; n++) await site.archive();

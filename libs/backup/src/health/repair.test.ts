@@ -156,7 +156,7 @@ describe.each(['first', 'copy'] as const)('in the %s destination', (place) => {
     ['file', SHARED],
     ['piece of the log', pieceOf(3)],
     ['end of the log', pieceOf(4)],
-  ])('a missing %s comes back without a request', async (_, path) => {
+  ])('a missing %s is repaired automatically', async (_, path) => {
     targets[place].objects.delete(path);
     nowMs += MINUTE_MS;
     await eventually('it is repaired', () =>
@@ -167,7 +167,7 @@ describe.each(['first', 'copy'] as const)('in the %s destination', (place) => {
     );
   });
 
-  test('a verification fails until the latest write is there', async () => {
+  test('a verification fails until the latest write is archived', async () => {
     targets[place].onChange = (_, path) => {
       if (path.includes('/log/')) throw new BackupError('TARGET_FULL', 'it is full', 'Make space.');
     };

@@ -51,7 +51,7 @@ test.each([
   expect(await registry.list()).toMatchObject([{ backup: isAdmitted ? id : KNOWN }]);
 });
 
-test('backups begin again in an emptied folder, and in another one only once it is prepared', async () => {
+test('backups begin again in an emptied folder, and in a different folder only once it is prepared', async () => {
   const path = join(directory.path, 'backups');
   const target = new FolderTarget(path);
   mkdirSync(path);

@@ -16,7 +16,7 @@ async function* source(fails = false): AsyncGenerator<Uint8Array, void> {
 
 beforeEach(() => void log.splice(0));
 
-test('one part is read while the one before is used, and no more', async () => {
+test('reads ahead by exactly one part', async () => {
   for await (const [n] of readAhead(source())) {
     await new Promise(setImmediate);
     log.push(`use ${n}`);

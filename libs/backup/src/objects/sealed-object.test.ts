@@ -25,7 +25,7 @@ const opened = (bytes: Uint8Array, keys: readonly BackupKey[] = [key], partBytes
 const noise = (length: number): Buffer => randomBytes(length);
 
 test.each([0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES + 5])(
-  '%i bytes come back, encrypted or not, compressed or not',
+  '%i bytes round-trip, encrypted or not, compressed or not',
   async (length) => {
     const content = noise(length);
     for (const over of withAndWithoutKey) {
@@ -58,14 +58,14 @@ test('an encrypted object shows nothing of its content, and no two are alike', a
   expect(one.subarray(-40)).not.toEqual(other.subarray(-40));
 });
 
-test('the key may be one of several; which one is told by the header alone', async () => {
+test('the header alone selects the right key among several', async () => {
   const bytes = await sealed(text);
   expect(await opened(bytes, [otherKey, key])).toEqual(text);
   expect(await keyIdOf(partsOf(bytes, 10), path)).toBe(key.id);
   expect(await keyIdOf(partsOf(await sealed(text, plain)), path)).toBeUndefined();
 });
 
-describe('refused, each with its own words', () => {
+describe('refused, each with its own message', () => {
   const refusal = async (bytes: Uint8Array, keys?: readonly BackupKey[]): Promise<string> => {
     const error: unknown = await opened(bytes, keys).catch((thrown: unknown) => thrown);
     if (!(error instanceof BackupError)) throw new Error(`no BackupError: ${String(error)}`);
@@ -73,7 +73,7 @@ describe('refused, each with its own words', () => {
     return `${error.code}: ${error.message.replace(path, 'it')}`;
   };
 
-  test('a missing key, and another one', async () => {
+  test('a missing or wrong key', async () => {
     const bytes = await sealed(text);
     expect(await refusal(bytes, [])).toBe(
       `WRONG_KEY: it is encrypted with the key ${key.id}, and no key is given`,
@@ -106,13 +106,13 @@ describe('refused, each with its own words', () => {
     );
   });
 
-  test('one without encryption, where one with it is expected', async () => {
+  test('an unencrypted object where an encrypted one is expected', async () => {
     const parts = partsOf(await sealed(text, plain));
     const reading = joined(open(parts, { path, keys: [key], mustBeEncrypted: true }));
     await expect(reading).rejects.toMatchObject({ code: 'WRONG_KEY' });
   });
 
-  test('one that is cut at any place, or goes on', async () => {
+  test('an object that is truncated anywhere, or has trailing bytes', async () => {
     for (const over of withAndWithoutKey) {
       const bytes = await sealed(text, over);
       for (let length = 0; length < bytes.length; length++) {
@@ -124,7 +124,7 @@ describe('refused, each with its own words', () => {
     }
   });
 
-  test('one that is cut between two frames', async () => {
+  test('an object that is truncated between two frames', async () => {
     const parts: Uint8Array[] = [];
     for await (const part of seal(partsOf(noise(FRAME_BYTES + 1)), { path, key })) parts.push(part);
     expect(parts).toHaveLength(3);
@@ -139,7 +139,7 @@ describe('refused, each with its own words', () => {
     );
   });
 
-  test('frames that changed places', async () => {
+  test('reordered frames', async () => {
     for (const over of withAndWithoutKey) {
       const parts: Uint8Array[] = [];
       const content = noise(2 * FRAME_BYTES + 1);
@@ -162,13 +162,13 @@ describe('refused, each with its own words', () => {
     }
   });
 
-  test('a length that is not there is not waited for in memory', async () => {
+  test('an oversized frame length, without buffering that much', async () => {
     const bytes = await sealed(text, plain);
     bytes.writeUInt32BE(0x7fff_ffff, 44);
     expect(await refusal(bytes)).toBe('DAMAGED: it fails its checksum in frame 0');
   });
 
-  test('a frame that would become more than a frame, is half, or is no zstd at all', async () => {
+  test('a frame that decompresses beyond the limit, is truncated, or is not zstd', async () => {
     const header = encodeObjectHeader({
       compression: ObjectCompression.zstd,
       keyId: undefined,
@@ -185,7 +185,7 @@ describe('refused, each with its own words', () => {
   });
 });
 
-test('when what is sealed fails, the object has no end', async () => {
+test('if the source fails, the object is left without an end', async () => {
   async function* failing() {
     yield text;
     throw new Error('gone');
@@ -198,7 +198,7 @@ test('when what is sealed fails, the object has no end', async () => {
   await expect(opened(Buffer.concat(parts))).rejects.toThrow('is truncated');
 });
 
-test('a reader that stops lets the source go', async () => {
+test('a reader that stops early closes the source', async () => {
   let isReleased = false;
   const bytes = await sealed(noise(3 * FRAME_BYTES));
   async function* source() {

@@ -38,7 +38,7 @@ describe('files', () => {
     expect(rest.toString()).toBe('fest 2');
   });
 
-  test('content that does not fit its SHA-256 is neither stored nor returned as good', async () => {
+  test('content that does not match its SHA-256 is neither stored nor returned as good', async () => {
     const sha256 = sha256Of('one');
     const wrong = partsOf(Buffer.from('two'));
     await expect(repository.files.put(sha256, wrong)).rejects.toThrow('SHA-256');
@@ -60,7 +60,7 @@ describe('files', () => {
     );
   });
 
-  test('after a change of the key the next backup needs the new one alone', async () => {
+  test('after a key rotation, the next backup needs only the new key', async () => {
     await store(repository, recordOf('2026-12-22T02:00:00Z', 10));
     const changed = new Repository(target, CLUSTER, [newKey, key]);
     expect(await store(changed, recordOf('2026-12-23T02:00:00Z', 20))).toEqual(['manifest']);
@@ -86,7 +86,7 @@ describe('backups', () => {
     expect(newer.id).toBe('20261221T020000Z-10');
   });
 
-  test('how it was verified is noted, and its key stays', async () => {
+  test('a verification is noted in the record, which keeps its key', async () => {
     const record = recordOf('2026-12-22T02:00:00Z', 9);
     const plain = new Repository(target, CLUSTER, []);
     await store(plain, record);
@@ -100,13 +100,13 @@ describe('backups', () => {
     );
   });
 
-  test('without a key, they can be listed', async () => {
+  test('backups can be listed without a key', async () => {
     await store(repository, recordOf('2026-12-22T02:00:00Z', 9));
     const { backups } = await new Repository(target, CLUSTER, []).backups.list();
     expect(backups).toHaveLength(1);
   });
 
-  test('there is none before its record, and none if a file is gone', async () => {
+  test('a backup does not exist before its record is written, or if a file is missing', async () => {
     const contents = ['manifest', 'one'];
     const record = recordOf('2026-12-22T02:00:00Z', 9, contents);
     await repository.backups.begin(record.id, contents.map(sha256Of), 0);
@@ -147,7 +147,7 @@ describe('backups', () => {
     ]);
   });
 
-  test('a target that fails is no empty list', async () => {
+  test('a failing target gives an error, not an empty list', async () => {
     await store(repository, recordOf('2026-12-22T02:00:00Z', 9));
     const error = new BackupError('TARGET_UNREACHABLE', 'no answer', 'Wait.');
     target.get = () => {
@@ -170,7 +170,7 @@ describe('the log', () => {
       partsOf(Buffer.from(`${first} to ${last}`)),
     );
 
-  test('pieces are read in order from an entry on, across 10 and 100', async () => {
+  test('pieces are read in order from a given entry, also across indexes 10 and 100', async () => {
     for (const [first, last] of [
       [100, 1000],
       [1, 9],
@@ -198,7 +198,7 @@ describe('the log', () => {
     expect(await read(6, 9)).toHaveLength(1);
   });
 
-  test('whatever pieces there are: every entry once, or the first one that is missing', async () => {
+  test('any set of pieces yields every entry once, or reports the first missing one', async () => {
     const piece = fc.tuple(fc.integer({ min: 1, max: 30 }), fc.nat(8));
     const some = fc.record({
       pieces: fc.array(piece, { maxLength: 14 }),
@@ -238,7 +238,7 @@ describe('the log', () => {
   });
 });
 
-test('a target tells which clusters it has', async () => {
+test('a target lists its clusters', async () => {
   await repository.introduce({ name: 'shop', version: '0.1.0' });
   target.objects.set('lost+found', Buffer.alloc(0));
   expect(await clustersIn(target)).toEqual([CLUSTER]);

@@ -89,7 +89,7 @@ test('a store is new until a user writes to it, even if the key is deleted again
   expect(await target.isNew()).toBe(false);
 });
 
-test('keys arrive with all that they have, also when the leader goes meanwhile', async () => {
+test('keys are restored with all their attributes, even if the leader is lost meanwhile', async () => {
   const endMs = realClock.wallMs() + 10 * MINUTE;
   const keys = async function* () {
     for (let n = 0; n < KEYS; n++) yield keyOf(n, endMs);
@@ -183,7 +183,7 @@ async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
   return found && { ...found, expiresAt: undefined };
 }
 
-test('a definition of the cluster stays, and a cluster that is held at an older level takes none', async () => {
+test('an existing definition is kept, and a cluster that is held at an older feature level accepts none', async () => {
   const definition = (keys: number): FoundDefinition => ({
     id: quotaId('limited'),
     version: 7,
@@ -215,7 +215,7 @@ test('a quota refuses a single key, small or large', async () => {
   for (const n of [2, 50]) await expect(put(n)).rejects.toBeInstanceOf(KeyRefusedError);
 });
 
-test('what a stopped service waits for ends', async () => {
+test('stopping the service ends its pending waits', async () => {
   stopping.abort(new Error('stopped'));
   await expect(target.count({})).rejects.toThrow('stopped');
 });

@@ -117,7 +117,7 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
   return { state: progress.note.state, lines: await cluster.lines() };
 }
 
-test('every point gives what a restore through the log gives', async () => {
+test('restoring from files matches a restore through the log at every point', async () => {
   const { history, backup } = plain;
   const random = new SeededRandom(1);
   const after = history.positions.slice(backup.index);
@@ -166,7 +166,7 @@ describe('a destination that was proven restorable, and has lost objects', () =>
     return { ...plain, target };
   }
 
-  test('restores whole without the files that only describe it', async () => {
+  test('restores completely without the files that only describe it', async () => {
     const whole = await fromFiles(plain, {}, 0);
     for (const lost of [/about[.]json$/, /(about|writer|health)[.]json$/]) {
       const { lines, restored } = await fromFiles(await without(lost), {}, 0);

@@ -112,7 +112,7 @@ test.each(some([1, 2, 3, 4, 5, 6], 1))(
   },
 );
 
-test('a replaced key gets a version above both, also after an interruption', async () => {
+test('a replaced key gets a version above its current and its backed-up version, also after an interruption', async () => {
   const request = { backup: records[0]!.id, from: OLD.id, replace: true };
   await restore(request);
   const random = new SeededRandom(1);
@@ -234,7 +234,7 @@ test('the latest, a time and a backup alone are different points', async () => {
   expect(await cluster.lines()).toEqual(history.at(records[1]!.revision));
 });
 
-test('a prefix is made equal, and nothing else is touched', async () => {
+test('a prefix is made equal to the backup, and nothing else is touched', async () => {
   await restore({});
   const before = await cluster.lines();
   const { present } = cluster;
@@ -525,7 +525,7 @@ describe('of a backup with users', () => {
     await ruled.close();
   });
 
-  test('they come back before the first key beside the limits of the cluster, also after an interruption', async () => {
+  test("users are restored before the first key and the cluster's limits are kept, even after an interruption", async () => {
     setRules({ users: [], roles: [], limits });
     const folder = temporaryFolder();
     cluster.onPut = () => {
@@ -550,7 +550,7 @@ describe('of a backup with users', () => {
     expect([state.settings?.users, rulesNow()]).toEqual(['kept', own]);
   });
 
-  test('a part warns if its keys land in an open store', async () => {
+  test('a partial restore warns if its keys land in an open store', async () => {
     const part = { namespace: 'a', from: OLD.id, replace: true };
     const { state } = await restore(part, undefined, from);
     expect(cluster.access.revision).toBe(0);

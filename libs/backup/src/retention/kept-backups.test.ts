@@ -23,7 +23,7 @@ const histories = fc
   .map((pauses) => pauses.map((_, i) => pauses.slice(0, i + 1).reduce((sum, each) => sum + each)))
   .map((hours) => hours.map(at));
 
-test('a backup may be the one of its day, its week and its month', () => {
+test('one backup can be the daily, weekly and monthly backup at once', () => {
   const daily = Array.from({ length: 60 }, (_, day) => at(day * 24 + 2, day));
   const rule = { daily: 3, weekly: 2, monthly: 3, timeZone: 'UTC' };
   expect(timesOf(keptBackups(daily, rule))).toEqual([
@@ -35,7 +35,7 @@ test('a backup may be the one of its day, its week and its month', () => {
   ]);
 });
 
-test('days begin where the time zone says', () => {
+test('day boundaries follow the time zone', () => {
   const backups = [at(22.5, 0), at(23.5, 1)];
   const rule = { daily: 2, weekly: 0, monthly: 0 };
   expect(keptBackups(backups, { ...rule, timeZone: 'UTC' })).toHaveLength(1);
@@ -53,7 +53,7 @@ test('weeks begin on Monday, also across a year', () => {
   expect(periodsOf(Date.parse('2027-01-03T23:00:00Z')).week).toBe('2027-01-04');
 });
 
-test('the newest always stays, and no more than the rule allows', () => {
+test('the newest backup is always kept, and never more than the rule allows', () => {
   fc.assert(
     fc.property(histories, rules, (backups, rule) => {
       const kept = keptBackups(backups, rule);
@@ -70,7 +70,7 @@ test('the newest always stays, and no more than the rule allows', () => {
   );
 });
 
-test('applied after every backup, it keeps what it keeps if applied once', () => {
+test('applying the rule after every backup keeps the same backups as applying it once', () => {
   fc.assert(
     fc.property(histories, rules, (backups, rule) => {
       let kept: readonly BackupRecord[] = [];

@@ -44,7 +44,7 @@ async function checkWhole(end: number): Promise<readonly BackupRecord[]> {
   return backups;
 }
 
-test('what no kept backup needs goes, and nothing else', async () => {
+test('pruning removes exactly the objects that no kept backup needs', async () => {
   await fill(4);
   target.objects.set(`${CLUSTER}/files/notes.txt`, Buffer.from('by hand'));
   const pruned = await prune(repository, rule, nowMs);
@@ -56,7 +56,7 @@ test('what no kept backup needs goes, and nothing else', async () => {
   expect(await prune(repository, rule, nowMs)).toEqual({ backups: [], objects: 0, unreadable: [] });
 });
 
-test('in a folder of a disk', async () => {
+test('pruning works in a folder on disk', async () => {
   const path = await mkdtemp(join(tmpdir(), 'kvstore-backups-'));
   try {
     await fill(4, new FolderTarget(path));
@@ -88,7 +88,7 @@ test('a crash at any change leaves whole backups, and the next run removes the r
   );
 });
 
-test('files of a backup that is being written stay, until it was given up for days', async () => {
+test('files of a backup that is being written stay, until it has been abandoned for days', async () => {
   await fill(3);
   const contents = ['manifest 9', 'file 1'];
   const record = recordOf('2026-12-09T02:00:00Z', 35, contents);

@@ -16,22 +16,25 @@ const backupAt = (ms: number, index: number) => recordOf(new Date(ms).toISOStrin
 const indexes = (backups: Iterable<BackupRecord>) =>
   Array.from(backups, ({ position }) => position.index);
 
-test.each([1, 2, 3])('jumps remove no backup that a right clock would keep (%i)', (seed) => {
-  const random = new SeededRandom(seed);
-  const jumps: ClockJump[] = [];
-  const [right, wrong]: [BackupRecord[], BackupRecord[]] = [[], []];
-  for (let n = 1, nowMs = START, offMs = 0; n <= 20; n++) {
-    right.push(backupAt(nowMs, n));
-    wrong.push(backupAt(nowMs + offMs, n));
-    expect(indexes(retainedBackups(wrong, { ...RULE, jumps }, nowMs + offMs))).toEqual(
-      expect.arrayContaining(indexes(retainedBackups(right, RULE, nowMs))),
-    );
-    const ms = random.below(3) === 0 ? (1 + random.below(1_000)) * HOUR_MS : 0;
-    if (ms > 0) jumps.push({ atMs: nowMs + offMs + ms / 2, ms });
-    offMs += ms;
-    nowMs += random.below(n % 2 === 0 ? 9 * DAY_MS : HOUR_MS);
-  }
-});
+test.each([1, 2, 3])(
+  'clock jumps remove no backup that a correct clock would keep (%i)',
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const jumps: ClockJump[] = [];
+    const [right, wrong]: [BackupRecord[], BackupRecord[]] = [[], []];
+    for (let n = 1, nowMs = START, offMs = 0; n <= 20; n++) {
+      right.push(backupAt(nowMs, n));
+      wrong.push(backupAt(nowMs + offMs, n));
+      expect(indexes(retainedBackups(wrong, { ...RULE, jumps }, nowMs + offMs))).toEqual(
+        expect.arrayContaining(indexes(retainedBackups(right, RULE, nowMs))),
+      );
+      const ms = random.below(3) === 0 ? (1 + random.below(1_000)) * HOUR_MS : 0;
+      if (ms > 0) jumps.push({ atMs: nowMs + offMs + ms / 2, ms });
+      offMs += ms;
+      nowMs += random.below(n % 2 === 0 ? 9 * DAY_MS : HOUR_MS);
+    }
+  },
+);
 
 test('the backups that a jump has spared are removed when their time has passed', () => {
   const jumps = [{ atMs: START + DAY_MS, ms: 30 * DAY_MS }];
@@ -40,7 +43,7 @@ test('the backups that a jump has spared are removed when their time has passed'
   expect(indexes(retainedBackups(backups, rule, START + 32 * DAY_MS))).toEqual([4, 3]);
 });
 
-describe('the clock of retention', () => {
+describe('the retention clock', () => {
   let folder: string;
   let time: { logMs: number; monotonicMs: number };
   beforeEach(() => {

@@ -46,7 +46,7 @@ function compare(
   });
 }
 
-test('equal keys have no difference, however their values are cut', async () => {
+test('equal keys have no difference, however their values are chunked', async () => {
   const result = await compare((_, n) => all[n]);
   expect(result).toEqual({
     keys: all.length,
@@ -86,7 +86,7 @@ test('each kind of difference is named with its key', async () => {
   expect(differences.map(({ key }) => key)).toEqual(all.slice(0, 4).map(({ key }) => key));
 });
 
-test('the rate says which part is compared', async () => {
+test('the sample rate sets the fraction of keys that is compared', async () => {
   const read = (): undefined => undefined;
   const { keys, compared } = await compare(read, { rate: 0.5 });
   expect(keys).toBe(all.length);

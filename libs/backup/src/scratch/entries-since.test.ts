@@ -58,13 +58,13 @@ test('pieces that are joined while they are read are found again', async () => {
   expect(read).toEqual(log.map(({ index }) => index));
 });
 
-test('what comes while it reads need not be read', async () => {
+test('entries that are archived during the read need not be returned', async () => {
   await put(1, 2);
   const read = await readAfter(0, async (at) => (at < 12 ? put(at + 1) : undefined));
   expect(read).toEqual([1, 2]);
 });
 
-test('a piece without the entries of its name is damaged', async () => {
+test('a piece that lacks the entries in its name is reported as damaged', async () => {
   await repository.log.put(piece(1, 5), encodeEntries(log.slice(0, 3)));
   await expect(readAfter(0)).rejects.toMatchObject({
     code: 'DAMAGED',
@@ -72,7 +72,7 @@ test('a piece without the entries of its name is damaged', async () => {
   });
 });
 
-test('missing entries are named, after those before them', async () => {
+test('missing entries are reported after the preceding entries are returned', async () => {
   await Promise.all([put(1, 3), put(6, 12)]);
   const read: number[] = [];
   const reading = readAfter(0, async (at) => void read.push(at));

@@ -78,7 +78,7 @@ test('random revisions are restored from a backup and the log', async () => {
   }
 });
 
-test('a time is the last entry that is not after it', async () => {
+test('a time selects the last entry that is not after it', async () => {
   const { positions } = history;
   for (const index of [first().index + 10, first().index + 101, positions.length - 2]) {
     const { logTime } = positions[index]!;
@@ -92,7 +92,7 @@ test('a time is the last entry that is not after it', async () => {
   }
 });
 
-test('the end is all that the log has, and earlier points are found in the history', async () => {
+test('a replay to the end applies the whole log, and earlier points are found in the history', async () => {
   await within(first(), async (scratch) => {
     const { revision } = await replay(scratch, history.log(), { kind: 'end' });
     expect(revision).toBe(history.revision);

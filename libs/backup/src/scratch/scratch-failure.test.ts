@@ -7,7 +7,7 @@ afterEach(() => jest.useRealTimers());
 
 const never = new Promise<void>(() => undefined);
 
-test('flushes that fail for half a minute end a restore, and shorter failures do not', async () => {
+test('flushes that fail for half a minute abort a restore, and shorter failures do not', async () => {
   let why: string | undefined = 'no space';
   const waiting = whileFlushing(never, () => why);
   const ended = expect(waiting).rejects.toThrow('no space again');
@@ -22,7 +22,7 @@ test('flushes that fail for half a minute end a restore, and shorter failures do
   expect(jest.getTimerCount()).toBe(0);
 });
 
-test('a full disk is told with its folder, and other errors stay as they are', () => {
+test('a full disk is reported with its folder, and other errors are passed on unchanged', () => {
   const full = scratchFailure('/restore', new DiskError('DISK_FULL', 'no space'));
   expect(full).toMatchObject({ code: 'SCRATCH_FAILED', message: 'no space' });
   expect((full as BackupError).remedy).toContain('/restore');

@@ -43,7 +43,7 @@ async function expectBackup(scratch: ScratchStore, { revision, index }: TestBack
   expect(lines).toEqual(history.at(revision));
 }
 
-test('a snapshot that was interrupted goes on with what is missing', async () => {
+test('an interrupted snapshot resumes with the missing parts', async () => {
   const folder = temporaryFolder();
   const random = new SeededRandom(5);
   const whole = [...backup.files.values()].reduce((sum, { length }) => sum + length, 0);
@@ -71,7 +71,7 @@ test('a snapshot that was interrupted goes on with what is missing', async () =>
   expect(bytes).toBe(whole);
 });
 
-test('a store that has the snapshot reads no file again, and another one replaces it', async () => {
+test('a store that has the snapshot reads no file again, and a different snapshot replaces it', async () => {
   const folder = temporaryFolder();
   const unread = (): never => {
     throw new Error('not wanted');
@@ -89,7 +89,7 @@ test('a store that has the snapshot reads no file again, and another one replace
   }
 });
 
-test('a damaged, short or long file is named, and the sound one is taken afterwards', async () => {
+test('a damaged, short or long file is named, and an intact one is accepted afterwards', async () => {
   const scratch = await openScratch();
   const wrong = [...backup.files.keys()].at(-1)!;
   const changes: ((content: Uint8Array) => Uint8Array)[] = [
@@ -128,7 +128,7 @@ test('the files come from a repository as they are', async () => {
   await scratch.close();
 });
 
-test('a list of files that cannot be read is damage of the backup', async () => {
+test('an unreadable file list is reported as a damaged backup', async () => {
   const scratch = await openScratch();
   const manifest = backup.manifest.slice(0, -1);
   await expect(take(scratch, { ...backup, manifest })).rejects.toMatchObject({ code: 'DAMAGED' });
@@ -152,7 +152,7 @@ test('a folder that is in use or damaged is refused', async () => {
   });
 });
 
-test('a file that is damaged during a replay ends it, and the store is not used again', async () => {
+test('a file that is damaged during a replay aborts the replay, and the store is not used again', async () => {
   const folder = temporaryFolder();
   const scratch = await openScratch(folder, { blockCacheBytes: 0, indexCacheBytes: 0 });
   await take(scratch, backup);

@@ -42,7 +42,7 @@ test('while a file is made durable, the next one is read', async () => {
   ]);
 });
 
-test('a file that was received in part before is read once more as a whole, if it is damaged', async () => {
+test('a resumed file that turns out to be damaged is read again from the start', async () => {
   const files = new Files({ received: 4, sound: [false, true] }, { received: 0, sound: [true] });
   await files.receive();
   expect(files.steps.filter((step) => step.startsWith('write'))).toEqual([
@@ -67,7 +67,7 @@ test.each([
       { received: 4, sound: [false, false] },
     ],
   ],
-])('%s that stays damaged ends it, when nothing is under way any more', async (_, given) => {
+])('%s that stays damaged fails the transfer once nothing is in flight', async (_, given) => {
   const files = new Files(...given);
   await expect(files.receive()).rejects.toMatchObject({ code: 'DAMAGED' });
   const of = (begin: string): number => files.steps.filter((step) => step.startsWith(begin)).length;

@@ -124,7 +124,7 @@ test('a copy that hangs delays neither the archive nor backups, and a stop does 
   expect(service.state).toMatchObject({ error: undefined, copy: { newest: undefined } });
 });
 
-test('trouble with the archive is told until the archive goes on', async () => {
+test('an archive error is reported until archiving resumes', async () => {
   begin();
   append();
   await eventually('the log is archived', () => service.state.archived === 1);
@@ -186,7 +186,7 @@ test('a backup that is found to be wrong is reported, replaced three times, and 
   expect(service.state.error).toMatchObject({ code: 'DAMAGED' });
 });
 
-test('a verification that the target has interrupted is made again by itself', async () => {
+test('a verification that the target has interrupted is retried automatically', async () => {
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   const make = async (): Promise<{ record: BackupRecord; sentBytes: number }> => {
     await store(repository, record);
@@ -220,7 +220,7 @@ test('while the target does not answer, the list says so soon', async () => {
   expect((await service.list()).backups).toHaveLength(1);
 });
 
-test('where the log was cut before it was archived, a new backup is continued', async () => {
+test('if the log was compacted before it was archived, the archive continues from a new backup', async () => {
   for (let n = 0; n < 5; n++) append();
   firstIndex = 4;
   const make = async (): Promise<{ record: BackupRecord; sentBytes: number }> => {
@@ -286,7 +286,7 @@ describe('a backup that is ahead of the archive', () => {
   });
 });
 
-test('a target that does not answer holds up no stop', async () => {
+test('a target that does not answer does not delay a stop', async () => {
   begin();
   await eventually('the backups are known', () => service.state.archived === 0);
   let isAsked = false;
@@ -300,7 +300,7 @@ test('a target that does not answer holds up no stop', async () => {
   expect(service.state.archived).toBe(0);
 });
 
-test('a place that was away is a failure, and gets a backup when it is back', async () => {
+test('an unavailable destination is reported as a failure, and gets a backup when it returns', async () => {
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({
     maker: { make: () => store(repository, record).then(() => ({ record, sentBytes: 1 })) },
@@ -321,7 +321,7 @@ test('a place that was away is a failure, and gets a backup when it is back', as
   expect(service.state.archiveError).toBeUndefined();
 });
 
-test('a service that does not hear the leader does not say that nothing waits', async () => {
+test('a service without contact to the leader does not report an empty backlog', async () => {
   let nowMs = 0;
   const mark = { commitIndex: 0, restMs: 1_000 } as Mark;
   begin({ marked: () => mark, clock: { wallMs: Date.now, monotonicMs: () => nowMs } });

@@ -175,7 +175,7 @@ async function stopped(): Promise<Store> {
 const pathsOf = (history: string): string[] =>
   [...target.objects.keys()].filter((path) => path.startsWith(history));
 
-test('a store that starts again goes on in its history', async () => {
+test('a restarted store continues its history', async () => {
   const again = await (await stopped()).write().start().archived();
   expect(again.state).toMatchObject({ history: CLUSTER, made: 0, failed: 0 });
   expect(await clustersIn(target)).toEqual([CLUSTER]);
@@ -187,24 +187,27 @@ test.each([
   ['longer than the archive', 9, false],
   ['cut just after the end of the archive', 4, true],
   ['cut far after the end of the archive', 9, true],
-])('a store that was put back, with a log %s, begins another history', async (_, writes, isCut) => {
-  const abandoned = await stopped();
-  const old = abandoned.copy();
-  await (await abandoned.write(3).start().archived()).stop();
-  const before = new Map(target.objects);
-  old.write(writes);
-  if (isCut) old.firstIndex = old.end.index;
-  await (await old.start().archived()).write().archived();
-  expect(old.reported).toEqual(['NEW_HISTORY']);
-  expect(old.state).toMatchObject({ made: 1, failed: 1, forkedAtMs: expect.any(Number) });
-  for (const [path, bytes] of before) expect(target.objects.get(path)).toBe(bytes);
-  expect(await restored(CLUSTER)).toBe(abandoned.end.chain);
+])(
+  'a store that was rolled back, with a log %s, begins another history',
+  async (_, writes, isCut) => {
+    const abandoned = await stopped();
+    const old = abandoned.copy();
+    await (await abandoned.write(3).start().archived()).stop();
+    const before = new Map(target.objects);
+    old.write(writes);
+    if (isCut) old.firstIndex = old.end.index;
+    await (await old.start().archived()).write().archived();
+    expect(old.reported).toEqual(['NEW_HISTORY']);
+    expect(old.state).toMatchObject({ made: 1, failed: 1, forkedAtMs: expect.any(Number) });
+    for (const [path, bytes] of before) expect(target.objects.get(path)).toBe(bytes);
+    expect(await restored(CLUSTER)).toBe(abandoned.end.chain);
 
-  const { history } = old.state;
-  await old.stop();
-  expect((await old.write().start().archived()).state).toMatchObject({ history, failed: 0 });
-  expect(await old.service!.ownHistory()).toBe(history);
-});
+    const { history } = old.state;
+    await old.stop();
+    expect((await old.write().start().archived()).state).toMatchObject({ history, failed: 0 });
+    expect(await old.service!.ownHistory()).toBe(history);
+  },
+);
 
 /** Retries, because with the fast timers of these tests a listing times out on a busy machine. */
 async function backupsOf({ service }: Store): Promise<unknown> {
@@ -253,7 +256,7 @@ test('a note of version 0.3 still names the history that a copy has begun', asyn
   expect(await copy.start().service!.ownHistory()).toBe(history);
 });
 
-test('a restore asks which history, and names their writers', async () => {
+test('a restore asks which history to use, and names the writer of each', async () => {
   const original = await stopped();
   const copy = original.copy();
   await original.write().start().archived();
@@ -274,7 +277,7 @@ test('a restore asks which history, and names their writers', async () => {
   expect(original.state).toMatchObject({ history: CLUSTER, forkedAtMs: copy.state.forkedAtMs });
 });
 
-test('a running store that loses its history to a copy goes on in another one', async () => {
+test('a running store that loses its history to a copy continues in a new history', async () => {
   const original = await (await stopped()).start().archived();
   const copy = await original.copy().write().start().archived();
   await eventually('it notices while idle', () => original.reported.includes('NEW_HISTORY'));
@@ -337,7 +340,7 @@ test.each([1, 9])('an archive without a claim is continued, log from %i on', asy
   expect([upgraded.state.history, upgraded.reported]).toEqual([CLUSTER, []]);
 });
 
-test('after a gap in the log a store goes on in the history that it claimed last', async () => {
+test('after a gap in the log a store continues the history that it claimed last', async () => {
   const paused = (await stopped()).write(5);
   paused.firstIndex = paused.end.index;
   expect((await paused.start().archived()).state).toMatchObject({ history: CLUSTER, made: 1 });
@@ -364,14 +367,14 @@ test('a node that is cut off leaves the history to the one that has taken over',
   expect([cutOff.reported, next.reported]).toEqual([['SECOND_WRITER'], []]);
 });
 
-test('a cluster that is put back under its running service begins another history', async () => {
+test('a cluster that is rolled back while its service runs begins another history', async () => {
   const running = await (await stopped()).start().archived();
   running.entries.length -= 1;
   await running.archived();
   expect(running.reported).toEqual(['NEW_HISTORY']);
 });
 
-test('a place that is emptied is a failure, and gets a full backup', async () => {
+test('an emptied destination is reported as a failure, and gets a full backup', async () => {
   const running = await (await stopped()).start().archived();
   target.objects.clear();
   await running.archived();

@@ -61,7 +61,7 @@ function noteOf(phase: RestoreState['phase'], savedMs: number): void {
   writeFileSync(join(folder, 'restore.json'), JSON.stringify({ request: REQUEST, state, savedMs }));
 }
 
-test('one at a time, and what a stop interrupts goes on', async () => {
+test('only one restore runs at a time, and a restore that a stop interrupts is resumed', async () => {
   const service = open();
   await service.start();
   expect(service.state).toBeUndefined();
@@ -106,7 +106,7 @@ test('a request right after the end of a restore is not refused as busy', async 
   await service.stop();
 });
 
-test('one that has ended is only told, and one of last week is given up', async () => {
+test('a finished restore is only reported, and a week-old unfinished one is abandoned', async () => {
   noteOf('done', realClock.wallMs());
   const service = open();
   await service.start();
@@ -144,7 +144,7 @@ test('before its start, the service knows an interrupted restore and its ticket,
   await service.stop();
 });
 
-test('one that was interrupted is given up if another node has run the service since', async () => {
+test('an interrupted restore is abandoned if another node has run the service since', async () => {
   noteOf('copying', realClock.wallMs());
   const service = open(new MemoryTarget(), { wasTakenOver: () => Promise.resolve(true) });
   await service.start();
@@ -153,7 +153,7 @@ test('one that was interrupted is given up if another node has run the service s
   await service.stop();
 });
 
-test('a target that does not answer holds up no stop', async () => {
+test('a target that does not answer does not delay a stop', async () => {
   const savedMs = realClock.wallMs();
   const state = { since: new Date(savedMs).toISOString(), phase: 'choosing', done: 0 };
   const note = { request: REQUEST, state, savedMs, isEmptied: true };
@@ -171,7 +171,7 @@ test('a target that does not answer holds up no stop', async () => {
   expect(service.state?.phase).toBe('choosing');
 });
 
-test('a damaged note is no restore', async () => {
+test('a damaged note is not treated as a restore', async () => {
   writeFileSync(join(folder, 'restore.json'), '{"request":');
   const service = open();
   await service.start();

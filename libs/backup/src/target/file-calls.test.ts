@@ -1,6 +1,6 @@
 import { FileCalls } from './file-calls.ts';
 
-test('one call is made at a time, in their order, and each gives its own result', async () => {
+test('calls run one at a time and in order, and each returns its own result', async () => {
   const calls = new FileCalls();
   let running = 0;
   const order: number[] = [];

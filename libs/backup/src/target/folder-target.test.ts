@@ -67,7 +67,7 @@ describe('a folder', () => {
     await target.put('c/a', partsOf('a'));
   });
 
-  test('an empty folder in the place of the one in use is refused, unless that was seen to be gone', async () => {
+  test('an empty folder that replaces the one in use is refused, unless the old one was seen to be missing', async () => {
     const place = join(folder.path, 'place');
     const mount = { notePath: join(folder.path, 'note'), clusterId: 'c'.repeat(32) };
     mkdirSync(place);
@@ -82,7 +82,7 @@ describe('a folder', () => {
     await target.put('c/b', partsOf('b'));
   });
 
-  test('unfinished files are in no listing, and go an hour after they were found a day old', async () => {
+  test('unfinished files are not listed, and are deleted an hour after they are found to be a day old', async () => {
     const unfinished = join(folder.path, '.unfinished');
     mkdirSync(unfinished);
     for (const name of ['old', 'young']) writeFileSync(join(unfinished, name), 'cut');
@@ -107,13 +107,13 @@ describe('a folder', () => {
     expect((await contentOf(target.get('killed/a'))).toString()).toBe('a');
   });
 
-  test('only the user of the process can read what is in it', async () => {
+  test("only the user of the process can read the folder's contents", async () => {
     await target.put('c/files/a', partsOf('a'));
     const mode = (path: string): number => statSync(join(folder.path, path)).mode & 0o777;
     expect(['c', 'c/files', 'c/files/a'].map(mode)).toEqual([0o700, 0o700, 0o600]);
   });
 
-  test('a missing one is not made, and every use says so', async () => {
+  test('a missing folder is not created, and every call reports it', async () => {
     rmSync(folder.path, { recursive: true });
     for (const use of everyUse) {
       await expect(use()).rejects.toMatchObject({
@@ -131,7 +131,7 @@ describe('a folder', () => {
     }
   });
 
-  test('links in it are not followed', async () => {
+  test('symbolic links in the folder are not followed', async () => {
     const outside = temporaryDirectory();
     writeFileSync(join(outside.path, 'a'), 'secret');
     symlinkSync(outside.path, join(folder.path, 'c'));
@@ -146,7 +146,7 @@ describe('a folder', () => {
     outside.remove();
   });
 
-  test('a full one is TARGET_FULL, and has room again for what fits', async () => {
+  test('a full folder gives TARGET_FULL, and still accepts objects that fit', async () => {
     const small = mountTmpfs(folder.path, 'size=1m');
     try {
       await target.put('c/old', partsOf('old'));
@@ -159,7 +159,7 @@ describe('a folder', () => {
     }
   });
 
-  test('a read-only one can be read; writing is TARGET_DENIED', async () => {
+  test('a read-only folder can be read, and writing gives TARGET_DENIED', async () => {
     const writable = mountTmpfs(folder.path, 'size=1m');
     try {
       await target.put('c/a', partsOf('a'));

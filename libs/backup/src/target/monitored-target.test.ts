@@ -1,7 +1,7 @@
 import { MemoryTarget } from './memory-target.test-support.ts';
 import { MonitoredTarget } from './monitored-target.ts';
 
-test('only a wait for the target is a stall, and its answer ends it', async () => {
+test('only waiting for the target counts as a stall, which ends when the target answers', async () => {
   let nowMs = 0;
   const inner = new MemoryTarget();
   const target = new MonitoredTarget(inner, { monotonicMs: () => nowMs });

@@ -76,7 +76,7 @@ test.each([
   expect(requests.length).toBeLessThan(10);
 });
 
-test('an upload that is refused while its source has more says why', async () => {
+test('an upload that is refused midway reports the reason', async () => {
   async function* endless(): AsyncGenerator<Uint8Array> {
     for (;;) yield new Uint8Array(1024 * 1024);
   }
@@ -135,7 +135,7 @@ test('an empty AWS_REGION is unset', async () => {
   expect(requests).toHaveLength(1);
 });
 
-test('a page of another server is no S3 server', async () => {
+test('an ordinary web page is reported as not coming from an S3 server', async () => {
   for (const status of [200, 404, 405]) {
     answer = (_request, response) => {
       response.writeHead(status, { 'content-type': 'text/html' });
@@ -191,7 +191,7 @@ test('a prefix stays in its bucket', async () => {
   }
 });
 
-test('without credentials it says so', async () => {
+test('missing credentials are reported', async () => {
   const { bucket, endpoint } = settings;
   const without = await openTarget({ bucket, ...(endpoint !== undefined && { endpoint }) });
   await expect(listed(without, '')).rejects.toMatchObject({
@@ -201,7 +201,7 @@ test('without credentials it says so', async () => {
   expect(requests).toEqual([]);
 });
 
-test('no region, a host name that does not exist, a certificate that is not trusted', () => {
+test('reports a missing region, an unknown host name and an untrusted certificate', () => {
   expect(s3Error(new Error('Region is missing'), 's3://b')).toMatchObject({
     code: 'TARGET_INVALID',
     message: 's3://b: no valid region is set (Error: Region is missing)',
@@ -217,7 +217,7 @@ test('no region, a host name that does not exist, a certificate that is not trus
   });
 });
 
-test('abandoned uploads of a day ago are aborted at the second look, below the own folder', async () => {
+test("day-old abandoned uploads under the target's own folder are aborted at the second check", async () => {
   const upload = (key: string, hours: number): string => {
     const started = new Date(Date.now() - hours * 60 * 60 * 1000).toISOString();
     return `<Upload><Key>${key}</Key><UploadId>id-${hours}</UploadId><Initiated>${started}</Initiated></Upload>`;
@@ -268,7 +268,7 @@ test('a listing comes page by page, and one that would hide objects is an error'
   await expect(listed(target, '')).rejects.toThrow('its listing does not go on');
 });
 
-test('an object whose connection breaks again and again, or that comes from its beginning, is an error', async () => {
+test('a download fails if its connection keeps breaking, or if it restarts from the beginning', async () => {
   answer = (_request, response) => {
     response
       .writeHead(200, { 'content-length': 10, etag: '"a"' })

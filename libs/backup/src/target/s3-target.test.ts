@@ -60,7 +60,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     openS3Target({ ...settings, prefix: '/some where/a&b=ü+%20/' }),
   );
 
-  test('objects stand below the prefix, and those of others are not seen', async () => {
+  test('objects are stored under the prefix, and objects outside it are not visible', async () => {
     const outer = await openS3Target(settings);
     const inner = await openS3Target({ ...settings, prefix: 'inner' });
     await inner.put('c/a', partsOf('a'));
@@ -93,7 +93,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     expect((await contentOf(target.get('killed/a'))).toString()).toBe('a');
   });
 
-  test('a download goes on where its connection broke or fell silent', async () => {
+  test('a download resumes where its connection broke or stalled', async () => {
     const { proxy, target } = await throughProxy({ ...S3_LIMITS, quietMs: 1000 });
     const content = randomBytes(12 * MIB);
     await target.put('broken/a', partsOf(content));
@@ -138,7 +138,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await target.close();
   });
 
-  test('a server that does not answer is not waited for without end', async () => {
+  test('a request times out if the server does not answer', async () => {
     const { proxy, target } = await throughProxy(IMPATIENT);
     proxy.blackHole();
     const silent = { code: 'TARGET_UNREACHABLE', retryable: true };
@@ -148,7 +148,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await target.close();
   });
 
-  test('wrong settings are told apart, each in a line', async () => {
+  test('each wrong setting has its own one-line error', async () => {
     const wrong: [Partial<S3Settings>, string, string][] = [
       [
         { credentials: { ...SWIFT_ADMIN, secretAccessKey: 'other' } },

@@ -75,7 +75,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       expect((await contentOf(target.get(`${folder}/a`))).toString()).toBe('second');
     });
 
-    test('a large object of odd parts is the same when it comes back', async () => {
+    test('a large object written in odd-sized parts is read back unchanged', async () => {
       const sizes = [1, 5 * MIB, 3, 8 * MIB, 7 * MIB - 1, 12_345];
       const parts = sizes.map((size) => randomBytes(size));
       const whole = Buffer.concat(parts);
@@ -89,7 +89,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       ]);
     });
 
-    test('a put whose source fails throws its error and leaves what was there', async () => {
+    test('a put whose source fails throws its error and keeps the existing object', async () => {
       const failure = new Error('the source has failed');
       async function* failing(parts: number): AsyncGenerator<Uint8Array> {
         for (let part = 0; part < parts; part++) yield randomBytes(MIB);
@@ -104,7 +104,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       expect(await paths(folder)).toEqual([`${folder}/old`]);
     });
 
-    test('a listing has the order of the paths, whatever is a folder', async () => {
+    test('a listing is sorted by path, regardless of folder boundaries', async () => {
       const names = ['a', 'a-b', 'a.b', 'a0', 'a_', 'b/a-/c', 'b/a/c', 'b-', 'B', 'c/d/e/f'];
       for (const name of names) await target.put(`${folder}/x/${name}`, partsOf(name));
       await target.put(`${folder}/y`, partsOf('y'));
@@ -118,7 +118,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       expect(await paths('')).toEqual(expect.arrayContaining(sorted));
     });
 
-    test('a removed object is gone, and removing it again is no error', async () => {
+    test('a removed object is gone, and removing it again succeeds', async () => {
       await target.put(`${folder}/files/a`, partsOf('a'));
       await target.put(`${folder}/files/b`, partsOf('b'));
       await target.remove(`${folder}/files/a`);
@@ -130,7 +130,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       }
     });
 
-    test('a stream that is left early keeps nothing open', async () => {
+    test('a stream that is abandoned early keeps nothing open', async () => {
       await target.put(`${folder}/a`, partsOf(randomBytes(3 * MIB)));
       for (let time = 0; time < 60; time++) {
         for await (const part of target.get(`${folder}/a`)) if (part.length > 0) break;
@@ -138,7 +138,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       expect(await paths(folder)).toEqual([`${folder}/a`]);
     });
 
-    test('puts of the same path at once leave one of them as a whole', async () => {
+    test('concurrent puts to the same path leave one complete object', async () => {
       const other = await open();
       const contents = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(100_000));
       await Promise.all(

@@ -132,7 +132,7 @@ test.each([['dialer'], ['listener'], ['dialer', 'listener']])(
   },
 );
 
-test('a listener that shows a certificate in place of the key gets no link', async () => {
+test('a listener that presents a certificate instead of the key gets no link', async () => {
   const folder = temporaryDirectory();
   const authority = Authority.open(join(folder.path, 'ca'), 'ca');
   const { cert, key } = authority.issue({ name: 'b', hosts: [HOST] });
@@ -149,7 +149,7 @@ test('a listener that shows a certificate in place of the key gets no link', asy
   });
 });
 
-test('a process of version 0.1 dials in plain text, and is named, until that is refused', async () => {
+test('a process of version 0.1 dials in plain text, and is reported, until plain text is disallowed', async () => {
   let isRefused = false;
   const b = await processes.start('b', { refusesPlain: () => isRefused });
   const old = await dialAsRelease(b.listener.port);
@@ -167,7 +167,7 @@ test('a process of version 0.1 dials in plain text, and is named, until that is 
   expect(b.refusals).toMatchObject([{ why: 'plain' }]);
 });
 
-test('a process of version 0.1 is dialled in plain text, until that is refused', async () => {
+test('a process of version 0.1 is dialled in plain text, until plain text is disallowed', async () => {
   const port = await listen(
     (socket) => void answerHandshake(socket, () => randomBytes(NONCE_BYTES)).catch(crash),
   );

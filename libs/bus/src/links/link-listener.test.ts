@@ -75,7 +75,7 @@ test.each<[string, Partial<LinkIdentity>, LinkFault, LinkFault]>([
   expect(b.listener.links).toBe(0);
 });
 
-test('a process that dials another one than it means gets no link, and neither does an unknown lane', async () => {
+test('a process that dials the wrong peer gets no link, and neither does an unknown lane', async () => {
   const a = await processes.start('a');
   processes.endpoints.set('c', { host: HOST, port: b.listener.port });
   a.bus.publish(subjectOf('c'), Buffer.from('not for b'));
@@ -98,7 +98,7 @@ test('a call for another process counts as that of a member only with the secret
   ]);
 });
 
-test('while the secret is changed, either one of the two is enough', async () => {
+test('during a secret rotation, either secret is accepted', async () => {
   const { secret } = identityOf('a') as { readonly secret: Uint8Array };
   const a = await processes.start('a', { secret: [OTHER, secret] });
   const c = await processes.start('c', { secret: [secret, OTHER] });
@@ -193,7 +193,7 @@ test('strangers are disconnected whatever they send, and do not keep peers out',
   await untilLinked(a.bus, 'b');
 });
 
-test('a stranger that says nothing, or half of something, is disconnected after a while', async () => {
+test('a stranger that sends nothing, or an incomplete message, is disconnected after a while', async () => {
   await Promise.all([send(), send(Buffer.from([0, 0, 1]))]);
   await eventually('both were left', () => b.refusals.length === 2);
   expect(b.refusals).toMatchObject([{ why: 'hung-up' }, { why: 'hung-up' }]);

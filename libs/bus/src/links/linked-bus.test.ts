@@ -70,7 +70,7 @@ busConformance('LinkedBus, for subjects without a peer', async () => {
   return { a: bus, b: bus, settle: async () => undefined };
 });
 
-test('messages for a peer take the link as soon as it is open, and all others the bus behind', async () => {
+test('messages for a peer take the link as soon as it is open, and all others the fallback bus', async () => {
   const [a, b] = [await processes.start('a'), await processes.start('b')];
   const others: string[] = [];
   b.bus.subscribe('mark', ({ payload }) =>
@@ -88,7 +88,7 @@ test('messages for a peer take the link as soon as it is open, and all others th
   expect(b.bus.counters.received).toBe(a.bus.counters.direct);
 });
 
-test('a peer that takes no links, or does not answer, hears everything over the bus behind', async () => {
+test('a peer that accepts no links, or does not answer, receives everything over the fallback bus', async () => {
   const { bus, events } = await processes.start('a', {}, { locate: async () => 'none' });
   const silent = await processes.start('c', {}, { locate: async () => undefined });
   const b = await processes.start('b');
@@ -108,7 +108,7 @@ describe('a link that is cut', () => {
   }
 
   test.each(['to-server', 'to-client'] as const)(
-    'in one direction (%s) loses nothing: the bus behind brings what was not confirmed, and what follows',
+    'in one direction (%s) loses nothing: the fallback bus delivers unconfirmed and later messages',
     async (direction) => {
       const { a, b, proxy } = await throughProxy();
       const { behind } = a.bus.counters;
@@ -140,7 +140,7 @@ describe('a link that is cut', () => {
     expect(a.bus.counters.opened).toBe(2);
   });
 
-  test('by its peer gives back what was under way', async () => {
+  test('by its peer hands its in-flight messages to the fallback bus', async () => {
     const { a, b, proxy } = await throughProxy(PATIENT_MS);
     proxy.blackHole('to-server');
     a.bus.publish(subjectOf('b'), Buffer.from('under way'));
@@ -158,7 +158,7 @@ describe('a link that is cut', () => {
   });
 });
 
-test('while the bus behind is closed, a link that is open carries the messages all the same', async () => {
+test('an open link still carries messages while the fallback bus is closed', async () => {
   const b = await processes.start('b');
   const behind = new MemoryBus();
   const a = await processes.start('a', {}, { behind, ackTimeoutMs: 20 });
@@ -168,7 +168,7 @@ test('while the bus behind is closed, a link that is open carries the messages a
   await eventually('it arrives', () => b.texts.includes('direct'));
 });
 
-test('a peer that reads nothing gets a bounded amount, and is left', async () => {
+test('a peer that reads nothing gets a bounded amount, and is then disconnected', async () => {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
@@ -193,7 +193,7 @@ test('a peer that reads nothing gets a bounded amount, and is left', async () =>
   await eventually('it is left', () => lost.events.some(({ kind }) => kind === 'lost'));
 });
 
-test('a lane at rest leaves its links alone', async () => {
+test('an idle lane leaves its links alone', async () => {
   const [a, b] = [await processes.start('a', {}, { hasBeats: true }), await processes.start('b')];
   a.bus.publish(subjectOf('b'), Buffer.from('after a pause'));
   await eventually('it arrives', () => b.texts.includes('after a pause'));

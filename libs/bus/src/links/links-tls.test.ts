@@ -45,7 +45,7 @@ withOpenssl('both sides of a link can trust an intermediate authority alone', as
   expect(b.refusals).toEqual([]);
 });
 
-test('certificates that are replaced hold for the next link', async () => {
+test('replaced certificates are used for the next link', async () => {
   let shown = shownBy(foreign, own);
   const [b, trusting] = [await processes.start('b', { tls: () => shown }), shownBy(own)];
   const a = await processes.start('a', { tls: () => trusting });
@@ -90,7 +90,7 @@ test('a peer cannot skip the check of its certificate by resuming a session', as
   expect(valid).toMatchObject({ offered: 1, resumed: 0 });
 });
 
-test('a process without TLS is no peer of one with it', async () => {
+test('a process without TLS cannot link to one with TLS', async () => {
   await processes.start('b');
   const shown = shownBy(own);
   const a = await processes.start('a', { tls: () => shown });

@@ -7,7 +7,7 @@ busConformance('MemoryBus', () => {
 });
 
 describe('MemoryBus', () => {
-  test('gives the event loop its turn between bounded runs of deliveries', async () => {
+  test('yields to the event loop between bounded runs of deliveries', async () => {
     const bus = new MemoryBus();
     let ping = 0;
     bus.subscribe('ping', () => {
@@ -20,7 +20,7 @@ describe('MemoryBus', () => {
     await bus.close();
   });
 
-  test('a test decides what is lost, doubled and late', async () => {
+  test('a test can drop, duplicate and delay messages', async () => {
     const late: (() => void)[] = [];
     const bus = new MemoryBus((subject, deliver) => {
       if (subject === 'lost') return;

@@ -83,7 +83,7 @@ busConformance('MeshBus, beside the parts of each process', async () => {
   return { a, b, settle: () => settle(first.bus, second.bus) };
 });
 
-test('a process that knows one gets to know all, and all hear it', async () => {
+test('a process that knows one peer discovers all, and all receive its messages', async () => {
   const first = await start('node-1');
   const second = await start('node-2', [first]);
   await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
@@ -98,7 +98,7 @@ test('a process that knows one gets to know all, and all hear it', async () => {
   expect(heard.toSorted()).toEqual(['node-1', 'node-2']);
 });
 
-test('it is connected while more than half of all can be reached', async () => {
+test('a process is connected while a majority is reachable', async () => {
   const first = await start('node-1');
   expect(first.bus.status).toBe('connected');
   const second = await start('node-2', [first]);
@@ -113,7 +113,7 @@ test('it is connected while more than half of all can be reached', async () => {
   await eventually('the second is back', () => first.bus.status === 'connected');
 });
 
-test('a process that comes back elsewhere is found there, and what it heard it hears again', async () => {
+test('a process that restarts at another address is found, and receives its subjects again', async () => {
   const first = await start('node-1');
   const second = await start('node-2', [first]);
   await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
@@ -129,7 +129,7 @@ test('a process that comes back elsewhere is found there, and what it heard it h
   expect(first.peers.endpoints.get('node-2')).toEqual(again.endpoint);
 });
 
-test('one that has left for good is dialled no more, whatever others tell', async () => {
+test('a removed process is no longer dialled, even if others still announce it', async () => {
   const first = await start('node-1');
   const second = await start('node-2', [first]);
   const third = await start('node-3', [first, second]);
@@ -155,7 +155,7 @@ test('one that has left and calls by itself gets answers, and is forgotten again
   expect([...first.peers.endpoints.keys()]).toEqual([]);
 });
 
-test('a process that is no member does not count', async () => {
+test('a process that is not a member does not count', async () => {
   const first = await start('node-1');
   const guest = await start('node-2', [first]);
   await eventually('both are joined', () => first.bus.links === 1 && guest.bus.links === 1);
@@ -167,7 +167,7 @@ test('a process that is no member does not count', async () => {
   expect(first.bus.status).toBe('disconnected');
 });
 
-test('the second process of one name is refused while the first is there, and takes its place afterwards', async () => {
+test('a second process with the same name is refused while the first runs, and accepted afterwards', async () => {
   const first = await start('node-1');
   const second = await start('node-2', [first]);
   await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
@@ -188,7 +188,7 @@ test('the second process of one name is refused while the first is there, and ta
   });
 });
 
-test('two that have moved find each other by a third that stayed', async () => {
+test('two processes that have moved find each other through a third that has not', async () => {
   const first = await start('node-1');
   const second = await start('node-2', [first]);
   const third = await start('node-3', [first, second]);
@@ -200,7 +200,7 @@ test('two that have moved find each other by a third that stayed', async () => {
   expect(moved.peers.endpoints.get('node-3')).toEqual(other.endpoint);
 });
 
-test('a process that starts again at its place has its name, whichever side dials first', async () => {
+test('a process that restarts at the same address regains its name, whichever side dials first', async () => {
   const first = await start('node-1');
   let second = await start('node-2', [first]);
   const why: string[] = [];

@@ -89,7 +89,7 @@ describe('a lost connection', () => {
     expect(bus.counters).toMatchObject({ published: 2, dropped: 2, reconnects: 1 });
   });
 
-  test('drops what was handed over and had not left', async () => {
+  test('drops messages that were buffered but not yet sent', async () => {
     const proxy = await TcpProxy.start(server.port);
     const { bus } = await connect(proxy.url);
     const { bus: observer } = await connect();
@@ -160,7 +160,7 @@ describe('a lost connection', () => {
     own.resume();
   });
 
-  test('is noticed although megabytes wait that the server does not take', async () => {
+  test('is noticed even while megabytes are queued that the server does not read', async () => {
     const proxy = await TcpProxy.start(server.port);
     const { bus } = await connect(proxy.url);
     proxy.blackHole();
@@ -207,7 +207,7 @@ describe('a lost connection', () => {
     expect(events).toEqual([]);
   });
 
-  test('goes to another of the servers, also to one that was down at first', async () => {
+  test('fails over to another server, even one that was down at first', async () => {
     const [first, second] = await Promise.all([NatsServer.start(), NatsServer.start()]);
     await first.kill();
     const { bus } = await connect(undefined, { servers: [first.url, second.url] });
@@ -221,7 +221,7 @@ describe('a lost connection', () => {
     await eventually('delivered', () => texts.length === 1);
   });
 
-  test('is looked for at another server first: the one that froze would cost a dial', async () => {
+  test('is retried at another server first, because dialling the frozen one would waste time', async () => {
     const proxies = [await TcpProxy.start(server.port), await TcpProxy.start(server.port)];
     const servers = proxies.map(({ url }) => url);
     const [frozen] = proxies as [TcpProxy, TcpProxy];
@@ -249,7 +249,7 @@ describe('a lost connection', () => {
     await eventually('delivered', () => texts.length === 1);
   });
 
-  test('is given up by reconnect at once, and requests under way with it', async () => {
+  test('is dropped immediately by reconnect, along with its in-flight requests', async () => {
     const { bus, events } = await connect();
     bus.subscribe('silent', () => undefined);
     const request = bus.request('silent', X, 60_000);
@@ -262,8 +262,8 @@ describe('a lost connection', () => {
   });
 });
 
-describe('what waits is bounded', () => {
-  test('publishes are refused beyond 64 MiB, told once, and taken again afterwards', async () => {
+describe('buffering is bounded', () => {
+  test('publishes are refused beyond 64 MiB, reported once, and accepted again afterwards', async () => {
     const proxy = await TcpProxy.start(server.port);
     const { bus, events } = await connect(proxy.url);
     proxy.blackHole();
@@ -296,7 +296,7 @@ describe('permissions', () => {
       publish: ["ok"], subscribe: ["ok", "inbox.test.>", "${allowed}"] } } ] }`;
   const credentials = { user: 'one', password: 'right' };
 
-  test('each violation is told and counted, and harms nothing else', async () => {
+  test('each violation is reported and counted, and harms nothing else', async () => {
     const own = await NatsServer.start({ config: config('right', 'also') });
     const { bus, events } = await connect(own.url, credentials);
     const texts = textsAt(bus, 'ok');
@@ -330,7 +330,7 @@ describe('permissions', () => {
     expect(kinds(events)).toEqual(['forbidden', 'disconnected', 'connected']);
   });
 
-  test('credentials that stop being right end nothing for good', async () => {
+  test('credentials that become invalid do not close the bus permanently', async () => {
     const own = await NatsServer.start({ config: config('right', 'also') });
     const { port } = own;
     const { bus, events } = await connect(own.url, credentials);
@@ -347,7 +347,7 @@ describe('permissions', () => {
 });
 
 describe('the first connection', () => {
-  test('is tried again when it is refused once: the server is just being given other users', async () => {
+  test('is retried after one refusal, because the server may be reloading its users', async () => {
     let dials = 0;
     const reloading = createServer((client) => {
       if (dials++ === 0) {
@@ -365,7 +365,7 @@ describe('the first connection', () => {
     reloading.close();
   });
 
-  test('wrong credentials are refused at once, however short the time is', async () => {
+  test('wrong credentials are refused at once, however short the timeout is', async () => {
     const own = await NatsServer.start({ config: 'authorization: { user: u, password: p }' });
     for (const wrong of [{}, { user: 'u', password: 'wrong' }, { connectTimeoutMs: 300 }]) {
       await expect(untilAnswered(() => connect(own.url, wrong))).rejects.toMatchObject({
@@ -402,7 +402,7 @@ describe('the first connection', () => {
     expect(waited.ms).toBeLessThan(2_000);
   });
 
-  test('a server that takes less than a frame is refused, one with JetStream is told apart', async () => {
+  test('a server whose max payload is below a frame is refused, and JetStream is detected', async () => {
     const small = await NatsServer.start({ config: 'max_payload: 500000' });
     await expect(connect(small.url)).rejects.toMatchObject({
       code: 'PAYLOAD_LIMIT',
@@ -432,7 +432,7 @@ describe('the first connection', () => {
     });
   });
 
-  test('a server that will not do is left again when it appears in the place of another', async () => {
+  test('an unsuitable server is disconnected when it replaces another one', async () => {
     const own = await NatsServer.start();
     const { port } = own;
     const { bus, events } = await connect(own.url);
@@ -448,7 +448,7 @@ describe('the first connection', () => {
 });
 
 describe('closing', () => {
-  test('hands over what was published before', async () => {
+  test('flushes the messages that were published before', async () => {
     const { bus } = await connect();
     const { bus: other } = await connect();
     const texts = textsAt(other, 'last');
@@ -458,7 +458,7 @@ describe('closing', () => {
     await eventually('delivered', () => texts.length === 100);
   });
 
-  test('is bounded in time when nothing is taken, connected or not', async () => {
+  test('is bounded in time when the server reads nothing, connected or not', async () => {
     const proxy = await TcpProxy.start(server.port);
     const { bus } = await connect(proxy.url);
     const { bus: dialling } = await connect(proxy.url);

@@ -74,7 +74,7 @@ busConformance('NatsBus over TLS', async () => {
   return { a, b, settle };
 });
 
-test('a name is as good as an address', async () => {
+test('a host name works as well as an IP address', async () => {
   const tls = shownBy(own);
   const bus = await connect(`nats://localhost:${server.port}`, () => tls);
   expect(bus.status).toBe('connected');
@@ -100,7 +100,7 @@ test.each<[string, string, NatsTls | undefined]>([
   });
 });
 
-test('a server without TLS, and one with the certificate of another, are not spoken to', async () => {
+test("a server without TLS, or with another server's certificate, is rejected", async () => {
   const tls = shownBy(own);
   const plain = await NatsServer.start();
   await expect(connect(plain.url, () => tls)).rejects.toMatchObject({ code: 'NO_TLS' });
@@ -108,7 +108,7 @@ test('a server without TLS, and one with the certificate of another, are not spo
   await expect(connect(other.url, () => tls)).rejects.toMatchObject({ code: 'OTHER_SERVER' });
 });
 
-test('the server answers nothing to a client that goes on without TLS', async () => {
+test('the server answers nothing to a client that continues without TLS', async () => {
   const socket = dial(server.port, '127.0.0.1');
   let text = '';
   socket.on('error', () => undefined);

@@ -18,7 +18,7 @@ function deletion(first: number, last: number, partOf: object) {
   return { first, last, command, allowedBy: 0, bytesMax: 0, deadlineMs: 0, settle };
 }
 
-test('writes pass a heavy flow, but never a write of the same key', () => {
+test('writes overtake a heavy flow, but never a write of the same key', () => {
   const random = new SeededRandom(1);
   const requests = [{}, {}];
   let passed = 0;

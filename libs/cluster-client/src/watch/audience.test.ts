@@ -2,7 +2,7 @@ import type { Change } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
 import { Audience } from './audience.ts';
 
-test('watchers of ranges are dismissed if a revision has too many matches, and those of keys hear it', () => {
+test('watchers of ranges are dismissed if a revision has too many matches, and watchers of single keys still receive it', () => {
   const namespace = 'default';
   const keys = Array.from({ length: 1_000 }, (_, n) => encodeUtf8(`k${n}`));
   const audience = new Audience();

@@ -218,7 +218,7 @@ function watch(range: WatchRange, after?: number, sink = new Sink()): Sink {
 
 const isOpen = (sink: Sink) => (): boolean => sink.opened !== undefined;
 
-test('a watcher is told what comes after it opened, and another one what came before', async () => {
+test('a watcher receives the changes after it opened, and another can replay earlier ones', async () => {
   const source = new Replicas();
   source.write(['a/1', 'before']);
   hubOver(source);
@@ -238,7 +238,7 @@ test('a watcher is told what comes after it opened, and another one what came be
   await eventually('the mark moves on', () => now.watch?.delivered === 4);
 });
 
-test('ranges are keys, prefixes and bounds, of one namespace', async () => {
+test('a watch selects a key, a prefix or a bounded range within one namespace', async () => {
   const source = new Replicas();
   hubOver(source);
   const range = (from: string, to?: string): WatchRange => ({
@@ -263,7 +263,7 @@ test('ranges are keys, prefixes and bounds, of one namespace', async () => {
   expect(catchingUp.map(keysOf)).toEqual(expected.slice(0, -1));
 });
 
-test('what one revision did is shown once for all watchers of a range', async () => {
+test('the changes of a revision are rendered once for all watchers of a range', async () => {
   const source = new Replicas();
   hubOver(source);
   let shown = 0;
@@ -312,7 +312,7 @@ test('a declined revision does not count as delivered, and comes again', async (
   expect(sink.delivered).toEqual(['1 a=1']);
 });
 
-test('many watchers are told in batches', async () => {
+test('many watchers are notified in batches', async () => {
   const source = new Replicas();
   const gathering: (() => void)[] = [];
   hubOver(source, {
@@ -335,20 +335,23 @@ test('many watchers are told in batches', async () => {
   await eventually('it gathers again', () => gathering.length === 1);
 });
 
-test.each([900, 2 ** 53 - 1])('a start in the future (%d) is of another history', async (after) => {
-  const source = new Replicas();
-  source.write(['a', '1']);
-  hubOver(source);
-  const sink = watch(prefix('a'), after);
-  await eventually('it ended', () => sink.ended !== undefined);
-  expect([sink.ended?.code, sink.opened, sink.endedAt]).toEqual([
-    'INVALID_ARGUMENT',
-    undefined,
-    undefined,
-  ]);
-});
+test.each([900, 2 ** 53 - 1])(
+  'a start revision in the future (%d) is treated as belonging to another history',
+  async (after) => {
+    const source = new Replicas();
+    source.write(['a', '1']);
+    hubOver(source);
+    const sink = watch(prefix('a'), after);
+    await eventually('it ended', () => sink.ended !== undefined);
+    expect([sink.ended?.code, sink.opened, sink.endedAt]).toEqual([
+      'INVALID_ARGUMENT',
+      undefined,
+      undefined,
+    ]);
+  },
+);
 
-test('a store that was set up anew ends its watchers', async () => {
+test('a store that was recreated ends its watchers', async () => {
   const source = new Replicas(2);
   hubOver(source);
   for (let i = 0; i < 20; i++) source.write(['a', `${i}`]);
@@ -366,7 +369,7 @@ test('a store that was set up anew ends its watchers', async () => {
   await eventually('it is delivered', () => next.delivered.length === 1);
 });
 
-test('after a restore the old watchers end, and new ones are told without reading by themselves', async () => {
+test('after a restore the old watchers end, and new ones are notified without reading by themselves', async () => {
   const source = new Replicas();
   source.write(['a', '1'], ['b', '1']);
   source.write(['a', undefined], ['b', undefined]);
@@ -397,7 +400,7 @@ test('after a restore the old watchers end, and new ones are told without readin
   expect(reads).toBeLessThan(3);
 });
 
-test('watchers that are slow, storages that lag, fail and cut answers anywhere: nothing is lost, doubled or reordered', async () => {
+test('no event is lost, duplicated or reordered, despite slow watchers and storages that lag, fail or truncate answers', async () => {
   const random = new SeededRandom(11);
   const source = new Replicas(3);
   hubOver(source);
@@ -443,7 +446,7 @@ test('watchers that are slow, storages that lag, fail and cut answers anywhere: 
   }
 });
 
-test('a closed hub ends what watches, and takes no more', async () => {
+test('a closed hub ends its watchers, and accepts no new ones', async () => {
   hubOver(new Replicas());
   const sink = watch(prefix('a'));
   await eventually('it is open', isOpen(sink));

@@ -71,7 +71,7 @@ test('an AppRole logs in again when its token has expired', async () => {
   expect(await client.post('use', {})).toBe('login-1');
 });
 
-test('a refused token is one line, and its replacement is used at once', async () => {
+test('a refused token gives a one-line error, and its replacement is used at once', async () => {
   let token = 'expired';
   const client = clientOf({ readSecret: () => token });
   await expect(client.post('use', {})).rejects.toThrow(/^status 403, permission denied$/);
@@ -79,7 +79,7 @@ test('a refused token is one line, and its replacement is used at once', async (
   expect(await client.post('use', {})).toBe('new');
 });
 
-test('a request without an answer ends', async () => {
+test('a request without an answer times out', async () => {
   await expect(clientOf({ timeoutMs: 20 }).post('silent', {})).rejects.toThrow('no answer within');
 });
 

@@ -82,30 +82,33 @@ async function statusOf(coding: string, compressed: Buffer, path?: string): Prom
 test.each([
   ['deflate', 1],
   ['gzip', 2],
-])('what grpc-js compresses by %s is taken, small and large', async (_name, algorithm) => {
-  const same = (bytes: Buffer): Buffer => bytes;
-  const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure(), {
-    'grpc.default_compression_algorithm': algorithm,
-    'grpc.max_receive_message_length': -1,
-  });
-  const echo = (path: string, bytes: Buffer): Promise<Buffer | undefined> =>
-    new Promise((resolve, reject) => {
-      client.makeUnaryRequest(path, same, same, bytes, (error, reply) =>
-        error === null ? resolve(reply) : reject(error),
-      );
+])(
+  'small and large messages that grpc-js compresses with %s are accepted',
+  async (_name, algorithm) => {
+    const same = (bytes: Buffer): Buffer => bytes;
+    const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure(), {
+      'grpc.default_compression_algorithm': algorithm,
+      'grpc.max_receive_message_length': -1,
     });
-  try {
-    for (const size of [0, 1, 60_000, 66_000, 5 * MIB]) {
-      const bytes = Buffer.alloc(size, 7);
-      expect((await echo('/test.Test/Echo', bytes))?.equals(bytes)).toBe(true);
-      if (size < 64 * 1024) expect((await echo(STREAM, bytes))?.equals(bytes)).toBe(true);
+    const echo = (path: string, bytes: Buffer): Promise<Buffer | undefined> =>
+      new Promise((resolve, reject) => {
+        client.makeUnaryRequest(path, same, same, bytes, (error, reply) =>
+          error === null ? resolve(reply) : reject(error),
+        );
+      });
+    try {
+      for (const size of [0, 1, 60_000, 66_000, 5 * MIB]) {
+        const bytes = Buffer.alloc(size, 7);
+        expect((await echo('/test.Test/Echo', bytes))?.equals(bytes)).toBe(true);
+        if (size < 64 * 1024) expect((await echo(STREAM, bytes))?.equals(bytes)).toBe(true);
+      }
+    } finally {
+      client.close();
     }
-  } finally {
-    client.close();
-  }
-});
+  },
+);
 
-test('the answer is not compressed, and says what is understood', async () => {
+test('the response is not compressed, and lists the accepted encodings', async () => {
   const peer = raw();
   peer.send(compressedCall(1, 'gzip', gzipSync(Buffer.from('abc'))));
   const { fields, body } = await peer.response(1);
@@ -127,20 +130,20 @@ test.each([
   if (expected !== '0') expect(calls).toBe(0);
 });
 
-test('a coding that is not known is told which ones are', async () => {
+test('an unknown encoding is refused with a list of the supported ones', async () => {
   const peer = raw();
   peer.send(compressedCall(1, 'br', compressed));
   expect((await peer.response(1)).fields['grpc-accept-encoding']).toBe('identity,deflate,gzip');
 });
 
-test('the limit of a message is that of the decompressed one', async () => {
+test('the size limit applies to the decompressed message', async () => {
   expect(await statusOf('gzip', gzipSync(Buffer.alloc(MESSAGE_BYTES_MAX)))).toBe('0');
   expect(await statusOf('gzip', gzipSync(Buffer.alloc(MESSAGE_BYTES_MAX + 1)))).toBe('8');
   expect(await statusOf('deflate', deflateSync(Buffer.alloc(64 * 1024)), STREAM)).toBe('0');
   expect(await statusOf('deflate', deflateSync(Buffer.alloc(64 * 1024 + 1)), STREAM)).toBe('8');
 });
 
-test('many bombs at once take the memory of one', async () => {
+test('many concurrent decompression bombs use the memory of one', async () => {
   const bomb = gzipSync(Buffer.alloc(40 * MIB));
   const peer = raw();
   const ids = Array.from({ length: 20 }, (_, i) => 2 * i + 1);

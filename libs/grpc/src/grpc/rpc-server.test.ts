@@ -107,14 +107,14 @@ async function refusal(call: Promise<unknown>): Promise<ServiceError> {
   return outcome;
 }
 
-test('messages of any size come back as they were', async () => {
+test('messages of any size are echoed unchanged', async () => {
   for (const size of [0, 1, 16_379, 16_384, 65_536, 1_000_000, 16 * 1024 * 1024]) {
     const bytes = Buffer.alloc(size, size & 0xff);
     expect((await unary(ECHO, bytes)).equals(bytes)).toBe(true);
   }
 });
 
-test('messages at random come back as they were', async () => {
+test('random messages are echoed unchanged', async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 40_000 }), async (bytes) => {
       expect((await unary(ECHO, Buffer.from(bytes))).equals(bytes)).toBe(true);
@@ -123,13 +123,13 @@ test('messages at random come back as they were', async () => {
   );
 });
 
-test('many calls at once are told apart', async () => {
+test('many concurrent calls each get their own response', async () => {
   const bytes = Array.from({ length: 1_000 }, (_, i) => Buffer.alloc(i * 7, i & 0xff));
   const replies = await Promise.all(bytes.map((each) => unary(ECHO, each)));
   expect(replies.every((reply, i) => reply.equals(bytes[i]!))).toBe(true);
 });
 
-test('large messages at once share the windows', async () => {
+test('concurrent large messages share the flow-control windows', async () => {
   const bytes = Array.from({ length: 8 }, (_, i) => Buffer.alloc(4_000_000, i));
   const replies = await Promise.all(bytes.map((each) => unary(ECHO, each)));
   expect(replies.every((reply, i) => reply.equals(bytes[i]!))).toBe(true);
@@ -146,7 +146,7 @@ test('metadata and deadline reach the handler', async () => {
   expect(last!.timeoutMs).toBeUndefined();
 });
 
-test('spaces around a value are no part of it', async () => {
+test('spaces around a value are trimmed', async () => {
   const peer = raw();
   const fields = { ...REQUEST, 'x-text': ' \ta b\t ', 'x-none': ' ', 'grpc-timeout': '1H ' };
   peer.send(headers(1, fields), message(1, Buffer.alloc(0)));
@@ -184,7 +184,7 @@ test('an unknown method is UNIMPLEMENTED', async () => {
   }
 });
 
-test('a handler that throws is INTERNAL, tells nothing to the caller and all to the server', async () => {
+test('a handler that throws gives INTERNAL, with details for the server but not for the caller', async () => {
   const error = await refusal(unary('/test.Test/Throw', Buffer.from('{}')));
   expect(error.code).toBe(status.INTERNAL);
   expect(error.details).not.toContain('secret');
@@ -242,7 +242,7 @@ test('large messages that exceed the budget together wait for each other', async
   expect(new Set(await Promise.all(Array.from({ length: 10 }, echo)))).toEqual(new Set([null]));
 });
 
-test('small messages are paid, too, unless their frame ends the stream', async () => {
+test('small messages also count against the budget, unless their frame ends the stream', async () => {
   await server.close(0);
   await listen({ bufferedBytesMax: 1_000 });
   const peer = raw();
@@ -287,7 +287,7 @@ test.each([
   ['no content type', { 'content-type': '' }, '415'],
   ['gRPC-Web', { 'content-type': 'application/grpc-web' }, '415'],
   ['GET', { ':method': 'GET' }, '405'],
-])('%s is no gRPC', async (_what, fields, expected) => {
+])('%s is rejected as not gRPC', async (_what, fields, expected) => {
   const peer = raw();
   peer.send(headers(1, { ...REQUEST, ...fields }), message(1, Buffer.alloc(0)));
   expect((await peer.response(1)).fields[':status']).toBe(expected);
@@ -324,7 +324,7 @@ test.each(['', '1', 'm', '123456789S', '1s', '-1S', '1.5S'])(
   },
 );
 
-test('a caller that cancels is told to the handler, whose answer goes nowhere', async () => {
+test('the handler is notified of a cancellation, and its response is dropped', async () => {
   const peer = raw();
   peer.send(headers(1, { ...REQUEST, ':path': '/test.Test/Hold' }), message(1, Buffer.alloc(0)));
   await peer.ping();
@@ -356,7 +356,7 @@ test('calls in flight end when the server closes', async () => {
   await closed;
 });
 
-test('a server under load closes without losing a call that it took', async () => {
+test('a server under load closes without losing a call that it accepted', async () => {
   const codes: number[] = [];
   let stop = false;
   const worker = async (): Promise<void> => {

@@ -132,7 +132,7 @@ function watch(options: CallOptions = {}, request = NOTHING): Watched {
   return { call, seen, end: new Promise((resolve) => call.on('status', resolve)) };
 }
 
-test('messages of any size come in order, and the status with its metadata behind them', async () => {
+test('messages of any size arrive in order, followed by the status and its metadata', async () => {
   const { seen, end } = watch();
   await until(() => calls.length === 1);
   const sizes = [0, 1, 1_000, 16_379, 16_380, 100_000, 1, 5 * MIB, 0, 3];
@@ -163,7 +163,7 @@ test('a call without a message ends, too, and what comes after the end is droppe
   expect([good.seen, bad.seen]).toEqual([[], []]);
 });
 
-test('a call that is cancelled, late, cut off, or open when the server closes tells its handler once', async () => {
+test('a call that is cancelled, late, cut off, or open when the server closes notifies its handler once', async () => {
   const cancelled = watch();
   await until(() => calls.length === 1);
   expect(calls[0]!.timeoutMs).toBeUndefined();
@@ -207,7 +207,7 @@ test('a stream that comes while the server closes is UNAVAILABLE', async () => {
   await closed;
 });
 
-test('the status of a close stands behind what waits, and the grace ends a peer that does not take it', async () => {
+test('on close the status follows the queued messages, and a peer that does not read it is dropped after the grace period', async () => {
   const [late, never] = [
     raw([SettingId.initialWindowSize, 1]),
     raw([SettingId.initialWindowSize, 1]),
@@ -228,7 +228,7 @@ test('the status of a close stands behind what waits, and the grace ends a peer 
   expect(never.frames.some(({ id, type }) => id === 1 && type === FrameType.data)).toBe(true);
 });
 
-test('a writer is told to wait and to go on, and what waits leaves in order', async () => {
+test('a writer is paused and resumed by backpressure, and queued messages are sent in order', async () => {
   const peer = raw([SettingId.initialWindowSize, 100]);
   peer.send(open(1));
   await until(() => calls.length === 1);
@@ -255,7 +255,7 @@ test('a writer is told to wait and to go on, and what waits leaves in order', as
   expect(body.equals(Buffer.concat(expected))).toBe(true);
 });
 
-test('a writer that does not wait is cut off at 1 MiB, which is given back, and others go on', async () => {
+test('a writer that ignores backpressure is cut off at 1 MiB, its memory is freed, and other calls continue', async () => {
   const peer = raw([SettingId.initialWindowSize, 0]);
   peer.send(open(1), open(3), widen(3, 1_000));
   await until(() => calls.length === 2);
@@ -275,7 +275,7 @@ test('a writer that does not wait is cut off at 1 MiB, which is given back, and 
   expect((await peer.response(3)).body.toString()).toContain('on');
 });
 
-test('of a connection that holds too much, only those are cut off that did not wait', async () => {
+test('when a connection buffers too much, only the calls that ignored backpressure are cut off', async () => {
   await restart({ queuedBytesMax: 200_000 });
   const peer = raw([SettingId.initialWindowSize, 0]);
   peer.send(open(1), open(3), open(5), open(7));
@@ -302,7 +302,7 @@ test('a deadline that passes while messages wait drops them', async () => {
   expect([calls[0]!.bufferedBytes, ended]).toEqual([0, calls]);
 });
 
-test('a peer that takes nothing for too long is cut off', async () => {
+test('a peer that reads nothing for too long is cut off', async () => {
   await restart({ stalledMsMax: 10 });
   const peer = raw([SettingId.initialWindowSize, 0]);
   peer.send(open(1), open(3));
@@ -313,7 +313,7 @@ test('a peer that takes nothing for too long is cut off', async () => {
   expect(ended).toEqual([calls[0]]);
 });
 
-test('a peer that does not read its socket costs what waits, and other connections nothing', async () => {
+test('a peer that does not read its socket costs only its queued data, and does not affect other connections', async () => {
   const peer = raw([SettingId.initialWindowSize, 0x7fff_ffff]);
   const ids = Array.from({ length: 100 }, (_, i) => 2 * i + 1);
   peer.send(widen(0, 0x7000_0000), ...ids.map((id) => open(id)));
@@ -345,7 +345,7 @@ test('a peer that does not read its socket costs what waits, and other connectio
   expect(got).toBe(written * 1_005);
 });
 
-test('messages of one turn leave in few writes', async () => {
+test('messages of one turn are sent in few writes', async () => {
   const writes: number[] = [];
   const local = createServer({ noDelay: true }, (socket) => {
     const write = socket.write.bind(socket);
@@ -412,7 +412,7 @@ test('a window of the connection that is too small is shared by all streams that
   for (const id of ids.slice(1)) expect(bytesOf(id)).toBeGreaterThanOrEqual(3 * 16_384);
 });
 
-test('a large message that waits in many calls is there once', async () => {
+test('a large message that is queued in many calls is held in memory once', async () => {
   const peer = raw([SettingId.initialWindowSize, 0]);
   const ids = Array.from({ length: 100 }, (_, i) => 2 * i + 1);
   peer.send(...ids.map((id) => open(id)));
@@ -474,7 +474,7 @@ test('thousands of calls on ten connections have every message, in order', async
   for (const each of clients) each.close();
 });
 
-test('what throws ends its call with INTERNAL, and no other', async () => {
+test('an exception ends its call with INTERNAL, and no other', async () => {
   expect(await watch({}, Buffer.from('throw')).end).toMatchObject({ code: status.INTERNAL });
   const peer = raw([SettingId.initialWindowSize, 0]);
   peer.send(open(1), open(3));
@@ -504,8 +504,8 @@ test('a message above the limit ends the call', async () => {
   expect(ended).toEqual(calls);
 });
 
-describe('messages both ways', () => {
-  test('are told apart, and end with the end of the caller', async () => {
+describe('bidirectional streams', () => {
+  test('keep messages separate, and end when the caller ends its side', async () => {
     const call = client.makeBidiStreamRequest(CHAT, same, same);
     const seen: string[] = [];
     call.on('data', (bytes: Buffer) => {
@@ -517,7 +517,7 @@ describe('messages both ways', () => {
     expect(seen).toEqual(['a', '', 'b']);
   });
 
-  test('may be ended by the server, and have statuses for what is none', async () => {
+  test('may be ended by the server, and report invalid messages with a status', async () => {
     const peer = raw();
     const open = (id: number): Buffer => headers(id, { ...REQUEST, ':path': CHAT });
     peer.send(open(1), message(1, Buffer.from('bye'), 0));
@@ -536,7 +536,7 @@ describe('messages both ways', () => {
 });
 
 describe('one message in parts', () => {
-  test('arrives whole, and its parts are taken as the peer takes them', async () => {
+  test('arrives whole, and its parts are pulled as the peer reads them', async () => {
     const peer = raw([SettingId.initialWindowSize, 150_000]);
     peer.send(open(1));
     await until(() => calls.length === 1, peer);

@@ -154,7 +154,7 @@ test.each([
   expect(() => decodeHex(decoder(), hex)).toThrow(HpackError);
 });
 
-test('a table size update empties the table, and the version tells', () => {
+test('a table size update empties the table, and changes its version', () => {
   const one = decoder();
   decodeHex(one, examples[4]!.blocks[0]!);
   const before = one.tableVersion;
@@ -225,7 +225,7 @@ test('the dynamic table is the newest entries that fit (model)', () => {
   );
 });
 
-test('what is encoded is decoded, without a trace in the table', () => {
+test('encoded fields decode unchanged, and add nothing to the dynamic table', () => {
   const octets = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
   });

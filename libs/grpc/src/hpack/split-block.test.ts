@@ -23,7 +23,7 @@ function split(decoder: HeaderDecoder, parts: readonly Buffer[]): HeaderList {
   return block.finish();
 }
 
-test('a block that is cut anywhere has the same fields, and leaves the same table', () => {
+test('a block that is split anywhere has the same fields, and leaves the same table', () => {
   const small = fc.string({ unit: 'grapheme-ascii', maxLength: 20 });
   const lengths = fc.oneof(fc.nat(200), fc.nat(60_000));
   const fields = fc.oneof(
@@ -58,7 +58,7 @@ test('a block that is cut anywhere has the same fields, and leaves the same tabl
   );
 });
 
-test('a value that is passed over is not held', () => {
+test('a skipped value is not buffered', () => {
   const decoder = new HeaderDecoder(LIMITS);
   const block = new SplitBlock(decoder);
   decoder.decode(literal('a', 'b', true), 0, 5);

@@ -56,7 +56,7 @@ test('SETTINGS are the first frame, the peer’s are acknowledged, and a call is
   expect(peer.frames.some(({ type, flags }) => type === 4 && flags === Flag.ack)).toBe(true);
 });
 
-test('a connection in chunks of one byte is the same connection', async () => {
+test('a connection works the same when its data arrives byte by byte', async () => {
   const peer = client();
   const bytes = Buffer.concat([PREFACE, settings(), headers(1), message(1, BODY)]);
   for (const byte of bytes) peer.socket.write(Uint8Array.of(byte));
@@ -273,7 +273,7 @@ const streamErrors: readonly (readonly [string, number, readonly Buffer[]])[] = 
 ];
 
 test.each(streamErrors)(
-  '%s resets the stream and leaves the connection',
+  '%s resets the stream and keeps the connection open',
   async (_what, code, frames) => {
     const peer = client().greet();
     peer.send(...frames);
@@ -282,7 +282,7 @@ test.each(streamErrors)(
   },
 );
 
-test('a call that was given up before it was sent leaves those beside it alone', async () => {
+test('a call that was cancelled before it was sent does not affect other calls', async () => {
   await restart({ resetBurst: 3, resetsPerSecond: 0 });
   const peer = client().greet();
   const givenUp = frame(FrameType.rstStream, 0, 5, uint32(ErrorCode.cancel));
@@ -297,7 +297,7 @@ test('a call that was given up before it was sent leaves those beside it alone',
   expect(await peer.goaway()).toBe(ErrorCode.enhanceYourCalm);
 });
 
-test('a malformed request is told what is wrong', async () => {
+test('the response to a malformed request says what is wrong', async () => {
   const peer = client().greet();
   peer.send(
     headers(1, { ...REQUEST, connection: 'close' }),
@@ -345,7 +345,7 @@ test('windows are widened as bytes come, in batches', async () => {
 });
 
 test.each([16_300, 40_000, 1_000_000])(
-  'a call with a header value of %d bytes is RESOURCE_EXHAUSTED, and others go on',
+  'a call with a header value of %d bytes is RESOURCE_EXHAUSTED, and other calls continue',
   async (size) => {
     const peer = client().greet();
     peer.send(headers(1, HOLD), message(1, BODY));
@@ -443,7 +443,7 @@ test('a peer may cancel as many calls as it lets be answered', async () => {
   await echo(peer, 20_001);
 });
 
-test('frames in flight behind an early answer are no error', async () => {
+test('frames still in flight after an early response are not an error', async () => {
   const peer = client().greet();
   peer.send(headers(1, { ...REQUEST, ':path': '/no/such' }));
   expect((await peer.response(1)).fields['grpc-status']).toBe('12');
@@ -456,7 +456,7 @@ test('frames in flight behind an early answer are no error', async () => {
   await echo(peer, 3);
 });
 
-test('responses of one turn leave together', async () => {
+test('responses of one turn are written together', async () => {
   const peer = client().greet();
   const ids = Array.from({ length: 50 }, (_, i) => 2 * i + 1);
   for (const id of ids) peer.send(headers(id, HOLD), message(id, BODY));
@@ -497,7 +497,7 @@ test('closing lets calls end, refuses later streams, and then closes', async () 
   expect(peer.frames.some(({ id, type }) => id === 5 && type === FrameType.headers)).toBe(false);
 });
 
-test('closing cuts what outlasts the grace', async () => {
+test('closing aborts calls that outlast the grace period', async () => {
   const peer = client().greet();
   peer.send(headers(1, HOLD), message(1, BODY));
   await peer.ping();
@@ -506,7 +506,7 @@ test('closing cuts what outlasts the grace', async () => {
   server.held[0]!.respond(BODY);
 });
 
-test('a duplex stream that is no socket is served', async () => {
+test('a duplex stream that is not a socket is served', async () => {
   const [near, far] = duplexPair();
   server.rpc.accept(far);
   const session = connectHttp2('http://test', { createConnection: () => near });
@@ -514,7 +514,7 @@ test('a duplex stream that is no socket is served', async () => {
   session.destroy();
 });
 
-test('bytes at random behind the greeting end the connection or are ignored', async () => {
+test('random bytes after the preface end the connection or are ignored', async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
       const peer = client().greet();

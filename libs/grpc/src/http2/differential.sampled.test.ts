@@ -313,7 +313,7 @@ async function compare(dice: Dice): Promise<number> {
   return compared;
 }
 
-test('every request that we take, node:http2 reads alike', async () => {
+test('node:http2 reads every request that we accept in the same way', async () => {
   const seeds = amount(400, 3_000);
   let compared = 0;
   await forSeeds(seeds, async (dice) => (compared += await compare(dice)));

@@ -32,17 +32,17 @@ const BYTES = Buffer.concat([
   ...FRAMES.map(({ type, flags, id, payload }) => frame(type, flags, id, payload)),
 ]);
 
-test('frames cut at every byte are the same frames', () => {
+test('frames parse the same when split at any byte', () => {
   for (let cut = 0; cut <= BYTES.length; cut++) {
     expect(parse([BYTES.subarray(0, cut), BYTES.subarray(cut)])).toEqual(FRAMES);
   }
 });
 
-test('frames in chunks of one byte are the same frames', () => {
+test('frames parse the same in one-byte chunks', () => {
   expect(parse([...BYTES].map((byte) => Uint8Array.of(byte)))).toEqual(FRAMES);
 });
 
-test('frames in random chunks are the same frames', () => {
+test('frames parse the same in random chunks', () => {
   const frames = fc.array(
     fc.record({
       type: fc.integer({ min: 0, max: 255 }),
@@ -73,7 +73,7 @@ test('frames in random chunks are the same frames', () => {
   );
 });
 
-test('what a frame handed out stays when later chunks come', () => {
+test('the payload of a frame stays valid when later chunks arrive', () => {
   const views: Buffer[] = [];
   const parser = new FrameParser((_type, _flags, _id, bytes, start, end) => {
     views.push(bytes.subarray(start, end));
@@ -99,7 +99,7 @@ test.each([
   expect(codeOf(() => parse([bytes]))).toBe(ErrorCode.protocolError);
 });
 
-test('a frame above 16 KiB is refused as soon as its length is there', () => {
+test('a frame above 16 KiB is refused as soon as its length has arrived', () => {
   const head = Buffer.from([0, 0x40, 1, 0, 0, 0, 0, 0, 1]);
   expect(codeOf(() => parse([PREFACE, head]))).toBe(ErrorCode.frameSizeError);
   for (let cut = 1; cut < head.length; cut++) {

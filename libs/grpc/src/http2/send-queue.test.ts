@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { SendQueue } from './send-queue.ts';
 
-test('what is taken is what was pushed, however both are cut', () => {
+test('the bytes taken equal the bytes pushed, however both are chunked', () => {
   const push = fc.record({ push: fc.nat(5_000) });
   const take = fc.record({ take: fc.nat(20_000) });
   fc.assert(
@@ -37,7 +37,7 @@ test('small pieces are copied, so that a prefix may be written again', () => {
   expect([...taken]).toEqual([1, 1, 2, 2, 3, 3]);
 });
 
-test('a long queue of pieces is taken in time that grows with it, not with its square', () => {
+test('draining a long queue takes linear time, not quadratic', () => {
   const queue = new SendQueue();
   const piece = Buffer.alloc(1_025);
   const COUNT = 200_000;

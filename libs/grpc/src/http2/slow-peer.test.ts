@@ -32,7 +32,7 @@ function ends(peer: RawClient): number {
   return peer.frames.filter(({ type, flags }) => type === 1 && (flags & 1) !== 0).length;
 }
 
-test('windows that move under a thousand waiting streams are looked at once a read', async () => {
+test('window changes for a thousand waiting streams are processed once per read', async () => {
   await start();
   const peer = client([SettingId.initialWindowSize, 0]);
   const ids = Array.from({ length: 1_000 }, (_, i) => 2 * i + 1);
@@ -102,7 +102,7 @@ test('a change of INITIAL_WINDOW_SIZE applies to open streams, below zero too', 
   expect((await peer.response(1)).body.length).toBe(100);
 });
 
-test('the window of the connection is shared in turn', async () => {
+test('the window of the connection is shared round-robin', async () => {
   await start();
   const peer = client([SettingId.initialWindowSize, 1 << 20]);
   for (const id of [1, 3]) peer.send(headers(id, LARGE), message(id, uint32(200_000)));
@@ -117,7 +117,7 @@ test('the window of the connection is shared in turn', async () => {
   for (const id of [1, 3]) expect((await peer.response(id)).body.length).toBe(200_005);
 });
 
-test('a peer that does not read is read from no more, and gets everything when it goes on', async () => {
+test('the server stops reading from a peer that does not read, and delivers everything when it resumes', async () => {
   await start({ outputBytesMax: 256 * 1024 });
   const peer = client();
   const other = client();
@@ -174,7 +174,7 @@ test('a flood of streams that a draining server refuses ends with ENHANCE_YOUR_C
   await closed;
 });
 
-test('closing twice ends both', async () => {
+test('both calls resolve when close is called twice', async () => {
   await start();
   const peer = client();
   peer.send(headers(1, HOLD), message(1, uint32(0)));
@@ -186,7 +186,7 @@ test('closing twice ends both', async () => {
 });
 
 describe('time limits', () => {
-  test('a peer that does not greet is cut off', async () => {
+  test('a peer that sends no preface is cut off', async () => {
     await start({ handshakeMsMax: 10 });
     const peer = server.client();
     await peer.until(() => peer.closed);
@@ -208,7 +208,7 @@ describe('time limits', () => {
     expect(await peer.goaway()).toBe(ErrorCode.noError);
   });
 
-  test('a request that is never ended, and a response that is never taken, are reset', async () => {
+  test('a request that is never ended, and a response that is never read, are reset', async () => {
     await start({ stalledMsMax: 10 });
     const peer = client([SettingId.initialWindowSize, 0]);
     peer.send(headers(1), headers(3, LARGE), message(3, uint32(10)));

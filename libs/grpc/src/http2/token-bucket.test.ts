@@ -6,14 +6,14 @@ function takeAll(bucket: TokenBucket, nowMs: number): number {
   return count;
 }
 
-test('a bucket gives its burst, then what time refills', () => {
+test('a bucket allows its burst, and then refills over time', () => {
   const bucket = new TokenBucket(10, 100, 0);
   expect(takeAll(bucket, 0)).toBe(10);
   expect(takeAll(bucket, 50)).toBe(5);
   expect(takeAll(bucket, 1_000_000)).toBe(10);
 });
 
-test('what is given back never passes the burst', () => {
+test('returned tokens never exceed the burst', () => {
   const bucket = new TokenBucket(10, 0, 0);
   bucket.take(0);
   bucket.giveBack(100);

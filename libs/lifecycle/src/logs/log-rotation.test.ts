@@ -66,7 +66,7 @@ test('two threads log while their process rotates its log, and no line is lost o
   await expectEveryLine(writer);
 }, 90_000);
 
-test('what cannot be copied stays in the log, and is rotated later', async () => {
+test('output that cannot be copied stays in the log, and is rotated later', async () => {
   mkdirSync(`${log}.next`);
   const writer = startWriter();
   await eventually('it is far beyond its limit', () => logSize(log) > 1_000_000, 60_000);
@@ -76,7 +76,7 @@ test('what cannot be copied stays in the log, and is rotated later', async () =>
   await expectEveryLine(writer);
 }, 90_000);
 
-test('only so many files are kept, the newest under the first number', () => {
+test('a limited number of files is kept, and the newest has the lowest number', () => {
   const rotation = { bytes: 4, files: 2, checkMs: 0 };
   for (const text of ['one\n', 'two\n', 'three\n', 'four\n']) {
     writeFileSync(log, text);

@@ -81,7 +81,7 @@ test('segments are merged into levels, and the content stays the same', async ()
   expect(bench.fatal).toEqual([]);
 });
 
-test('a scan goes on through a compaction that replaces its segments', async () => {
+test('a scan continues across a compaction that replaces its segments', async () => {
   const bench = new Bench();
   const engine = await bench.open();
   let begin: () => void = () => undefined;

@@ -80,7 +80,7 @@ function valueOf(revision: number): Uint8Array {
 const sumOf = (files: readonly SegmentMetadata[]): number =>
   files.reduce((sum, { rawBytes }) => sum + rawBytes, 0);
 
-test('a flush leaves the newest versions, and references to the others', async () => {
+test('a flush keeps the newest versions inline, and references to the older ones', async () => {
   const bench = new Bench();
   await bench.open();
   await bench.write(30, 0);
@@ -94,7 +94,7 @@ test('a flush leaves the newest versions, and references to the others', async (
   await bench.engine.close();
 });
 
-test('little history is worth no value file', async () => {
+test('a small amount of history gets no value file', async () => {
   const bench = new Bench();
   await bench.open();
   await bench.write(2, 0);
@@ -102,7 +102,7 @@ test('little history is worth no value file', async () => {
   await bench.engine.close();
 });
 
-test('value files go with their history', async () => {
+test('value files are deleted with their history', async () => {
   const bench = new Bench();
   await bench.open();
   const kept = 40 * USER_KEYS;

@@ -51,7 +51,7 @@ test.each<[string, Workload, Bounds]>([
   expect(model.idle()).toBeLessThan(bounds.diskIdle);
 });
 
-test('a store of the release is compacted by and by, and writers never stop', () => {
+test('a store from an earlier release is compacted gradually, and writers never stop', () => {
   const workload = { ...busy, liveMb: 1024, rounds: 3, releasedRounds: 9 };
   const { stopped, slowed, writeAmplification } = new LevelModel(
     workload,
@@ -62,7 +62,7 @@ test('a store of the release is compacted by and by, and writers never stop', ()
   expect(writeAmplification).toBeLessThan(8);
 });
 
-test('a read finds each version in the first level that has one of its key', () => {
+test('a read finds each version in the first level that has a version of its key', () => {
   for (let seed = 1; seed <= 12; seed++) {
     const random = new SeededRandom(seed);
     const oneOf = (...choices: number[]): number => choices[random.below(choices.length)] as number;

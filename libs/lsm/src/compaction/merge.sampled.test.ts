@@ -353,7 +353,7 @@ function checksums(parts: ReadonlyMap<number, ChecksummedBytes> = new Map()): [n
   return Array.from(parts, ([number, { checksum }]) => [number, checksum]);
 }
 
-test('segments with a limit have the same entries, each from where the one before has ended', () => {
+test('size-limited segments hold the same entries, each starting where the previous one ended', () => {
   for (const seed of seeds) {
     const each = new Case(seed);
     const segmentBytes = [0, 500, 20_000][seed % 3]!;
@@ -571,7 +571,7 @@ describe('a damaged input', () => {
     }
   });
 
-  test('with a right checksum it is noticed, or other bytes were written', () => {
+  test('damage with a valid checksum is detected, or changes the output', () => {
     const { bytes } = damaged.parts.get(0)!;
     let accepted = 0;
     for (let at = 0; at < bytes.length; at++) {
@@ -594,7 +594,7 @@ describe('a damaged input', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('lengths and restarts that lead nowhere are noticed', () => {
+  test('invalid lengths and restart offsets are detected', () => {
     const key = entry(30).key.length;
     const ending = (...restarts: number[]): number[] => {
       const end = Buffer.alloc(4 * restarts.length + 4);

@@ -93,7 +93,7 @@ test('values are read back from value files, and merges do not write them again'
   expect(bench.fatal).toEqual([]);
 });
 
-test('value files stay below twice what is needed, and go with the last value', async () => {
+test('value files stay below twice what is needed, and are deleted with their last value', async () => {
   const bench = new Bench();
   const engine = await bench.open();
   for (let round = 1; round < 60; round++) {

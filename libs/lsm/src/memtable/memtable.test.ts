@@ -31,7 +31,7 @@ const stored: fc.Arbitrary<Stored> = fc.oneof(
 );
 
 describe('Memtable', () => {
-  test('agrees with a sorted map on every read, both ways, and from shared memory', () => {
+  test('agrees with a sorted map on every read, in both directions, and from shared memory', () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(key, stored), { maxLength: 120 }),
@@ -67,7 +67,7 @@ describe('Memtable', () => {
     );
   });
 
-  test('first agrees with a sorted map, and searches between writes keep the order', () => {
+  test('`first` agrees with a sorted map, and searches between writes keep the order', () => {
     const step = fc.tuple(key, fc.nat(6), fc.boolean());
     fc.assert(
       fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
@@ -139,7 +139,7 @@ describe('Memtable', () => {
     );
   });
 
-  test('more prefixes than the index first has room for, each with later versions, are found', () => {
+  test('prefixes beyond the initial capacity of the index are found, with their later versions', () => {
     const memtable = new Memtable((at) => at.length - 1);
     const at = (number: number, version: number): Uint8Array =>
       Uint8Array.of(number >>> 16, (number >>> 8) & 0xff, number & 0xff, 255 - version);
@@ -232,7 +232,7 @@ describe('Memtable', () => {
     expect(hex(memtable.find(NOTHING))).toBe('02');
   });
 
-  test('a write after share is refused', () => {
+  test('a write after `share` is refused', () => {
     const memtable = new Memtable(NO_FILTER);
     memtable.share();
     expect(() => memtable.put(NOTHING, NOTHING)).toThrow('sealed');

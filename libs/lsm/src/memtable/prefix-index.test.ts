@@ -1,7 +1,7 @@
 import { SeededRandom } from '@kvstore/std';
 import { PrefixIndex } from './prefix-index.ts';
 
-test('prefixes under one hash are told apart, and beyond a probe nothing is added any more', () => {
+test('prefixes with the same hash are distinguished, and nothing is added once the probe limit is exceeded', () => {
   const index = new PrefixIndex();
   const hash = 0x1234_5678;
   for (let node = 1; node <= 128; node++) index.add(hash, node);
@@ -18,14 +18,14 @@ test('prefixes under one hash are told apart, and beyond a probe nothing is adde
   expect(index.find(~hash, () => true)).toBe(0);
 });
 
-test('hashes at random fill it without a prefix that finds no place', () => {
+test('with random hashes, every prefix finds a slot', () => {
   const random = new SeededRandom(3);
   const index = new PrefixIndex();
   for (let node = 1; node <= 200_000; node++) index.add(random.below(0x7fff_ffff), node);
   expect(index.complete).toBe(true);
 });
 
-test('it grows, and what was replaced is found in its place', () => {
+test('the index grows, and finds the replacement of a replaced entry', () => {
   const index = new PrefixIndex();
   const hashOf = (node: number): number => Math.imul(node, 0x9e37_79b1);
   for (let node = 1; node <= 5_000; node++) index.add(hashOf(node), node);

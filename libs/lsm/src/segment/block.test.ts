@@ -72,7 +72,7 @@ function firstsOf(entries: readonly Entry[], length: number): Entry[] {
 }
 
 describe('Block', () => {
-  test('finds and walks what was written, from anywhere, both ways', () => {
+  test('finds and walks what was written, from anywhere, in both directions', () => {
     fc.assert(
       fc.property(sortedEntries, fc.array(key, { maxLength: 12 }), (entries, probes) => {
         const block = new Block(build(entries));
@@ -92,7 +92,7 @@ describe('Block', () => {
   });
 
   test.each([1, 3, 16, 17, 40, 100])(
-    'of %i keys with one beginning, all but the first are passed',
+    'skips all but the first of %i keys with a common prefix',
     (many) => {
       const beginnings = [[1], [1, 0xff], [0xff]].map((start) => Uint8Array.from(start));
       const entries = beginnings.flatMap((start) =>
@@ -107,7 +107,7 @@ describe('Block', () => {
     },
   );
 
-  test('long passes give the same entries again, from any start and for any length', () => {
+  test('long skips give the same entries again, from any start and for any length', () => {
     const entries = Array.from({ length: 120 }, (_, n) => ({
       key: Uint8Array.of(Math.floor(n / 60), Math.floor(n / 20), n),
       value: new Uint8Array(100).fill(n),

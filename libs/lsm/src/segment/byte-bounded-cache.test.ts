@@ -4,7 +4,7 @@ import { ByteBoundedCache } from './byte-bounded-cache.ts';
 const OVERHEAD = 128;
 
 describe('ByteBoundedCache', () => {
-  test('forgets what was not used since it was last looked at', () => {
+  test('evicts entries that were not used since the last sweep', () => {
     const cache = new ByteBoundedCache<string>(3 * (OVERHEAD + 10));
     for (const key of [1, 2, 3]) cache.add(key, `value ${key}`, 10);
     expect(cache.get(1)).toBe('value 1');
@@ -13,14 +13,14 @@ describe('ByteBoundedCache', () => {
     expect([1, 3, 4].map((key) => cache.get(key))).toEqual(['value 1', 'value 3', 'value 4']);
   });
 
-  test('counts what it found and what it did not', () => {
+  test('counts hits and misses', () => {
     const cache = new ByteBoundedCache<number>(1_000);
     cache.add(1, 1, 10);
     for (const key of [1, 2, 1]) cache.get(key);
     expect(cache.statistics).toEqual({ bytes: OVERHEAD + 10, hits: 2, misses: 1 });
   });
 
-  test('lets go of entries that are all in use, too', () => {
+  test('still evicts when all entries are in use', () => {
     const cache = new ByteBoundedCache<number>(3 * (OVERHEAD + 10));
     for (const key of [1, 2, 3]) cache.add(key, key, 10);
     for (const key of [1, 2, 3]) cache.get(key);

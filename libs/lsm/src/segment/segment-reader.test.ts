@@ -98,7 +98,7 @@ describe('SegmentReader', () => {
     expect(blocksRead(segments, scan)).toBe(0);
   });
 
-  test('a scan of one pass caches no large value, and other reads still do', async () => {
+  test('a one-pass scan caches no large value, and other reads still do', async () => {
     const { engine } = await openThree(10_000_000);
     const large = new Uint8Array(256 * 1024).fill(7);
     for (const n of [1, 2, 3]) engine.put(bytes(`large/${n}`), large);
@@ -116,7 +116,7 @@ describe('SegmentReader', () => {
     expect(cachedValues()).toBe(2);
   });
 
-  test('a scan of one pass leaves at most 2 MiB in the cache, and evicts nothing else', async () => {
+  test('a one-pass scan leaves at most 2 MiB in the cache, and evicts nothing else', async () => {
     const { engine, segments } = await openThree(3_000_000);
     for (let n = 100; n < 500; n++) engine.put(bytes(`b/${n}`), new Uint8Array(20_000));
     engine.endEntry(positionAt(engine.applied.index + 1), 1);
@@ -161,7 +161,7 @@ describe('SegmentReader', () => {
     }
   });
 
-  test('a block whose checksum is right and whose entries are not is SEGMENT_CORRUPT, both ways', async () => {
+  test('a block whose checksum is right and whose entries are not is SEGMENT_CORRUPT, in both directions', async () => {
     const { engine, segments } = await openThree(0);
     const rows = segments.rows('2.segment');
     const row = rows.get(0);
@@ -183,7 +183,7 @@ describe('SegmentReader', () => {
     expect(() => Array.from(engine.scan({ from, to, reverse: true }))).toThrow(corrupt);
   });
 
-  test('blocks that changed places, also between segments, are SEGMENT_CORRUPT', async () => {
+  test('swapped blocks, also between segments, are SEGMENT_CORRUPT', async () => {
     const { engine, segments } = await openThree(0);
     const rows = segments.rows('2.segment');
     const [zero, one] = [rows.get(0), rows.get(1)];
@@ -207,7 +207,7 @@ describe('SegmentReader', () => {
     await expect(open()).rejects.toMatchObject({ code: 'SEGMENT_CORRUPT', file: '2.segment' });
   });
 
-  test('a segment that has moved to another level is still itself', async () => {
+  test('a segment that has moved to another level is still recognised', async () => {
     const { engine, manifest, open } = await openThree(0);
     await engine.close();
     const [first] = manifest.state.segments;

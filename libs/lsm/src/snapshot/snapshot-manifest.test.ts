@@ -105,14 +105,14 @@ test.each([
   expect(() => decodeSnapshotManifest(manifest)).toThrow(DecodeError);
 });
 
-test('a name that is no SHA-256 is refused: it becomes a path', () => {
+test('a name that is not a SHA-256 is refused, because it is used as a path', () => {
   for (const sha256 of ['', '../x', 'A'.repeat(64), `${'0'.repeat(63)}/`]) {
     const manifest = encodeSnapshotManifest({ ...state, segments: [segment(1, { sha256 })] });
     expect(() => decodeSnapshotManifest(manifest)).toThrow(DecodeError);
   }
 });
 
-test('cuts, changed bytes and any bytes at all decode, or are refused with a DecodeError', () => {
+test('truncated, modified and random bytes either decode or throw a DecodeError', () => {
   const decode = (bytes: Uint8Array): void => {
     try {
       decodeSnapshotManifest(bytes);

@@ -61,7 +61,7 @@ describe('the control plane', () => {
   const hello = (frames: FrameCodec, process = 'asker'): Promise<Hello | undefined> =>
     askControl(bus, frames, subjects.control('storage', 'node-1', 'hello'), { process }, 100);
 
-  test('answers who a process is', async () => {
+  test('answers with the identity of a process', async () => {
     const self = new Self('storage', 'node-1');
     apps.push(await start(bus, self));
     expect(await hello(codec('node-2'))).toEqual({
@@ -86,7 +86,7 @@ describe('the control plane', () => {
     expect([...frames.refused.values()].reduce((a, b) => a + b, 0)).toBe(2);
   });
 
-  test('a handler that fails gives no answer and one log line, and others go on', async () => {
+  test('a handler that fails gives no answer and one log line, and other handlers keep working', async () => {
     apps.push(await start(bus, new Self('storage', 'node-1')));
     const status = subjects.control('storage', 'node-1', 'status');
     expect(await askControl(bus, codec('node-2'), status, {}, 50)).toBeUndefined();
@@ -100,7 +100,7 @@ describe('the control plane', () => {
     expect(await hello(codec('node-2'))).toBeUndefined();
   });
 
-  test('a name is free once, and who runs keeps it', async () => {
+  test('a name can be claimed only once, and the running process keeps it', async () => {
     const [first, second] = [new Self('storage', 'node-1'), new Self('storage', 'node-1')];
     apps.push(await start(bus, first));
     await claimName(bus, codec(), subjects, first);
@@ -126,7 +126,7 @@ describe('the control plane', () => {
     expect(timers.pending).toEqual([]);
   });
 
-  test('of two that start together exactly one gets the name', async () => {
+  test('exactly one of two processes that start together gets the name', async () => {
     const both = [new Self('storage', 'node-1'), new Self('storage', 'node-1')];
     for (const self of both) apps.push(await start(bus, self));
     const claims = await Promise.allSettled(

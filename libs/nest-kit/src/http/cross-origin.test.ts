@@ -37,13 +37,13 @@ test('* opens keys, whatever they are called', () => {
   }
 });
 
-test('caches learn that answers depend on the origin, also from one to no page', () => {
+test('responses have Vary: Origin, even if the request has no origin', () => {
   expect(new CrossOrigin([PAGE]).fieldsFor(undefined, KEY)).toEqual(['vary', 'Origin']);
   expect(new CrossOrigin(['*']).fieldsFor(undefined, KEY)).toEqual([]);
   expect(new CrossOrigin([]).fieldsFor(PAGE, KEY)).toEqual([]);
 });
 
-test('a POST that a browser sends for a page without asking is refused, unless its origin is allowed', () => {
+test('a POST that a browser sends without a preflight is refused, unless its origin is allowed', () => {
   const leader = '/api/v1/admin/leader';
   const headers = { origin: PAGE, 'sec-fetch-site': 'same-site' };
   for (const origins of [[], ['*'], ['http://127.0.0.1:3001']]) {

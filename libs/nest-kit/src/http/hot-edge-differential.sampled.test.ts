@@ -221,7 +221,7 @@ function split(text: string, cuts: readonly number[]): Buffer[] {
 
 const cuts = fc.array(share, { maxLength: 6 });
 
-test('usual requests, pipelined and cut anywhere, are answered as node:http does', async () => {
+test('usual requests, pipelined and split anywhere, are answered as node:http does', async () => {
   const property = fc.asyncProperty(requests, cuts, async (text, at) => {
     await expectAlike(split(text, at));
   });
@@ -229,7 +229,7 @@ test('usual requests, pipelined and cut anywhere, are answered as node:http does
   expect(edge.hot.length).toBeGreaterThan(200);
 });
 
-test('mutated requests, pipelined and cut anywhere, are answered as node:http does', async () => {
+test('mutated requests, pipelined and split anywhere, are answered as node:http does', async () => {
   const mutations = fc.array(mutation, { minLength: 1, maxLength: 3 });
   const property = fc.asyncProperty(requests, mutations, cuts, async (text, all, at) => {
     await expectAlike(split(all.reduce(mutate, text), at));

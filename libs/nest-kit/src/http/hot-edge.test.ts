@@ -36,7 +36,7 @@ const targets = ({ received }: Talk): string[] =>
   [...received.matchAll(/"target":"\/k\/(\w+)"/g)].map((match) => match[1] as string);
 
 describe('answers', () => {
-  test('leave in the order of their requests, whatever order they are given in', async () => {
+  test('are sent in request order, whatever order they complete in', async () => {
     await start({ handler: () => undefined });
     const received = collect(socket);
     socket.write(get('a') + get('b') + get('c'));
@@ -62,7 +62,7 @@ describe('answers', () => {
     expect(targets(await received)).toEqual(['a', 'b', 'c', 'd', 'e', 'last']);
   });
 
-  test('of one turn leave in one write, small bodies with them', async () => {
+  test('of one turn are sent in one write, including small bodies', async () => {
     await start({ handler: () => undefined });
     socket.write(get('a') + get('b') + get('c'));
     await until(() => server.hot.length === 3);
@@ -84,7 +84,7 @@ describe('answers', () => {
       }
     }
 
-    test('wait for a peer that does not read, and go on with it', async () => {
+    test('wait for a peer that does not read, and resume when it does', async () => {
       await start({ handler: () => undefined });
       socket.pause();
       socket.write(get('a') + get('b'));
@@ -145,7 +145,7 @@ describe('answers', () => {
     expect(talk.received).toContain(large.toString('latin1'));
   });
 
-  test('of a peer that is gone go nowhere', async () => {
+  test('to a disconnected peer are dropped', async () => {
     await start({ handler: () => undefined });
     socket.write(get('a'));
     await until(() => server.hot.length === 1);
@@ -159,7 +159,7 @@ describe('answers', () => {
     other.destroy();
   });
 
-  test('are given to a peer that has ended its half', async () => {
+  test('are sent to a peer that has half-closed its connection', async () => {
     await start({ handler: () => undefined });
     const received = collect(socket);
     socket.end(get('a') + get('b'));
@@ -168,7 +168,7 @@ describe('answers', () => {
     expect(targets(await received)).toEqual(['a', 'b']);
   });
 
-  test('and taken slowly, also when what comes behind them is handed over', async () => {
+  test('reach a slow reader, even if the requests after them are handed over', async () => {
     const body = Buffer.alloc(256 * 1024);
     await start({ handler: (request) => request.respond(200, '', body) });
     socket.pause();
@@ -182,7 +182,7 @@ describe('answers', () => {
     expect(server.hot).toHaveLength(100);
   });
 
-  test('twice are a bug', async () => {
+  test('that are sent twice are a bug', async () => {
     await start();
     socket.write(get('a'));
     await until(() => server.hot.length === 1);
@@ -192,7 +192,7 @@ describe('answers', () => {
 });
 
 describe('a connection is handed over', () => {
-  test('when all requests before the unusual one are answered, with every byte behind', async () => {
+  test('when all requests before the unusual one are answered, with all remaining bytes', async () => {
     await start({ handler: () => undefined });
     const received = collect(socket);
     socket.write(
@@ -243,7 +243,7 @@ describe('a connection is handed over', () => {
     expect(server.hot).toHaveLength(0);
   });
 
-  test('when a body does not come, and the server behind refuses it in time', async () => {
+  test('when a body does not arrive, and node:http times it out', async () => {
     await start({ limits: { headersTimeoutMs: 60, requestTimeoutMs: 60, timeoutCheckMs: 10 } });
     const received = collect(socket);
     socket.write(`${get('a')}PUT /k/b HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nab`);
@@ -254,7 +254,7 @@ describe('a connection is handed over', () => {
 });
 
 describe('time', () => {
-  test('a connection that never says anything is refused', async () => {
+  test('a connection that never sends anything is refused', async () => {
     await start({ limits: { headersTimeoutMs: 30, timeoutCheckMs: 10 } });
     expect((await collect(socket)).received).toMatch(/^HTTP\/1\.1 408 .*REQUEST_TIMEOUT/s);
   });
@@ -266,7 +266,7 @@ describe('time', () => {
     expect((await received).received).toMatch(/"body":""}$/);
   });
 
-  test('a request that takes long to answer is no idleness', async () => {
+  test('a slow request does not count as idle time', async () => {
     await start({
       limits: { keepAliveTimeoutMs: 1, timeoutCheckMs: 1 },
       handler: () => undefined,
@@ -283,7 +283,7 @@ describe('time', () => {
     expect(targets(await received)).toEqual(['a']);
   });
 
-  test('a peer that takes nothing of its answers is cut', async () => {
+  test('a peer that reads none of its responses is disconnected', async () => {
     await start({
       limits: { keepAliveTimeoutMs: 50, timeoutCheckMs: 10 },
       handler: (request) => request.respond(200, '', Buffer.alloc(256 * 1024)),
@@ -298,8 +298,8 @@ describe('time', () => {
   });
 });
 
-describe('what a peer can make the edge hold is bounded', () => {
-  test('requests without an answer: above it the connection is not read', async () => {
+describe('the edge buffers a bounded amount per peer', () => {
+  test('reading pauses above the limit of unanswered requests', async () => {
     await start({ handler: () => undefined });
     const received = collect(socket);
     socket.write(get('a').repeat(1_000) + LAST);
@@ -314,7 +314,7 @@ describe('what a peer can make the edge hold is bounded', () => {
     expect(targets(await received)).toHaveLength(1_001);
   });
 
-  test('answers that are not taken: above it the connection is not read', async () => {
+  test('reading pauses above the limit of unread responses', async () => {
     const body = Buffer.alloc(256 * 1024);
     await start({ handler: (request) => request.respond(200, '', body) });
     socket.pause();
@@ -332,7 +332,7 @@ describe('what a peer can make the edge hold is bounded', () => {
 });
 
 describe('draining', () => {
-  test('closes connections that idle or never spoke', async () => {
+  test('closes connections that are idle or have sent nothing', async () => {
     await start();
     const silent = connect({ port: server.port, host: '127.0.0.1' });
     await once(silent, 'connect');
@@ -343,7 +343,7 @@ describe('draining', () => {
     await Promise.all([received, once(silent, 'close')]);
   });
 
-  test('answers what is under way, and says that it is the last answer', async () => {
+  test('answers requests in flight, and marks the response as the last', async () => {
     await start({ handler: () => undefined });
     const received = collect(socket);
     socket.write(get('a') + get('b'));
@@ -380,16 +380,16 @@ describe('draining', () => {
     return received;
   }
 
-  test('takes a request whose body is under way', async () => {
+  test('accepts a request whose body is still arriving', async () => {
     expect((await drainWithinBody('b')).received).toContain('"body":"ab"');
   });
 
-  test('takes no request behind the last answer', async () => {
+  test('accepts no request after the last response', async () => {
     expect(targets(await drainWithinBody(`b${get('b')}`))).toEqual(['a']);
     expect(server.hot.map(({ target }) => target)).toEqual(['/k/a']);
   });
 
-  test('leaves new connections to the server behind', async () => {
+  test('leaves new connections to node:http', async () => {
     await start();
     server.edge?.drain();
     const other = connect({ port: server.port, host: '127.0.0.1' });

@@ -117,7 +117,7 @@ async function problem(
 }
 
 describe('answers', () => {
-  test('a request id is generated, and a proper one of the client is echoed', async () => {
+  test('a request id is generated, and a valid one from the client is echoed', async () => {
     const generated = await fetch(`${base}/things/fine`);
     expect(generated.headers.get('x-request-id')).toMatch(/^[0-9a-f]{12}-[0-9a-z]+$/);
     const echoed = await fetch(`${base}/things/fine`, { headers: { 'x-request-id': 'abc-1' } });
@@ -152,7 +152,7 @@ describe('problems', () => {
     expect(response.headers.get('allow')).toBe('GET, HEAD');
   });
 
-  test('an unexpected error is INTERNAL, logged with its request id, and tells nothing', async () => {
+  test('an unexpected error is INTERNAL, logged with its request id, and reveals no details', async () => {
     logged.length = 0;
     const { response, problem: document } = await problem('/things/broken');
     expect([response.status, document.code]).toEqual([500, 'INTERNAL']);
@@ -167,7 +167,7 @@ describe('problems', () => {
     expect(response.headers.get('retry-after')).toBe('3');
   });
 
-  test('a failure can say that repeating is useless, whatever its code', async () => {
+  test('a failure can say that it is not retryable, whatever its code', async () => {
     const { response, problem: document } = await problem('/things/absent');
     expect([document.code, document.retryable]).toEqual(['UNAVAILABLE', false]);
     expect(response.headers.has('retry-after')).toBe(false);
@@ -240,7 +240,7 @@ describe('below HTTP', () => {
     });
   });
 
-  test('what is refused does not take the place of the answers before it', async () => {
+  test('a refusal does not replace the responses to earlier requests', async () => {
     const bytes = 'GET /things/slow HTTP/1.1\r\nhost: x\r\n\r\n';
     const answer = exchange(port, `${bytes}${bytes}nonsense\r\n\r\nmore`);
     while (release.length < 2) await new Promise(setImmediate);
@@ -289,14 +289,14 @@ describe('health', () => {
     });
   });
 
-  test('a note is told, and no reason to send requests elsewhere', async () => {
+  test('a note is shown, and does not make the process unready', async () => {
     health.addNote('disk', () => 'full');
     const response = await fetch(`${base}/readyz?verbose`);
     expect(response.status).toBe(200);
     expect(await response.json()).toEqual({ status: 'ok', checks: { loop: 'ok', disk: 'full' } });
   });
 
-  test('a failing check is 503 with its reason, and is not a matter of liveness', async () => {
+  test('a failing check is 503 with its reason, and does not affect liveness', async () => {
     health.addReadiness('leader', () => 'no leader yet');
     const { response, problem: document } = await problem('/readyz?verbose');
     expect([response.status, document.code, document['leader'], document['loop']]).toEqual([
@@ -329,7 +329,7 @@ describe('life', () => {
     await expect(fetch(`${closing.base}/things/fine`)).rejects.toThrow();
   });
 
-  test('connections above the bound are closed at once, which is told once', async () => {
+  test('connections above the bound are closed at once, which is reported once', async () => {
     const before = logged.length;
     const bounded = await start({ connectionsMax: 2 });
     const first = connect(bounded.port, '127.0.0.1');
@@ -414,7 +414,7 @@ test('a body for which there is no room is refused unread, until another request
   await small.app.close(100);
 });
 
-test('a large body waits for room, and a small one passes it', async () => {
+test('a large body waits for room, and a small one overtakes it', async () => {
   const waiting = Promise.withResolvers<void>();
   const {
     app: own,

@@ -43,6 +43,6 @@ test('* covers every server, and an entry with a port no other port', async () =
 });
 
 test.each(['', '10.*', '10.1', '10.0.0.0/33', 'http://a.test', '<local>', 'a.test;b.test'])(
-  '"%s" is no entry',
+  '"%s" is not a valid entry',
   (entry) => expect(parseNoProxy(entry)).toBeUndefined(),
 );

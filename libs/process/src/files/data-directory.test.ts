@@ -45,7 +45,7 @@ describe('the data directory', () => {
     expect(await identityOf(disk.killImage())).toMatchObject({ clusterTag: 77 });
   });
 
-  test('can be opened by the release until that is refused, for ever', async () => {
+  test('can be opened by the earlier release until refuseRelease, which is permanent', async () => {
     const disk = new MemoryDisk();
     const directory = await DataDirectory.open(disk, '/data', member);
     expect(await identityOf(disk.killImage())).toMatchObject({ format: 1 });
@@ -118,7 +118,7 @@ describe('the data directory', () => {
     expect(await identityOf(disk)).toEqual({ ...first, incarnation: 2 });
   });
 
-  test('whose identity is cut anywhere, or has any bit flipped, is damaged or says the same', async () => {
+  test('whose identity is truncated or has a flipped bit is reported as damaged, or reads the same', async () => {
     const disk = new MemoryDisk();
     const directory = await DataDirectory.open(disk, '/data', member);
     await directory.found('c1', { [member.node]: directory.identity.disk });
@@ -205,7 +205,7 @@ describe('the data directory', () => {
       expect(await secrets(none)).toEqual(bytesOf(Buffer.from(first)));
   });
 
-  test('a process of a cluster takes the secret that is there and makes none', async () => {
+  test('a process of a cluster uses the existing secret and never generates one', async () => {
     const disk = new MemoryDisk();
     await expect(existingClusterSecret(disk, undefined)).rejects.toMatchObject({
       code: 'CONFIGURATION',

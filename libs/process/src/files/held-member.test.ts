@@ -64,7 +64,7 @@ test.each<[string, () => Promise<unknown>]>([
   expect(await start()).toMatchObject({ nodeId: 'node-1', peers: PEERS });
 });
 
-test('it does not guess between several members', async () => {
+test('a node does not guess between several members', async () => {
   await Promise.all([hold('node-4'), hold('node-5')]);
   await expect(start()).rejects.toThrow('holds the members node-4, node-5');
 });

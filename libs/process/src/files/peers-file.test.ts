@@ -6,7 +6,7 @@ import { keepPeers, readPeers } from './peers-file.ts';
 const endpoint = { host: '10.0.0.2', port: 4300 };
 const log = { event: () => undefined };
 
-test('what a node learns of others is there at its next start', async () => {
+test('the peers that a node learns are remembered at its next start', async () => {
   const disk = new MemoryDisk();
   const nodes = async () => (await readPeers(disk)).endpoints;
   expect(await readPeers(disk)).toEqual({ cluster: undefined, endpoints: new Map() });
@@ -37,7 +37,7 @@ test.each([
   'null',
   '{"nodes":{"node-2":1,"Not A Name":"10.0.0.1:1","node-3":"nowhere"}}',
   '{"nodes":7}',
-])('a damaged file, as %j, names nothing', async (text) => {
+])('a damaged file such as %j yields no peers', async (text) => {
   const disk = new MemoryDisk();
   const file = await disk.create('peers.json');
   await file.write(0, encodeUtf8(text));
@@ -45,7 +45,7 @@ test.each([
   expect((await readPeers(disk)).endpoints.size).toBe(0);
 });
 
-test('a file that is no text names nothing', async () => {
+test('a binary file yields no peers', async () => {
   const disk = new MemoryDisk();
   const file = await disk.create('peers.json');
   await file.write(0, Uint8Array.of(0x7b, 0xc3, 0x28, 0x7d));

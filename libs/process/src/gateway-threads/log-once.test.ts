@@ -1,7 +1,7 @@
 import { linkedThreads } from '@kvstore/testing';
 import { duplicateLines } from './log-once.ts';
 
-test('of the threads that log the same line within a minute, only the first is heard', () => {
+test('a line that several threads log within a minute is written only once', () => {
   let seconds = 5;
   const threads = linkedThreads(2).map((thread) => duplicateLines(thread, () => seconds));
   const dropped = (fields = {}) => threads.map((isDuplicate) => isDuplicate('changed', fields));

@@ -29,7 +29,7 @@ test('buffers that died young force no collection', () => {
   expect(collections(51, 27)).toBe(0);
 });
 
-test('those that stay force one', () => {
+test('buffers that survive force a collection', () => {
   expect(collections(51, 50)).toBe(1);
 });
 

@@ -24,7 +24,7 @@ test('garbage that comes slowly is collected at its limit', () => {
   expect(Math.round(shareAt(0.02, false).mostBytes)).toBe(GROWTH_BYTES);
 });
 
-test('garbage that comes quickly takes a tenth of the time', () => {
+test('collecting rapidly produced garbage takes a tenth of the time', () => {
   expect(shareAt(1, false).share).toBeCloseTo(1 / 10, 2);
 });
 
@@ -42,7 +42,7 @@ test('the cooldown ends when the process gets near its memory limit', () => {
   expect(monitor.isDue(GROWTH_BYTES, COLLECTION_MS)).toBe(true);
 });
 
-test('what is held for good is no garbage', () => {
+test('memory that stays in use does not count as garbage', () => {
   const monitor = new GcMonitor(GROWTH_BYTES, () => false);
   expect([monitor.isDue(10_000, 0), monitor.isDue(10_099, 1)]).toEqual([false, false]);
 });

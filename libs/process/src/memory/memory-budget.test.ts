@@ -49,7 +49,7 @@ test('there are fewer compactors with few cores or little memory, unless their n
   expect(compactors(1, 2, { compactors: 6 })).toBe(6);
 });
 
-test('a gateway alone collects as V8 likes, where there is memory', () => {
+test('a standalone gateway with enough memory leaves collection to V8', () => {
   expect(budget(16 * 1024, ['gateway'])).toMatchObject({ garbageBytes: 52 * MIB, isShort: false });
   expect(budget(512, ['gateway'])).toMatchObject({
     garbageBytes: Math.floor(51.2 * MIB),
@@ -70,7 +70,7 @@ test.each([192, 256, 384, 512, 768, 1024, 2048])(
   },
 );
 
-test('no size falls when there is more memory', () => {
+test('no size shrinks when there is more memory', () => {
   // One memtable may become smaller where there is room for more of them.
   const sizes = ({ numMemtables, memtableBytes, ...rest }: MemoryBudget): readonly number[] => [
     numMemtables * memtableBytes,
@@ -92,7 +92,7 @@ test('no size falls when there is more memory', () => {
   }
 });
 
-test('the largest value passes, however little there is', () => {
+test('the largest value fits, however little memory there is', () => {
   for (const part of [...NODE.map((each) => [each]), NODE]) {
     const { sentBytes, bodyBytes, proposalBytes, aheadBytes } = budget(16, part);
     for (const bytes of [sentBytes, bodyBytes, proposalBytes, aheadBytes]) {
@@ -101,7 +101,7 @@ test('the largest value passes, however little there is', () => {
   }
 });
 
-test('what is set stays, and the others share the rest', () => {
+test('configured sizes are kept, and the other sizes share the remaining memory', () => {
   const usual = budget(512);
   const set = budget(512, NODE, { blockCacheBytes: 200 * MIB });
   expect(set.blockCacheBytes).toBe(200 * MIB);

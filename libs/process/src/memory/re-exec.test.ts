@@ -1,6 +1,6 @@
 import { lowMemoryCommand } from './re-exec.ts';
 
-test('a process begins anew with a fixed threshold and without large pages, once', () => {
+test('a process re-executes itself once, with a fixed threshold and without large pages', () => {
   const lean = lowMemoryCommand({
     args: ['--use-largepages=silent', '--inspect'],
     env: { HOME: '/' },
@@ -10,7 +10,7 @@ test('a process begins anew with a fixed threshold and without large pages, once
   expect(lowMemoryCommand(lean!)).toBeUndefined();
 });
 
-test('whoever tunes the allocator has the last word', () => {
+test("the user's own allocator settings take precedence", () => {
   expect(lowMemoryCommand({ args: [], env: { MALLOC_MMAP_THRESHOLD_: '1' } })).toBeUndefined();
   const tuned = { MALLOC_MMAP_THRESHOLD_: '1' };
   const lean = lowMemoryCommand({ args: ['--use-largepages=silent'], env: tuned })!;

@@ -1,6 +1,6 @@
 import { DiskReport } from './disk-monitor.ts';
 
-test('a disk that fills up is told once, and once that it takes data again', () => {
+test('a full disk is reported once, and so is its recovery', () => {
   const lines: string[] = [];
   const report = new DiskReport(
     { event: (level, message) => void lines.push(`${level} ${message}`) },
@@ -23,7 +23,7 @@ test.each([
   ['manifest.db: SQLITE_FULL', 'free space'],
   ['the segment worker failed: Error: EMFILE: too many open files', 'open files'],
   ['the segment worker failed: Error: something else', 'named in the message'],
-])('for "%s" the remedy is to see to "%s"', (why, remedy) => {
+])('for "%s" the remedy is to fix "%s"', (why, remedy) => {
   const told: unknown[] = [];
   new DiskReport({ event: (_level, _message, fields) => told.push(fields) }, '/data').check(why);
   expect(told).toEqual([expect.objectContaining({ remedy: expect.stringContaining(remedy) })]);

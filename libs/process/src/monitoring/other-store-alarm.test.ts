@@ -14,7 +14,7 @@ function setUp() {
   return { time, lines, log, metrics, alarm, series };
 }
 
-test('the gauge is 1 for a minute after the other store was last heard', () => {
+test('the gauge is 1 for a minute after the other store was last seen', () => {
   const { time, alarm, series } = setUp();
   expect(series()).toEqual([{ labels: {}, value: 0 }]);
   alarm.raise('node-1 leads another cluster');

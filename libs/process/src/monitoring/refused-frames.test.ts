@@ -1,7 +1,7 @@
 import type { LogFields } from '@kvstore/lifecycle/logs';
 import { RefusalReport } from './refused-frames.ts';
 
-test('the first refusal is told at once, what follows every ten seconds, and silence not at all', () => {
+test('the first refusal is logged at once, later ones every ten seconds, and nothing without refusals', () => {
   const lines: LogFields[] = [];
   const report = new RefusalReport({
     event: (_level: string, _message: string, fields: LogFields = {}) => lines.push(fields),

@@ -1,7 +1,7 @@
 import type { LogFields } from '@kvstore/lifecycle/logs';
 import { SecondSecretReport } from './second-secret.ts';
 
-test('tells who signs with the second secret once a minute, and when nobody does any more', () => {
+test('logs once a minute who signs with the second secret, and logs when that has stopped', () => {
   const lines: string[] = [];
   const report = new SecondSecretReport({
     event: (_level: string, message: string, { from = '' }: LogFields = {}) =>

@@ -1,6 +1,6 @@
 import { logStall } from './stall-monitor.ts';
 
-test('a turn of the event loop that took seconds is told once, a shorter one is not', () => {
+test('a turn of the event loop that took seconds is logged once, a shorter one is not', () => {
   const lines: string[] = [];
   const log = { event: (_: string, message: string) => void lines.push(message) };
   const turns = { max: 1.9e9, reset: () => (turns.max = 0) };

@@ -20,7 +20,7 @@ test.each<[BusEvent, string]>([
   [{ kind: 'unfit', message: 'old' }, 'NATS: unfit'],
   [{ kind: 'forbidden', operation: 'publish', subject: 'a' }, 'NATS: forbidden'],
   [{ kind: 'slow', waitingBytes: 9 }, 'NATS: slow'],
-])('%j is told with a remedy', (event, line) => {
+])('%j is logged with a remedy', (event, line) => {
   const lines: [string, LogFields | undefined][] = [];
   const log = {
     event: (_: string, message: string, fields?: LogFields) => void lines.push([message, fields]),

@@ -20,14 +20,14 @@ test.each<[LinkEvent, string, string]>([
     'warn',
     'no direct link to node-2 at [::1]:4300: NATS carries',
   ],
-])('%j is told', (event, level, text) => {
+])('%j is logged', (event, level, text) => {
   logLinkEvent(log, 'data', event);
   expect(lines).toEqual([[level, expect.stringContaining(text), expect.any(Object)]]);
   const fields = event.kind === 'opened' ? {} : { code: event.why, remedy: expect.any(String) };
   expect(lines[0]?.[2]).toMatchObject({ lane: 'data', ...fields });
 });
 
-test('refusals are told once, and never a connection that only looked whether the port is open', () => {
+test('refusals are logged once, and port probes never', () => {
   const tell = refusalLogger(log);
   tell({ why: 'hung-up', address: '10.0.0.9' });
   expect(lines).toEqual([]);

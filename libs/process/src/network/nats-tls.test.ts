@@ -29,7 +29,7 @@ function parts() {
   return { log, shutdown: new Shutdown({ log, exit: () => undefined }), lookMs: 5 };
 }
 
-test('without an authority there is no TLS, and half of the options is a mistake', async () => {
+test('without an authority there is no TLS, and incomplete options are an error', async () => {
   expect(await openNatsTls(none, parts())).toBeUndefined();
   const { certFile, keyFile } = authority.keep('storage-1', { name: 'storage-1', hosts: [] });
   const all = {
@@ -73,7 +73,7 @@ test('files that are replaced are read again, and those that cannot be used chan
   await options.shutdown.run('the test ends', 0);
 });
 
-test('a process that cannot speak with a nats-server for want of TLS says which option it lacks', async () => {
+test('a process that cannot speak with a nats-server because TLS is not configured says which option it lacks', async () => {
   const { certFile, keyFile } = authority.keep('nats-1', { name: 'nats-1', hosts: ['127.0.0.1'] });
   const config = `tls { cert_file: "${certFile}", key_file: "${keyFile}" }`;
   const server = await NatsServer.start({ config });

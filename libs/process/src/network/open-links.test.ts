@@ -76,7 +76,7 @@ function answerHello({ identity }: ReturnType<typeof optionsOf>, { link }: Linke
   answerControl(bus, identity, 'hello', () => hello);
 }
 
-test('two processes find each other, and Raft’s own messages leave the bus; all others stay', async () => {
+test('two processes find each other, and only Raft messages move from the bus to the link', async () => {
   const [one, two] = [optionsOf(ONE), optionsOf(TWO)];
   const [first, second] = [await openLinks(one), await openLinks(two)];
   answerHello(two, second);
@@ -108,7 +108,7 @@ test('two processes find each other, and Raft’s own messages leave the bus; al
   ]);
 });
 
-test('a process of an earlier version, or without the option, is heard and spoken to over the bus', async () => {
+test('a process of an earlier version, or without the option, communicates over the bus', async () => {
   const [one, two] = [optionsOf(ONE), optionsOf(TWO, { linkPort: undefined })];
   const [first, second] = [await openLinks(one), await openLinks(two)];
   expect(second).toEqual({ lanes: two.lanes, link: undefined });
@@ -124,7 +124,7 @@ test('a process of an earlier version, or without the option, is heard and spoke
   expect(lines).toEqual([]);
 });
 
-test('what is told to others is the address that was set, else that of the port', async () => {
+test('the advertised address is the configured one, or else the listening address', async () => {
   const told = async (config: Partial<LinksOptions['config']>): Promise<string> =>
     (await openLinks(optionsOf(ONE, config))).link?.replace(/\d+$/, 'PORT') ?? '';
   expect(await told({})).toBe('127.0.0.1:PORT');
@@ -133,7 +133,7 @@ test('what is told to others is the address that was set, else that of the port'
   expect(await told({ host: '0.0.0.0', linkHost: '127.0.0.1' })).toBe('127.0.0.1:PORT');
 });
 
-test('what keeps a process from listening is told with a remedy', async () => {
+test('a failure to listen is reported with a remedy', async () => {
   const { link = '' } = await openLinks(optionsOf(ONE));
   const linkPort = Number(link.split(':')[1]);
   await expect(openLinks(optionsOf(TWO, { linkPort }))).rejects.toMatchObject({

@@ -2,7 +2,7 @@ import { sealSecret, secretReceiver } from './sealed-secret.ts';
 
 const secret = Buffer.from('a secret of the cluster');
 
-test('the one for which it was sealed opens it, and no other one', () => {
+test('only the intended recipient can open a sealed secret', () => {
   const [receiver, other] = [secretReceiver(), secretReceiver()];
   const sealed = sealSecret(receiver.publicKey, secret) ?? '';
   expect(receiver.open(sealed)).toEqual(secret);
@@ -10,7 +10,7 @@ test('the one for which it was sealed opens it, and no other one', () => {
   expect(Buffer.from(sealed, 'base64').includes(secret)).toBe(false);
 });
 
-test('what was changed or cut is not opened, and what is no key is refused', () => {
+test('a modified or truncated secret is not opened, and an invalid key is refused', () => {
   const receiver = secretReceiver();
   const sealed = Buffer.from(sealSecret(receiver.publicKey, secret) ?? '', 'base64');
   for (let at = 0; at < sealed.length; at += 7) {

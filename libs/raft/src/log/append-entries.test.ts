@@ -93,7 +93,7 @@ describe('AppendEntries at a follower', () => {
     expect(log.commitIndex).toBe(3);
   });
 
-  test('the hint skips every term above the leader’s at the refused place', () => {
+  test('the hint skips every term above the leader’s at the rejected index', () => {
     const log = logWith(logOf(1, 1, 2, 2, 4, 4, 4));
     const refused = append(log, logOf(1, 1, 3, 3, 3, 3, 3), 6, 7);
     expect(refused).toEqual({ kind: 'rejected', rejectedIndex: 6, hintIndex: 4, hintTerm: 2 });

@@ -11,7 +11,7 @@ function complete(pending: PendingWrites, index: number, of: number): number | u
   return pending.complete(logIndex(index), term(of));
 }
 
-describe('writes under way', () => {
+describe('writes in flight', () => {
   test('prove the log durable up to their end', () => {
     const pending = writes([3, 1], [5, 1]);
     expect(complete(pending, 3, 1)).toBe(3);

@@ -86,7 +86,7 @@ describe('the log', () => {
     expect(log.durableIndex).toBe(2);
   });
 
-  test('truncation takes durability back', () => {
+  test('truncation lowers the durable index', () => {
     const entries = logOf(1, 1, 1);
     const log = filled(entries);
     log.takeAppend();

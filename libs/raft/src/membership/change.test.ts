@@ -122,7 +122,7 @@ describe('a change of membership', () => {
     expect(left(next).removed).toEqual([...removed.slice(1), n3]);
   });
 
-  test('whatever it is, gives valid configurations whose quorums overlap, and no id ever returns', () => {
+  test('always gives valid configurations whose quorums overlap, and no id ever returns', () => {
     const change: fc.Arbitrary<Change> = fc.oneof(
       fc.record({
         kind: fc.constantFrom('add-voter' as const, 'add-learner' as const, 'remove' as const),

@@ -23,7 +23,7 @@ describe('the configurations of a log', () => {
     expect(log.since(logIndex(7))).toEqual([at(7, 3), at(9, 4)]);
   });
 
-  test('go with the entries that are truncated', () => {
+  test('are removed with the entries that are truncated', () => {
     const log = filled();
     log.truncate(logIndex(8));
     expect(log.latest).toEqual(at(7, 3));
@@ -42,7 +42,7 @@ describe('the configurations of a log', () => {
     expect(log.latest).toEqual(at(20, 5));
   });
 
-  test('refuses one that is not behind the last', () => {
+  test('refuses a configuration that does not come after the last', () => {
     expect(() => filled().append(logIndex(9), configurationOf(nodeIds(1)))).toThrow(InvariantError);
   });
 });

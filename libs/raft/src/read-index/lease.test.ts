@@ -8,7 +8,7 @@ function isValidAt({ time }: Lease, nowMs: number): boolean {
 }
 
 describe('a lease', () => {
-  test('runs from the time at which the heartbeats left that were answered, not from the answers', () => {
+  test('starts when the answered heartbeats were sent, not when the answers arrived', () => {
     const held = lease();
     held.sent(1, 1_000);
     expect(isValidAt(held, 1_000)).toBe(false);

@@ -19,7 +19,7 @@ describe('read rounds', () => {
     expect(reads.confirm(5)).toEqual([]);
   });
 
-  test('heartbeats that left before the round confirm nothing, later ones do (etcd#20418)', () => {
+  test('heartbeats that were sent before the round confirm nothing, later ones do (etcd#20418)', () => {
     const reads = rounds(1);
     reads.start(5, logIndex(7));
     for (const older of [0, 1, 4]) expect(reads.confirm(older)).toEqual([]);
@@ -38,7 +38,7 @@ describe('read rounds', () => {
     expect(reads.confirm(2)).toEqual([{ context: 2, index: 9 }]);
   });
 
-  test('abandoned are the reads of the round and those that wait', () => {
+  test('abandoning covers both the reads of the round and the waiting reads', () => {
     const reads = rounds(1);
     reads.start(1, logIndex(7));
     reads.add(2);

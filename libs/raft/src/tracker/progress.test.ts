@@ -70,14 +70,14 @@ describe('a follower that is probed', () => {
     ]);
   });
 
-  test('stays probed when it acknowledges less than the place that is probed', () => {
+  test('stays probed when it acknowledges less than the probed index', () => {
     const progress = probing(5);
     send(progress, 5, 6);
     expect(progress.acknowledged(logIndex(2))).toBe(true);
     expect([stateOf(progress), progress.matchIndex, progress.nextIndex]).toEqual(['probe', 2, 5]);
   });
 
-  test('is probed below the refused place, at the highest place that may agree', () => {
+  test('is probed below the rejected index, at the highest index that may match', () => {
     const progress = probing(7);
     send(progress, 7, 8);
     progress.rejected(logIndex(6), logIndex(3));
@@ -91,7 +91,7 @@ describe('a follower that is probed', () => {
     expect(progress.nextIndex).toBe(6);
   });
 
-  test('rejections of another place than the one that is probed are stale', () => {
+  test('rejections of any index but the probed one are stale', () => {
     const progress = probing(5);
     progress.rejected(logIndex(6), logIndex(1));
     progress.rejected(logIndex(3), logIndex(1));
@@ -100,7 +100,7 @@ describe('a follower that is probed', () => {
 });
 
 describe('a follower that replicates', () => {
-  test('is sent appends one behind the other, up to the bytes in flight', () => {
+  test('is sent pipelined appends, up to the limit of bytes in flight', () => {
     const progress = replicating(2);
     send(progress, 3, 3);
     expect(progress.wantsAppend(LAST)).toBe(true);
@@ -112,7 +112,7 @@ describe('a follower that replicates', () => {
     expect(progress.wantsAppend(LAST)).toBe(true);
   });
 
-  test('one entry above the bound goes when nothing else is in flight', () => {
+  test('one entry above the bound is sent when nothing else is in flight', () => {
     const progress = new Progress(nodeId('f'), logIndex(1), 0, {
       appendBytesMax: 1,
       inflightBytesMax: 1,
@@ -125,7 +125,7 @@ describe('a follower that replicates', () => {
     expect(progress.hasRoom).toBe(false);
   });
 
-  test('match never goes down, and an older acknowledgement is no news', () => {
+  test('match never goes down, and an older acknowledgement is ignored', () => {
     const progress = replicating(4);
     expect(progress.acknowledged(logIndex(3))).toBe(false);
     expect(progress.acknowledged(logIndex(4))).toBe(false);

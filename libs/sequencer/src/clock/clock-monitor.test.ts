@@ -70,7 +70,7 @@ class Leader implements Clock {
 }
 
 describe('a single voter', () => {
-  test('a jump is followed by an election before the next write, and told once', () => {
+  test('a jump is followed by an election before the next write, and reported once', () => {
     const leader = new Leader();
     leader.run(1_000);
     expect(leader.watch.holdsWrites).toBe(false);
@@ -93,7 +93,7 @@ describe('a single voter', () => {
     expect([leader.elections, leader.notices]).toEqual([0, []]);
   });
 
-  test('a process that stood still for an hour, by both clocks, is a jump too', () => {
+  test('a process that was paused for an hour, by both clocks, is a jump too', () => {
     const leader = new Leader();
     leader.monotonic += HOUR;
     leader.wall += HOUR;
@@ -119,7 +119,7 @@ describe('a single voter', () => {
     expect([leader.elections, leader.notices.length]).toEqual([0, 2]);
   });
 
-  test('one that is set back again after a jump is told again', () => {
+  test('a clock that is set back again after a jump is reported again', () => {
     const leader = new Leader();
     for (const byMs of [-HOUR, 3 * HOUR, -2 * HOUR]) {
       leader.wall += byMs;
@@ -140,7 +140,7 @@ describe('a single voter', () => {
     expect([leader.elections, leader.notices.length]).toEqual([1, 2]);
   });
 
-  test('a clock of double speed causes about one a minute; one that runs away no more than that', () => {
+  test('a clock at double speed causes about one election a minute, and a faster one no more', () => {
     const double = new Leader();
     double.run(600_000, 2);
     expect(double.elections).toBeGreaterThan(5);
@@ -154,7 +154,7 @@ describe('a single voter', () => {
     expect(mad.notices.length).toBeLessThanOrEqual(2 * mad.elections);
   });
 
-  test('a leader that cannot stand goes on, and tells nothing', () => {
+  test('a leader that cannot stand for election continues, and reports nothing', () => {
     const leader = new Leader();
     leader.canStand = false;
     leader.wall += HOUR;
@@ -164,7 +164,7 @@ describe('a single voter', () => {
 });
 
 describe('one of several voters', () => {
-  test('asks the others when its own clock has jumped, and goes on when theirs have not', async () => {
+  test('asks the others when its own clock has jumped, and continues when theirs have not', async () => {
     const leader = new Leader();
     const start = leader.wall;
     leader.majority = () => start + leader.monotonic;
@@ -236,7 +236,7 @@ describe('one of several voters', () => {
     expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
   });
 
-  test('waits for the third clock, for the second may be the wrong one, but not for long', async () => {
+  test('waits briefly for the third clock, because the second may be the wrong one', async () => {
     const leader = new Leader();
     let others = leader.wall;
     leader.majority = () => others;
@@ -259,7 +259,7 @@ describe('one of several voters', () => {
     expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
   });
 
-  test('a wrong clock that jumps about causes questions and no election', async () => {
+  test('a wrong clock that jumps about causes clock requests and no election', async () => {
     const leader = new Leader();
     const start = leader.wall;
     leader.majority = () => start + leader.monotonic;

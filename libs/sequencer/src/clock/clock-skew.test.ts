@@ -26,13 +26,13 @@ class Looks {
   }
 }
 
-test('each member whose clock is off is told of once, ahead or behind', () => {
+test('each member whose clock is off is reported once, ahead or behind', () => {
   const looks = new Looks();
   looks.check(3_600, HOUR, -HOUR);
   expect(looks.reported).toEqual([`node-2 ${HOUR}`, `node-3 ${-HOUR}`]);
 });
 
-test('machines that wake up one after the other are not told of, nor is less than a minute', () => {
+test('machines that wake up one after the other are not reported, nor is a skew below a minute', () => {
   const looks = new Looks();
   for (let i = 0; i < 100; i++) {
     looks.check(9, -HOUR);
@@ -41,7 +41,7 @@ test('machines that wake up one after the other are not told of, nor is less tha
   expect(looks.reported).toEqual([]);
 });
 
-test('one that is set right and wrong again is told of every ten minutes at most', () => {
+test('a clock that keeps going wrong again is reported at most every ten minutes', () => {
   const looks = new Looks();
   for (let i = 0; i < 60; i++) {
     looks.check(30, HOUR);
@@ -50,7 +50,7 @@ test('one that is set right and wrong again is told of every ten minutes at most
   expect(looks.reported).toHaveLength(6);
 });
 
-test('the next leadership tells again', () => {
+test('the next leadership reports the skew again', () => {
   const looks = new Looks();
   looks.check(20, HOUR);
   looks.clocks.reset();

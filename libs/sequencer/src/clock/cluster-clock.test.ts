@@ -41,7 +41,7 @@ describe('log time', () => {
     expect(clock.stamp()).toBeLessThanOrEqual(2_000_000 + 100);
   });
 
-  test('a wall clock that jumps bends it by at most a tenth, either way', () => {
+  test('a wall clock that jumps changes its rate by at most a tenth, either way', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
     clock.lead();
@@ -63,7 +63,7 @@ describe('log time', () => {
     expect(clock.stamp()).toBe(1_000_000 + 3_600_000);
   });
 
-  test('stands on the log alone while too few clocks are known, and steps at elections only', () => {
+  test('relies on the log alone while too few clocks are known, and steps at elections only', () => {
     const hand = new HandClock();
     let reference: number | undefined;
     const clock = new ClusterClock(hand, () => reference);
@@ -80,7 +80,7 @@ describe('log time', () => {
     expect(clock.stamp()).toBe(900_000);
   });
 
-  test('of a time in which the process stood still, it takes no more than 33 s at once', () => {
+  test('advances by at most 33 s at once after the process was paused', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
     clock.lead();

@@ -13,14 +13,14 @@ test('the service that is furthest behind counts, until it was silent for an hou
   expect(needs.lowest(HOUR + 2)).toBeUndefined();
 });
 
-test('the last word of a service counts, also when it begins again', () => {
+test('the latest report of a service counts, even if the service starts over', () => {
   const needs = new BackupNeeds();
   needs.hear('a', logIndex(50), 0);
   needs.hear('a', logIndex(20), 1);
   expect(needs.lowest(2)).toBe(20);
 });
 
-test('of many services, those heard last are kept', () => {
+test('with too many services, those that reported most recently are kept', () => {
   const needs = new BackupNeeds();
   needs.hear('a', logIndex(1), 0);
   for (let i = 0; i < 15; i++) needs.hear(`b${i}`, logIndex(10 + i), 1);

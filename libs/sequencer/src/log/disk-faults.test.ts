@@ -16,7 +16,7 @@ afterEach(async () => {
   await group.stopAll();
 });
 
-test('a leader whose disk stands still gives leadership up, and the others go on', async () => {
+test('a leader whose disk stalls steps down, and the others continue', async () => {
   await group.commitTo(5);
   const stalled = nodes.find((node) => group.of(node).sequencer === group.leader);
   const { sequencer, log } = group.of(stalled ?? n1);
@@ -30,7 +30,7 @@ test('a leader whose disk stands still gives leadership up, and the others go on
   await group.commitTo(12);
 });
 
-test('a replica whose sync fails says so once and for all, and the others go on', async () => {
+test('a replica whose sync fails reports a permanent failure, and the others continue', async () => {
   await group.commitTo(5);
   const failed = nodes.find((node) => group.of(node).sequencer !== group.leader) ?? n1;
   group.of(failed).log.failSync();
@@ -42,7 +42,7 @@ test('a replica whose sync fails says so once and for all, and the others go on'
   await group.commitTo(12);
 });
 
-test('a read that fails for want of memory is repeated and stops no node', async () => {
+test('a read that fails for lack of memory is retried and stops no node', async () => {
   await group.commitTo(5);
   const behind = nodes.find((node) => group.of(node).sequencer !== group.leader) ?? n1;
   const left = await group.crash(behind);

@@ -98,7 +98,7 @@ test('the log is held for a storage that receives a snapshot', async () => {
   await group.expectFirstIndex(31);
 });
 
-test('not above what is kept for lagging readers: a snapshot that takes too long is overtaken', async () => {
+test('a snapshot holds no more log than is kept for lagging readers, so a slow snapshot is overtaken', async () => {
   await started({ logLagBytesMax: 10 * ENTRY_BYTES, logReserveBytes: 0 });
   group.tell(n3, 0, { healthy: false, needs: logIndex(9) });
   await group.commitTo(30);
@@ -155,7 +155,7 @@ test('a replica that expects a backup service keeps its log until the service re
   await group.expectFirstIndex(6);
 });
 
-test('tells where the newest bytes of the log begin, and where the log does when it has no more', async () => {
+test('reports where the newest bytes of the log begin, or the start of the log if it is shorter', async () => {
   await started();
   await group.commitTo(40);
   const beginningOf = (entries: number) => group.leader?.archive.beginningOf(entries * ENTRY_BYTES);
@@ -168,7 +168,7 @@ test('tells where the newest bytes of the log begin, and where the log does when
   expect(beginningOf(1_000)).toBe(37);
 });
 
-test('a pull below the log is told where it begins', async () => {
+test('a pull below the start of the log is answered with the first index', async () => {
   await started();
   await group.commitTo(40);
   for (const node of nodes) group.tell(node, 40);
@@ -197,7 +197,7 @@ test('a replica whose log was cut starts again from its base, with its stamps an
   expect(group.leader?.archive.state?.epoch).toBeGreaterThan(epoch);
 });
 
-test('a follower behind the base takes it in the place of its log and goes on from there', async () => {
+test('a follower behind the base replaces its log with the base, and continues from there', async () => {
   await started({ logLagBytesMax: 12 * ENTRY_BYTES });
   await group.commitTo(10);
   const [log, hardStates] = await group.crash(n3);

@@ -10,7 +10,7 @@ const entries = makeEntries(
   Array.from({ length: 10 }, (_, i) => makeBody(936, i)),
 );
 
-test('a log at its bound takes no proposal until it is cut, but openings and clock entries', async () => {
+test('a full log accepts only term openings and clock entries until it is cut', async () => {
   const log = new MemoryLogStore();
   const room = new LogRoom(log, realClock, 10_000);
   await log.append(entries.slice(0, 9), logIndex(0));
@@ -22,7 +22,7 @@ test('a log at its bound takes no proposal until it is cut, but openings and clo
   expect(room.refusal(100)).toBeUndefined();
 });
 
-test('a disk that is full is told from room that is still being made', () => {
+test('a full disk is distinguished from space that is still being allocated', () => {
   const log = new MemoryLogStore();
   const room = new LogRoom(log, realClock, Number.MAX_SAFE_INTEGER);
   log.setCapacity(65 * 1024);

@@ -50,7 +50,7 @@ async function settled(): Promise<void> {
 }
 
 describe('the log writer', () => {
-  test('puts a base in place behind the appends under way, and what follows behind it', async () => {
+  test('installs a base after the appends in flight, and before later ones', async () => {
     const told: string[] = [];
     const [log, hardStates] = [new MemoryLogStore(), new MemoryHardState()];
     const callbacks = { onDurable: () => undefined, onFatal: fail };
@@ -119,7 +119,7 @@ describe('the log writer', () => {
     expect(told).toEqual(['term 1', 'entry 1', 'entry 2', 'entry 3']);
   });
 
-  test('a failed sync is fatal and tells the core nothing', async () => {
+  test('a failed sync is fatal and is not reported to the core', async () => {
     const told: string[] = [];
     const fatal: unknown[] = [];
     const [log, hardStates] = [new MemoryLogStore(), new MemoryHardState()];

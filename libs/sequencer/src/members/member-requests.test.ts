@@ -51,7 +51,7 @@ function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers
   return { requests, pass };
 }
 
-test('a change that waits for storages says so when its time is over, and that it can be asked again', async () => {
+test('a change that waits for storages times out with that reason, and is retryable', async () => {
   const { requests, pass } = leading(undefined, () => ({
     kind: 'refused',
     reason: 'storages-behind',
@@ -68,8 +68,8 @@ test('a change that waits for storages says so when its time is over, and that i
   expect(requests.awaitStorages).toBe(false);
 });
 
-describe('leadership that is asked for while it goes to another node', () => {
-  test('is waited for, whoever else waits for it', async () => {
+describe('a transfer request during a transfer to another node', () => {
+  test('waits, even if other requests are waiting too', async () => {
     const { requests, pass } = leading(n2);
     const question = { request: { kind: 'transfer', node: n3 } as const, waitMs: 50 };
     const answers = [requests.answer(question), requests.answer(question)];

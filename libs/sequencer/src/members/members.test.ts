@@ -20,7 +20,7 @@ const values =
   (node: NodeId) =>
     new Map(of).get(node);
 
-test('a majority is one of both configurations while a change takes two', () => {
+test('during a joint change, a majority of both configurations is needed', () => {
   const members = new Members(at(0, joint));
   expect(members.reachedByMajority(values([n3, 9], [n4, 9], [n5, 9]))).toBeUndefined();
   expect(members.reachedByMajority(values([n1, 4], [n3, 7], [n4, 6], [n5, 1]))).toBe(4);
@@ -33,7 +33,7 @@ test('a member that does not vote is not counted', () => {
   expect(members.all).toEqual([n1, n2, n3, n4]);
 });
 
-test('settled is what is committed, simple and in force', () => {
+test('a configuration is settled when it is committed, simple and in force', () => {
   const members = new Members(at(0, three));
   expect(members.settled).toBeUndefined();
   members.follow(undefined, logIndex(1));

@@ -69,7 +69,7 @@ test.each<[string, RaftStatus, Readonly<Record<string, Prospect>>]>([
   expect(Object.fromEntries(prospects(status, TIME))).toEqual(expected);
 });
 
-test('a member that falls behind again and again is told of ever more rarely', () => {
+test('a member that keeps falling behind is reported less and less often', () => {
   const told: SequencerNotice[] = [];
   const watch = new SuccessionMonitor(TIME, (notice) => told.push(notice));
   const keepsUp = statusOf([0, 5, 0]);
@@ -106,7 +106,7 @@ describe('a group', () => {
   });
   afterEach(() => group.stopAll());
 
-  test('tells when leadership goes to a member, also after it was given to another one', async () => {
+  test('reports when leadership goes to a member, also after it was given to another one', async () => {
     const [other, preferred] = [...nodes].sort((a, b) => Number(leads(b)) - Number(leads(a)));
     const answer = await ask({ kind: 'priority', node: preferred!, priority: 5 });
     expect(of(preferred!, answer)).toMatchObject({ leadsInMs: 1_000, priority: 5 });
@@ -122,7 +122,7 @@ describe('a group', () => {
     await eventually('it leads again', () => leads(preferred!));
   });
 
-  test('tells why it does not', async () => {
+  test('reports why leadership does not move', async () => {
     const dead = nodes.find((node) => !leads(node)) as NodeId;
     await group.crash(dead);
     await ask({ kind: 'priority', node: dead, priority: 5 });

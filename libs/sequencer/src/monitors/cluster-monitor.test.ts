@@ -18,7 +18,7 @@ afterEach(async () => {
   await group.stopAll();
 });
 
-test('a new leader is told by each member once', async () => {
+test('a new leader is reported by each member once', async () => {
   await eventually('all know the first', () => reported('leader-changed').length === 3);
   const old = nodes.find((node) => group.of(node).sequencer === group.leader) ?? n1;
   await group.crash(old);
@@ -30,7 +30,7 @@ test('a new leader is told by each member once', async () => {
   expect(reported('majority-lost')).toEqual([]);
 });
 
-test('a lost majority is told once, and once when it is back', async () => {
+test('a lost majority is reported once, and once when it is back', async () => {
   const left = await group.crash(n2);
   await group.crash(n3);
   const { sequencer } = group.of(n1);
@@ -44,7 +44,7 @@ test('a lost majority is told once, and once when it is back', async () => {
   expect(reported('majority-lost')).toHaveLength(1);
 });
 
-test('changes of members are told by each member once', async () => {
+test('changes of members are reported by each member once', async () => {
   const request = { kind: 'priority', node: n2, priority: 7 } as const;
   await group.leader?.answerAboutMembers({ request, waitMs: 5_000 });
   await eventually('all know', () => reported('members-changed').length === 3);
@@ -55,7 +55,7 @@ test('changes of members are told by each member once', async () => {
   });
 });
 
-test('a single node does not tell that it leads', async () => {
+test('a single node does not report that it leads', async () => {
   const notices: SequencerNotice[] = [];
   const bus = new MemoryBus();
   const alone = makeSequencer(bus, {

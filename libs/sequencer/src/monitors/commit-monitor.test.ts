@@ -9,12 +9,12 @@ const ticks = (
   cutOff = false,
 ) => Array.from({ length: count }, () => monitor.tick(logIndex(commit), logIndex(last), cutOff));
 
-describe('a commit index that stands still', () => {
-  test('with nothing to commit is an idle leader', () => {
+describe('a stalled commit index', () => {
+  test('is normal if there is nothing to commit', () => {
     expect(new Set(ticks(new CommitMonitor(3), 50, 7, 7))).toEqual(new Set(['wait']));
   });
 
-  test('costs the connection first and the leadership then', () => {
+  test('first causes a reconnect, and then a resignation', () => {
     const monitor = new CommitMonitor(3);
     ticks(monitor, 1, 7, 7);
     expect(ticks(monitor, 6, 7, 9)).toEqual([
@@ -27,7 +27,7 @@ describe('a commit index that stands still', () => {
     ]);
   });
 
-  test('is forgiven with every entry that commits', () => {
+  test('has its timeout reset by every entry that commits', () => {
     const monitor = new CommitMonitor(3);
     for (let commit = 1; commit < 20; commit++) {
       expect(ticks(monitor, 3, commit, 30)).toEqual(['wait', 'wait', 'wait']);

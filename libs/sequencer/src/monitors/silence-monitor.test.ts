@@ -34,7 +34,7 @@ function pass(fromMs: number, toMs: number, ...alive: readonly string[]): void {
   }
 }
 
-test('a process that is not heard is told once, and once when it is heard again', () => {
+test('a silent process is reported once, and so is its return', () => {
   pass(0, 20_000, ...ALL);
   expect(reported).toEqual([]);
   pass(21_000, 60_000, 'storage node-1', 'storage node-2');
@@ -45,7 +45,7 @@ test('a process that is not heard is told once, and once when it is heard again'
   expect(monitor.silent).toEqual([]);
 });
 
-test('time in which this process stood still does not count', () => {
+test('time in which this process was paused does not count', () => {
   pass(0, 5_000, ...ALL);
   monitor.tick(60_000);
   pass(61_000, 70_000, ...ALL);

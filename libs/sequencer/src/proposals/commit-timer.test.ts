@@ -9,7 +9,7 @@ beforeEach(() => {
   timer = new CommitTimer({ monotonicMs: () => nowMs, wallMs: () => 0 });
 });
 
-test('an entry has the time that it waited, that of the own disk, and that of the majority', () => {
+test('an entry records its queue time, its local disk time and its majority time', () => {
   const seconds: number[] = [];
   timer.onCommitted = (each) => seconds.push(each);
   timer.proposed(logIndex(7), 99);
@@ -40,7 +40,7 @@ test('what another leader commits at the same index has no times', () => {
   expect(timer.timesOf([7])).toEqual([]);
 });
 
-test('times of old entries are forgotten, and never taken for those of newer ones', () => {
+test('times of old entries are forgotten, and never mistaken for those of newer ones', () => {
   for (let index = 1; index <= 5_000; index++) {
     timer.proposed(logIndex(index), nowMs);
     timer.durable(logIndex(index));

@@ -27,7 +27,7 @@ describe('the lease of a leader', () => {
     keeper.publish();
   }
 
-  test('is on the board for as long as the core says, from when the heartbeats left', () => {
+  test('is on the board for as long as the core says, from when the heartbeats were sent', () => {
     answeredAfter(50);
     expect(board.read()).toBe(1);
     nowMs += 129;
@@ -36,7 +36,7 @@ describe('the lease of a leader', () => {
     expect(board.read()).toBeUndefined();
   });
 
-  test('is over when the machine was suspended between the heartbeats and their answers', () => {
+  test('has expired when the machine was suspended between the heartbeats and their answers', () => {
     keeper.ticks(nowMs);
     sleptMs = 5_000;
     raft.lease = { sentAtMs: nowMs, durationMs: 180, index: logIndex(1) };
@@ -65,14 +65,14 @@ describe('the lease of a leader', () => {
     expect(board.read()).toBeUndefined();
   });
 
-  test('of a consensus that ended in this process is none of the next one', () => {
+  test('is not inherited by the next consensus in the same process', () => {
     answeredAfter(1);
     expect(board.read()).toBe(1);
     keeper = new LeaseKeeper(board, { lease: undefined }, 3);
     expect(board.read()).toBeUndefined();
   });
 
-  test('from a tick of long ago is over', () => {
+  test('from an old tick has expired', () => {
     answeredAfter(1, 1);
     for (let tick = 0; tick < 4; tick++) keeper.ticks((nowMs += 1));
     raft.lease = { ...(raft.lease as HeldLease), index: logIndex(2) };

@@ -151,7 +151,7 @@ describe('the lease board of a leader', () => {
 
   afterEach(() => group.stop());
 
-  test('has every commit index before anything leaves that tells of it', async () => {
+  test('has every commit index before any message announces it', async () => {
     const leader = await group.holder();
     const askIndex = subjects.consensus(leader, ConsensusOperation.readIndex);
     for (let entry = 0; entry < 20; entry++) {

@@ -34,7 +34,7 @@ describe('founding a cluster', () => {
     });
   });
 
-  test('one that was asked while empty joins the others later', () => {
+  test('a node that was asked while empty joins the others later', () => {
     const founders = { [a]: 'A', [b]: 'B', [c]: 'C' };
     const late = decideFounding(c, 'C', voters, answers([a, begun(founders)]));
     expect(late).toEqual({ kind: 'found', founders });
@@ -51,7 +51,7 @@ describe('founding a cluster', () => {
     ).toBe('name-is-taken');
   });
 
-  describe('of a node that is none of the founders', () => {
+  describe('a node that is not a founder', () => {
     const d = nodeId('node-4');
     const founders = { [a]: 'A', [b]: 'B', [c]: 'C' };
     const decide = (...of: [NodeId, MemberHello][]) =>
@@ -105,7 +105,7 @@ describe('a disk that has taken part comes back', () => {
     expect(decideReturn(a, of('ours', b), [b, c], answers())).toEqual({ kind: 'ours' });
   });
 
-  test('which founded with others than are configured, when one of them is of its cluster', () => {
+  test('with other founders than the configured ones, once a configured node confirms its cluster', () => {
     const back = (...reporter: [NodeId, MemberHello][]) =>
       decideReturn(a, of('ours', a), voters, answers(...reporter));
     expect(back()).toEqual({ kind: 'wait', missing: [b, c] });

@@ -34,7 +34,7 @@ beforeEach(() => {
   });
 });
 
-test('an entry after a pause leaves at once, and those that follow it go together', () => {
+test('an entry after a pause is sent at once, and the following ones are batched', () => {
   lane.hasReaders(n2);
   live(1);
   expect(far).toEqual([1]);
@@ -70,7 +70,7 @@ test('no entry waits for its outcome at another node, nor do those before it', (
   expect(far).toEqual([1, 2, 3]);
 });
 
-test('a gateway elsewhere that reads ends the wait, that of this process does not', () => {
+test('a read by a remote gateway ends the wait, but a read by the local gateway does not', () => {
   live(1);
   live(2);
   lane.asked('gateway-1');
@@ -79,7 +79,7 @@ test('a gateway elsewhere that reads ends the wait, that of this process does no
   expect(far).toEqual([1, 2]);
 });
 
-test('what waits is bounded', () => {
+test('the queue of waiting entries is bounded', () => {
   live(1);
   live(2, [own], 40_000);
   expect(far).toEqual([1]);

@@ -12,7 +12,7 @@ function marked(pace: MarkPace, index: number, count: number): number[] {
   return heartbeats;
 }
 
-test('news go out at once and three times more, then with every third heartbeat', () => {
+test('a new commit index is marked at once and three times more, then with every third heartbeat', () => {
   const pace = new MarkPace();
   expect(marked(pace, 7, 13)).toEqual([1, 2, 3, 4, 7, 10, 13]);
   expect(marked(pace, 8, 5)).toEqual([1, 2, 3, 4]);

@@ -17,7 +17,7 @@ const beacon = (applied: number, nextDue?: number, over: Partial<Beacon> = {}): 
   ...over,
 });
 
-describe('what the storages say', () => {
+describe('the state that storages report', () => {
   test('the median applied index is what a majority has applied', () => {
     const storages = new Storages(members);
     expect(storages.medianApplied()).toBeUndefined();
@@ -53,7 +53,7 @@ describe('what the storages say', () => {
     expect(storages.medianApplied()).toBe(0);
   });
 
-  test('one wrong wall clock moves the majority’s time nowhere', () => {
+  test('one wrong wall clock does not move the majority’s time', () => {
     const hour = 3_600_000;
     const at = (wallMs: number): Beacon => beacon(0, undefined, { wallMs });
     for (const wrong of [-hour, hour]) {
@@ -79,7 +79,7 @@ describe('what the storages say', () => {
     expect(storages.hasClocksSince(nodes[2]!, 99)).toBe(false);
   });
 
-  test('a wall clock that has not been heard for long does not count', () => {
+  test('a wall clock that has not been reported for a long time does not count', () => {
     const storages = new Storages(members);
     storages.hear(nodes[1]!, beacon(0, undefined, { wallMs: 1_000 }), 0);
     expect(storages.majorityWallMs(nodes[0]!, 900, STORAGE_SILENT_MS)).toBe(900);

@@ -90,7 +90,7 @@ const counts = () => ({
   removed: sequencer.dropped.removed,
 });
 
-test('those of a former start of their sender are refused and counted', async () => {
+test('messages from an earlier start of their sender are refused and counted', async () => {
   await tell(7);
   expect(counts()).toEqual({ former: 0, strangers: 1, removed: 0 });
   await tell(6);
@@ -100,7 +100,7 @@ test('those of a former start of their sender are refused and counted', async ()
   expect(counts()).toEqual({ former: 2, strangers: 2, removed: 0 });
 });
 
-test('those of a removed member are dropped and counted, whatever its incarnation', async () => {
+test('messages from a removed member are dropped and counted, whatever its incarnation', async () => {
   const subject = subjects.control('consensus', other, 'hello');
   const sender = { role: SenderRole.consensus, name: other, incarnation: 8 };
   const frames = new FrameCodec({ ...identity, sender });
@@ -123,7 +123,7 @@ test('those of a removed member are dropped and counted, whatever its incarnatio
 });
 
 /** It may not know the leader. Then it would wake all but the leader, and they would elect another one. */
-test('a removed member that stands for election ends no rest', async () => {
+test('a removed member that stands for election does not wake a resting group', async () => {
   beacon();
   await eventually('the leader rests', () => sequencer.isResting);
   await send(9, { kind: 'pre-vote-request', lastIndex: logIndex(1), lastTerm: term(1) });

@@ -15,7 +15,7 @@ import { configuration, entry, header, messages } from './raft-messages.test-sup
 const envelope = { clusterTag: 42, wallMs: 1_700_000_000_000, restMs: REST_MS };
 
 describe('Raft messages on the wire', () => {
-  test.each(messages)('$kind round-trips and refuses every cut', (message) => {
+  test.each(messages)('$kind round-trips and refuses every truncation', (message) => {
     const bytes = encodeMessage(envelope, message);
     expect(decodeMessage(bytes)).toEqual({ ...envelope, message });
     for (let length = 0; length < bytes.length; length++) {
@@ -30,21 +30,21 @@ describe('Raft messages on the wire', () => {
     expect(() => decodeMessage(bytes)).toThrow(DecodeError);
   });
 
-  test('of a leader that would be silent for longer than leaders are, are refused', () => {
+  test('that announce a longer rest than a leader may take are refused', () => {
     const bytes = encodeMessage({ ...envelope, restMs: REST_MS + 1 }, messages[0] as Message);
     expect(() => decodeMessage(bytes)).toThrow(DecodeError);
   });
 });
 
 describe('configurations in entries', () => {
-  test('round-trip behind the header that every entry has', () => {
+  test('round-trip after the common entry header', () => {
     const body = encodeConfigurationEntry(header, configuration);
     expect(decodeConfigurationEntry(body)).toEqual(configuration);
     expect(decodeEntryBody(body)).toEqual({ ...header, batches: [] });
     expect(decodeEntryHeader(body)).toEqual(header);
   });
 
-  test('what is none, or not a valid one, is undefined', () => {
+  test('decode to undefined if they are missing or invalid', () => {
     expect(decodeConfigurationEntry(encodeEntryBody(header, []))).toBeUndefined();
     const twice = { ...configuration, joining: configuration.voters };
     expect(decodeConfigurationEntry(encodeConfigurationEntry(header, twice))).toBeUndefined();

@@ -2,7 +2,7 @@ import { ALL_LOGINS } from './logins.ts';
 import { unusedSettings } from './unused-settings.ts';
 import { storedRole } from './written-role.ts';
 
-test('configured roles and users are named if the store lacks them or has them otherwise', () => {
+test('configured roles and users are reported if they are missing or different in the store', () => {
   const member = { name: 'member', permissions: ['kvstore:*:u/${sub}/*'] };
   const same = { name: 'same', permissions: ['kvstore:*', 'cluster:*'] };
   const reordered = { ...same, permissions: same.permissions.toReversed() };

@@ -167,7 +167,7 @@ test('the finding about a second store marks a founder that has been removed', (
   expect(found(nodes)).toMatchObject([{ evidence }, { evidence }]);
 });
 
-test('a node that hears another store is the first finding', () => {
+test('a node that detects another store is the first finding', () => {
   const hearing = { node: 'node-2', consensus: { otherStore: 'node-1 calls' } } as NodeStatus;
   expect(found([node({ syncP99Us: 500_000 }), hearing])).toMatchObject([
     { rule: 'other-store', node: 'node-2', evidence: expect.stringContaining('node-1 calls') },

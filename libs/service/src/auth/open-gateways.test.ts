@@ -45,7 +45,7 @@ test.each([
   expect(await monitorOf(reports).monitor.find()).toEqual(names);
 });
 
-test('users protect every gateway, also users that this one has not heard of yet', async () => {
+test('users protect every gateway, also users that this gateway has not loaded yet', async () => {
   const users = [{ username: 'ann', roles: [], auth_method: 'jwt' }] as const;
   const stored = new Rules(1, encodeDocument({ roles: [], users }));
   expect(await monitorOf([guarded('a'), open('b')], stored).monitor.find()).toEqual([]);

@@ -3,7 +3,7 @@ import { linkedThreads } from '@kvstore/testing';
 import type { Verifiers } from '../auth/verifiers.ts';
 import { shareVerifiers } from './shared-verifiers.ts';
 
-test('a lockout counts the attempts of all threads once, and spares who is logged in', async () => {
+test('a lockout counts the attempts of all threads once, and spares logged-in users', async () => {
   const checks = new PasswordChecks({ fits: async (password, hash) => password === hash });
   const own = { password: checks.check.bind(checks), ldap: undefined, jwt: undefined };
   const threads: Verifiers[] = [];

@@ -65,7 +65,7 @@ class SerialCluster {
   }
 }
 
-test('small writes take about twice their usual time at most, beside any number of uploads', async () => {
+test('small writes take about twice their usual time at most, during any number of uploads', async () => {
   const cluster = new SerialCluster();
   await cluster.pass(2_000, true);
   expect(cluster.meanOf(50)).toBe(SMALL_MS);

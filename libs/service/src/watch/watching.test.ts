@@ -136,7 +136,7 @@ test('previous values are read in steps, once for all watchers, and left out bey
   expect(budget.heldBytes).toBe(0);
 });
 
-test('a revision that fits no message ends the watch as a gap, and names the limit', async () => {
+test('a revision that is too large for a message ends the watch as a gap, and names the limit', async () => {
   const { watching, end } = new Client();
   watching.deliver(revisionOf(5, 11, ZEROS));
   await settled();

@@ -37,7 +37,7 @@ const changesAfter = (at: number): unknown =>
     bytesMax: 9_999,
   });
 
-test('an empty store goes on from there, and nothing before can be read', () => {
+test('an empty store continues from the new revision, and earlier ones cannot be read', () => {
   machine.run([put('k', 'old'), del('k')], { stamp: MINUTE });
   expect(machine.run([advance(FAR), put('k', 'new')], { stamp: 2 * MINUTE })).toMatchObject([
     {
@@ -66,7 +66,7 @@ test('an empty store goes on from there, and nothing before can be read', () => 
   }
 });
 
-test('whoever follows the changes learns that some are missing', () => {
+test('a reader of changes learns that some are missing', () => {
   machine.run([put('k', 'old'), del('k')]);
   machine.run([advance(FAR)]);
   for (const at of [0, 1, 2, FAR - 1]) {
@@ -126,7 +126,7 @@ test('keys of leases stay, and count only below feature level 8', () => {
   ]);
 });
 
-test('a key past its end counts until it is removed', () => {
+test('an expired key counts until it is removed', () => {
   const keys = Array.from({ length: 80 }, (_, n) => put(`k${n}`, 'v', { ttlMs: 1 }));
   machine.run(keys, { stamp: MINUTE });
   // The entry that registers a session, and the one with the command, remove 32 keys each.
@@ -136,7 +136,7 @@ test('a key past its end counts until it is removed', () => {
   expect(machine.run([advance(FAR)])).toMatchObject([{ kind: 'retained', revision: FAR }]);
 });
 
-test('goes ahead only, to 2^52 at most', () => {
+test('only moves forward, up to 2^52', () => {
   machine.run([put('k', '1'), del('k')]);
   const refused = { kind: 'rejected', code: 1, revision: 2 };
   expect(machine.run([advance(0), advance(1), advance(2), advance(2 ** 52 + 1)])).toMatchObject([
@@ -164,7 +164,7 @@ test('a batch that is sent again gets the same answer', () => {
   expect(machine.stored(session, 1)).toEqual(first[0]);
 });
 
-test('history goes on from there, by age and by number', () => {
+test('history retention continues from the new revision, by age and by count', () => {
   machine.run([advance(FAR)], { stamp: MINUTE });
   const oldest = (): number => machine.machine.retained.oldest - FAR;
   // Revision n in minute 10 + n.
@@ -182,7 +182,7 @@ test('history goes on from there, by age and by number', () => {
   expect(machine.text('k', FAR + 20)).toBe('v20');
 });
 
-test('chunks of old values go soon', () => {
+test('chunks of old values are removed soon', () => {
   machine.putChunks('k', ['a', 'b', 'c']);
   machine.run([del('k')]);
   expect(machine.machine.staged.chunks).toBe(3);

@@ -15,13 +15,13 @@ beforeEach(() => {
   machine.raise();
 });
 
-test('it needs feature level 9', () => {
+test('changing a definition needs feature level 9', () => {
   machine = new TestMachine();
   machine.raise(8);
   expect(machine.run([change(id, set('x'))])).toMatchObject([{ code: RejectCode.featureLevel }]);
 });
 
-test('a change compares versions, which never come twice, and takes no revision', () => {
+test('a change compares versions, which are never reused, and takes no revision', () => {
   const remove = { kind: 'delete' } as const;
   expect(
     machine.run([
@@ -71,7 +71,7 @@ test('a query finds exactly the ids that begin with its parts', () => {
   ]);
 });
 
-test('invalid and oversized ones are refused', () => {
+test('invalid and oversized definitions are refused', () => {
   const outcomes = machine.run([
     change({ ...id, kind: '' }, set('')),
     change({ ...id, namespace: 'No' }, set('')),
@@ -83,7 +83,7 @@ test('invalid and oversized ones are refused', () => {
   for (const each of outcomes) expect(each).toMatchObject({ code: RejectCode.invalidArgument });
 });
 
-test('a full kind takes no more, leaves room for others, and is listed in pages', () => {
+test('a kind at its limit accepts no more definitions, leaves room for others, and is listed in pages', () => {
   const names = Array.from({ length: DEFINITIONS_PER_KIND_MAX }, (_, n) => String(100_000 + n));
   machine.run(names.map((name) => change({ ...id, name }, set(''))));
   machine.restart();

@@ -27,7 +27,7 @@ function deleteRange(from: string, to?: string, more: Partial<DeleteRangeCommand
   return machine.run([command])[0] as RangeDeletedOutcome;
 }
 
-test('ends the keys of the range, and no others, in one revision', () => {
+test('deletes the keys of the range, and no others, in one revision', () => {
   const other = { namespace: 'default2' };
   machine.run(['a', 'b', 'b\0', 'ba', 'c', 'd'].map((key) => put(key, 'v')));
   machine.run([put('b', 'v', other)]);
@@ -53,7 +53,7 @@ test('a range without keys costs no revision', () => {
   expect(deleteRange('')).toMatchObject({ deleted: 0, revision: 0, next: undefined });
 });
 
-test('takes a thousand keys at once, and says where to go on', () => {
+test('deletes up to 1,000 keys at once, and returns where to resume', () => {
   const keys = Array.from({ length: 1001 }, (_, i) => `k${String(i).padStart(4, '0')}`);
   machine.run(keys.map((key) => put(key, 'v')));
   const first = deleteRange('');
@@ -79,13 +79,13 @@ test('looks at ten thousand keys at once, but not at what compaction may have dr
   expect(deleteRange('')).toMatchObject({ deleted: 1, next: undefined });
 });
 
-test('what was written since a revision stays', () => {
+test('keys written since a given revision are kept', () => {
   machine.run([put('a', '1'), put('b', '1'), put('a', '2')]);
   expect(deleteRange('', undefined, { notAfter: revision(2) })).toMatchObject({ deleted: 1 });
   expect(machine.text('a')).toBe('2');
 });
 
-test('a key past its end is not counted', () => {
+test('an expired key is not counted', () => {
   machine.run([put('a', '1', { ttlMs: 10 }), put('b', '1')], { stamp: 1000 });
   machine.clock(2000);
   expect(deleteRange('')).toMatchObject({ deleted: 1 });

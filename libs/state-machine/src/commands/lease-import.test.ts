@@ -27,16 +27,16 @@ beforeEach(() => {
   machine.restart();
 });
 
-test('an imported lease ends after its remaining time, even under a leader that is new', () => {
+test('an imported lease expires after its remaining time, even under a leader that is new', () => {
   expectExpiryAt(6_000);
 });
 
-test('a keep-alive extends it by its whole time to live', () => {
+test('a keep-alive extends an imported lease by its whole time to live', () => {
   machine.do({ kind: 'lease-keep-alive', ...write, lease: LEASE });
   expectExpiryAt(61_000);
 });
 
-test('a later change of leader extends it like any other lease', () => {
+test('a later change of leader extends an imported lease like any other', () => {
   machine.entry([], { stamp: 2_000, opening: true });
   expectExpiryAt(62_000);
 });

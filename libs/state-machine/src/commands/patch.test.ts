@@ -32,7 +32,7 @@ test('a patch is refused below its feature level, and apply checks its syntax', 
   ]);
 });
 
-test('only an addition with a time to live needs that level', () => {
+test('only an addition with a time to live needs the feature level of patches', () => {
   const levels = [undefined, 1].map((ttlMs) => {
     const success = [{ kind: 'add', key: encodeUtf8('n'), by: 1, ttlMs }] as const;
     return levelOf({ kind: 'transaction', ...write, compares: [], success, failure: [] });

@@ -42,7 +42,7 @@ test('a store begins without rules, and keeps the last ones', () => {
   expect(machine.machine.revision).toBe(0);
 });
 
-test('only one of two authors replaces the same rules', () => {
+test('only one of two concurrent changes to the same rules succeeds', () => {
   machine.run([set(0, 'one')]);
   expect(machine.run([set(1, 'mine'), set(1, 'yours', 2)])).toMatchObject([
     { kind: 'access-set', access: 2 },
@@ -76,7 +76,7 @@ test('rules have a limit', () => {
   expect(machine.run([set(0, document)])).toMatchObject([{ kind: 'access-set' }]);
 });
 
-test('below level 7 there are none', () => {
+test('below level 7 rules cannot be set', () => {
   const old = new TestMachine();
   old.raise(6);
   expect(old.run([set(0, 'one')])).toMatchObject([

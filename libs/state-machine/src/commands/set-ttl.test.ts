@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => checkStore(machine.store));
 
-test('changes when a key ends, and nothing else', () => {
+test('changes when a key expires, and nothing else', () => {
   const tags = [{ name: 'a', value: 'é' }];
   machine.run([put('k', 'v', { ttlMs: 10, tags })], { stamp: 1000 });
   expect(machine.run([setTtl('k', 5000)], { stamp: 1005 })).toMatchObject([
@@ -27,7 +27,7 @@ test('changes when a key ends, and nothing else', () => {
   expect(machine.text('k')).toBe('v');
 });
 
-test('a key that is not there, or past its end, is not found', () => {
+test('a missing or expired key is not found', () => {
   machine.run([put('k', 'v', { ttlMs: 10 })], { stamp: 1000 });
   const [missing, ended] = machine.run([setTtl('x', 10), setTtl('k', 10)], { stamp: 2000 });
   expect(missing).toMatchObject({ kind: 'rejected', code: 4 });
@@ -49,7 +49,7 @@ test('a put may leave the time to live as it is', () => {
   ).toMatchObject([{ expiresAt: 1100 }, { expiresAt: undefined }]);
 });
 
-test('a value keeps the coding that it came in', () => {
+test('a value keeps its content encoding', () => {
   machine.run([put('k', 'a', { contentEncoding: 'gzip' })]);
   machine.run([setTtl('k', 10)]);
   expect(machine.get('k')).toMatchObject({ contentEncoding: 'gzip' });

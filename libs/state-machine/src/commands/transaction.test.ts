@@ -62,7 +62,7 @@ test('a stamped put stores the log time and the revision before it as its tag', 
   expect(record).toMatchObject({ tags: [{ name: 'stamp', value: '5000000.1' }] });
 });
 
-test('what changes nothing takes no revision', () => {
+test('a transaction that changes nothing takes no revision', () => {
   const { revision, results } = run({ success: [remove('a'), get('a')] });
   expect(revision).toBe(0);
   expect(results).toEqual([
@@ -80,7 +80,7 @@ test('a get sees what the operations before it have done, and no later ones', ()
   expect(got).toEqual([1, 3, 0]);
 });
 
-test('a get has its record where that is small, and while there is room', () => {
+test('a get includes its record if the record is small and the outcome has room', () => {
   const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
   machine.run([put('large', 'x'.repeat(1_000)), ...keys.map((key) => put(key, 'y'.repeat(900)))]);
   const { results } = run({ success: ['large', ...keys].map(get) });
@@ -91,7 +91,7 @@ test('a get has its record where that is small, and while there is room', () => 
   expect(values[0]).toMatchObject({ kind: 'value', version: 1, value: Buffer.alloc(900, 'y') });
 });
 
-test('when a compare fails, the other list is carried out, and what the key had is told', () => {
+test("when a compare fails, the other list is carried out, and the key's actual state is reported", () => {
   machine.run([put('a', '1'), put('a', '2')]);
   const compares = [
     compare('a', 'version', 'equal', 2),
@@ -151,14 +151,14 @@ test.each(['x', '', '1.5', '１', ' 1', '1e3', '99999999999999999', '90071992547
   },
 );
 
-test('a number that would be rounded is none, also when the sum is small', () => {
+test('a number that would be rounded is refused, also when the sum is small', () => {
   machine.run([put('n', '9007199254740993')]);
   const [outcome] = machine.run([transaction({ success: [add('n', -Number.MAX_SAFE_INTEGER)] })]);
   expect(outcome).toMatchObject({ kind: 'rejected', code: 5 });
   expect(machine.text('n')).toBe('9007199254740993');
 });
 
-test('a key past its end is ended first, with a revision of its own', () => {
+test('an expired key is removed first, in its own revision', () => {
   machine.run([put('a', '1', { ttlMs: 10 })], { stamp: 1000 });
   const compares = [compare('a', 'exists', 'equal', 0)];
   const { revision, results } = run(
@@ -173,7 +173,7 @@ test.each<[string, Partial<TransactionCommand>, string]>([
   ['writes a key twice', { success: [putOf('a', '1'), get('b'), remove('a')] }, 'operation 2'],
   ['writes no key', { failure: [{ kind: 'delete', key: bytes('') }] }, 'operation 0'],
   ['has 513 operations', { success: Array.from({ length: 513 }, () => get('a')) }, '512'],
-])('one that %s changes nothing', (_, more, detail) => {
+])('a transaction that %s changes nothing', (_, more, detail) => {
   const [outcome] = machine.run([transaction(more)]);
   expect(outcome).toMatchObject({
     kind: 'rejected',

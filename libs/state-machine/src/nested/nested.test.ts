@@ -95,7 +95,7 @@ describe('a wide lease', () => {
     });
   });
 
-  test('has its whole time again after an election', () => {
+  test('gets its full TTL again after an election', () => {
     grant(7n, 100 * DAY);
     machine.entry([], { stamp: 99 * DAY, opening: true });
     machine.clock(199 * DAY - 1);
@@ -190,7 +190,7 @@ test.each<[string, readonly NestedOperation[]]>([
   expect(machine.do(nested([], { failure }))).toMatchObject(INVALID);
 });
 
-test('below feature level 17 all of it is refused', () => {
+test('below feature level 17 all of these commands are refused', () => {
   machine = new WireMachine(16);
   const uploadedPut = { ...put('k', ''), uploaded: machine.uploaded('a') };
   for (const command of [
@@ -205,7 +205,7 @@ test('below feature level 17 all of it is refused', () => {
   }
 });
 
-test('a store that is no primary refuses it', () => {
+test('a store that is not a primary refuses these commands', () => {
   machine.do({ kind: 'mirror-control', ...write, action: { kind: 'demote', copied: revision(0) } });
   expect(machine.do(nested([putOf('k', 'v')]))).toMatchObject({ code: RejectCode.notPrimary });
 });

@@ -23,7 +23,7 @@ const after = (revision: number): ChangePosition => ({
   taken: 0,
 });
 
-test('they are puts, deletes and expiries, in order of revision', () => {
+test('changes are puts, deletes and expiries, in order of revision', () => {
   const machine = new TestMachine();
   machine.run([put('a', '1'), put('b', '2', { namespace: 'other', ttlMs: 500 }), put('a', '3')], {
     stamp: 1_000,
@@ -38,7 +38,7 @@ test('they are puts, deletes and expiries, in order of revision', () => {
   expect(ask(machine, changes())).toEqual({ next: after(5), changes: [] });
 });
 
-test('a range has those of its keys, and leaves all others behind', () => {
+test('a range returns the changes of its keys, and skips all others', () => {
   const machine = new TestMachine();
   machine.run(['a', 'b', 'b/1', 'c'].map((key) => put(key, key)));
   machine.run([put('b/2', 'elsewhere', { namespace: 'default-2' })]);
@@ -70,7 +70,7 @@ test('a revision of many changes may be answered in parts', () => {
   expect(found).toEqual(['a', 'b', 'c', 'd'].map((key) => `5 default/${key} delete`));
 });
 
-test('answers that end at any place follow one another without loss or repetition', () => {
+test('answers that end at any position follow one another without loss or repetition', () => {
   const random = new SeededRandom(3);
   const machine = new TestMachine();
   for (let entry = 0; entry < 40; entry++) {
@@ -95,7 +95,7 @@ test('answers that end at any place follow one another without loss or repetitio
   }
 });
 
-test('those of the future, and those that are gone, are no answer', () => {
+test('changes of future or compacted revisions are refused', () => {
   const machine = new TestMachine();
   machine.run([put('a', '1')]);
   expect(() => ask(machine, changes(2))).toThrow('future');

@@ -35,7 +35,7 @@ function total(machine: WireMachine, query: RangeQuery, isTimeUp = false): numbe
 }
 
 test.each([1, 2, 3])(
-  'a cached count equals a walk, at any revision and beside writes (seed %i)',
+  'a cached count equals a walk, at any revision and between writes (seed %i)',
   (seed) => {
     const random = new SeededRandom(seed);
     const machine = filled(400);

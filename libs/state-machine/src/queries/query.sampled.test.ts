@@ -200,7 +200,7 @@ test('the pages of a range are the range as it was when the first one was read',
   );
 });
 
-test('the pages of a history are every version that there was at the first one', () => {
+test('the pages of a history are every version that existed when the first page was read', () => {
   fc.assert(
     fc.property(entries, fc.array(page, { minLength: 1, maxLength: 3 }), (log, pages) => {
       const pair = new Pair();
@@ -225,7 +225,7 @@ test('the pages of a history are every version that there was at the first one',
   );
 });
 
-test('the slices of a count of namespaces add up to what was live at the first one', () => {
+test('the slices of a count of namespaces add up to what was live at the first slice', () => {
   fc.assert(
     fc.property(entries, entry, (log, between) => {
       const pair = new Pair();

@@ -52,7 +52,7 @@ describe('a range', () => {
     expect(names(ask(machine, range({ from: bounds.to, to: bounds.from })))).toBe('');
   });
 
-  test('answers once what shares a prefix up to the delimiter', () => {
+  test('returns each common prefix up to the delimiter once', () => {
     const delimiter = encodeUtf8('/');
     const top = ask(machine, range({ delimiter, give: 'keys' }));
     expect([names(top), top.count]).toEqual(['a c\u0000 d b/', 4]);
@@ -60,12 +60,12 @@ describe('a range', () => {
     expect(names(below)).toBe('b/2 b/1 b/2/');
   });
 
-  test('of which nothing is wanted but the number has it alone', () => {
+  test('returns only the count if nothing else is requested', () => {
     expect(ask(machine, range({ give: 'count' }))).toMatchObject({ count: 6, entries: [] });
   });
 });
 
-test('pages of one point hide what had ended by its log time, and nothing that ends later', () => {
+test('pages of one read point hide the keys that had expired by its log time, and no others', () => {
   const machine = new TestMachine();
   machine.run([put('a', '1'), put('b', '2', { ttlMs: 500 }), put('c', '3')], { stamp: 1_000 });
   const first = ask(machine, range({ limit: 1 }));
@@ -78,7 +78,7 @@ test('pages of one point hide what had ended by its log time, and nothing that e
   expect(names(ask(machine, range()))).toBe('a c');
 });
 
-test('keys past their end that wait for their removal are neither listed nor counted', () => {
+test('expired keys that wait for their removal are neither listed nor counted', () => {
   const machine = new TestMachine();
   const brief = Array.from({ length: 1_100 }, (_, i) => put(`key-${i}`, '', { ttlMs: 10 }));
   machine.run([put('a', ''), ...brief], { stamp: 1_000 });
@@ -142,7 +142,7 @@ test.each([false, true])('no scan stays open when a page ends (reverse: %p)', (r
 });
 
 test.each([false, true])(
-  'many versions, and many keys below a common prefix, are passed by a seek (reverse: %p)',
+  'many versions, and many keys below a common prefix, are skipped by a seek (reverse: %p)',
   (reverse) => {
     const store = new CountingStore();
     const machine = new TestMachine(store);
@@ -169,7 +169,7 @@ test('a count reads no value from a value file', () => {
   expect(store.loaded).toBeGreaterThan(0);
 });
 
-test('a revision that does not exist yet is told from one that is gone', () => {
+test('a future revision is distinguished from a compacted one', () => {
   const machine = new TestMachine();
   const at = { revision: 1 as Revision, logTime: undefined };
   const answer = machine.machine.query(range({ at }), () => false);
@@ -208,7 +208,7 @@ test('a history has every version, the newest first, and its removals', () => {
   expect(ask(machine, history('none')).versions).toEqual([]);
 });
 
-test('namespaces are counted each for itself, whether alone or not', () => {
+test('each namespace is counted separately, whether or not it is the only one', () => {
   const machine = new TestMachine();
   const count = (): unknown => ask(machine, WHOLE_COUNT).namespaces;
   expect(count()).toEqual([]);
@@ -222,7 +222,7 @@ test('namespaces are counted each for itself, whether alone or not', () => {
   ]);
 });
 
-test('a namespace that is larger than all others is counted without going over it', () => {
+test('a namespace that is larger than all others is counted without scanning it', () => {
   const store = new CountingStore();
   const machine = new TestMachine(store);
   const fill = (namespace: string): void => {

@@ -56,7 +56,7 @@ function listed(reverse: boolean) {
   return decodeResult('range', answer);
 }
 
-test('a key has the revision of the restore, and its own version and times, also after a second one', () => {
+test('a key has the revision of the restore, and its own version and times, also after a second restore', () => {
   machine.run([put('a', 'old'), put('a', 'new'), put('b', ''), del('b')], { stamp: 1_000 });
   const restores = [
     { first: FIRST, kept: { version: 2, createdAt: 1_000, updatedAt: 1_000 } },
@@ -97,7 +97,7 @@ test('a key that a restore of 0.3.0 has reset stays so, also after another resto
   expect([machine.get('a'), machine.get('b')]).toMatchObject(expected);
 });
 
-test('what belongs to clients of the old cluster goes, and counters follow', () => {
+test("the state of the old cluster's clients is removed, and the counters are updated", () => {
   machine.raise();
   const sink = { kind: 'sink', namespace: '', name: 'a' };
   const [granted] = machine.run([

@@ -147,7 +147,7 @@ describe('expired keys are removed in steps', () => {
 });
 
 describe('a lease', () => {
-  test('takes as many keys as can end in one revision, in an entry of its own', () => {
+  test('accepts as many keys as can expire in one revision, in an entry of its own', () => {
     const machine = indexed();
     const lease = grant(machine);
     const puts = heavyPuts(TOO_MANY, { lease });
@@ -179,7 +179,7 @@ describe('a lease', () => {
     expect(machine.entryBytesMax).toBeLessThan(WORK_LIMIT_MIN);
   });
 
-  test('fails the build of an index that would make its end exceed the limit', () => {
+  test('fails the build of an index that would make its expiry exceed the limit', () => {
     const machine = new MeasuredMachine();
     const lease = grant(machine);
     runAll(machine, [...heavyPuts(TOO_MANY, { lease }), BY_TAG]);

@@ -5,7 +5,7 @@ import { simulate } from './simulated-store.test-support.ts';
 
 const a = new ClientScript(1);
 
-test('a history survives its file', () => {
+test('a history round-trips through its file', () => {
   const history = simulate({ seed: 3, clients: 5, operations: 300, keys: 3, unknownPercent: 20 });
   const text = encodeHistory(history);
   expect(text.split('\n')).toHaveLength(301);
@@ -47,7 +47,7 @@ test.each([
   expect(() => decodeHistory(text)).toThrow(reason);
 });
 
-test('a value that is put twice makes no history', () => {
+test('a history that puts the same value twice is invalid', () => {
   const history = [a.put([0, 1], 'v', UNKNOWN, IF_ABSENT), a.put([2, 3], 'v', written(1, 1))];
   expect(() => checkLinearizability(history)).toThrow('the value "v" is put twice');
 });

@@ -58,7 +58,7 @@ describe('accepts', () => {
     ]);
   });
 
-  test('an unknown write that never does', () => {
+  test('an unknown write that never takes effect', () => {
     expectOk([
       a.put([0, 1], 'v1', written(1, 1)),
       a.put([2, 3], 'lost', UNKNOWN),
@@ -92,7 +92,7 @@ describe('accepts', () => {
     ]);
   });
 
-  test('deletes that do not tell whether there was something', () => {
+  test('deletes that do not report whether the key existed', () => {
     expectOk([
       a.delete([0, 1], deleted(0)),
       a.put([2, 3], 'v1', written(1, 1)),
@@ -131,12 +131,12 @@ describe('rejects', () => {
     expect(rulesOf(history)).toEqual(['order']);
   });
 
-  test('a write that was applied twice, by the version that others were given', () => {
+  test('a write that was applied twice, detected by the version that others were given', () => {
     const history = [a.put([0, 1], 'v1', written(1, 1)), b.put([2, 3], 'v2', written(3, 3))];
     expect(rulesOf(history)).toEqual(['order']);
   });
 
-  test('a write that was applied twice, by its two mod revisions', () => {
+  test('a write that was applied twice, detected by its two mod revisions', () => {
     const history = [
       a.put([0, 9], 'v1', UNKNOWN),
       b.get([1, 2], found('v1', 1, 1)),
@@ -209,7 +209,7 @@ describe('rejects', () => {
     expect(rulesOf(history)).toEqual(['revision-order']);
   });
 
-  test('a read behind a write to another key that was acknowledged before it', () => {
+  test('a read at an older revision than a write to another key that was acknowledged before it', () => {
     const other = new ClientScript(2, 'other');
     const history = [a.put([0, 1], 'v1', written(1, 1)), other.get([2, 3], notFound(0))];
     expect(rulesOf(history)).toEqual(['revision-order']);
@@ -281,7 +281,7 @@ describe('explains', () => {
     `);
   });
 
-  test('a key that began with something', () => {
+  test('a key that already had a value at the start', () => {
     const history = [a.put([0, 1], 'v2', written(2, 2))];
     expect(explanations(history)).toMatchInlineSnapshot(`
      "order: no order of these operations on "k" gives these results (a key that does not exist at first)
@@ -291,7 +291,7 @@ describe('explains', () => {
   });
 });
 
-test('a search that is given up is no success', () => {
+test('an abandoned search does not count as a success', () => {
   const history = simulate({ seed: 1, clients: 8, operations: 100, keys: 1 });
   const result: CheckResult = checkLinearizability(history, { configurationsMax: 10 });
   expect(result.kind).toBe('gave-up');

@@ -45,7 +45,7 @@ withOpenssl('openssl verifies a server by each of its names, and a client as one
   expect(text).toMatch(/Public-Key: \(256 bit\)/);
 });
 
-test('the authority is made once, for ten years, and its certificates are for one', () => {
+test('the authority is created once and valid for ten years, and its certificates for one year', () => {
   const now = Date.now();
   const first = open(now);
   const [ca, issued] = [read(first.caFile), new X509Certificate(first.issue(server).cert)];
@@ -59,7 +59,7 @@ test('the authority is made once, for ten years, and its certificates are for on
   expect(Date.parse(new X509Certificate(late.cert).validTo)).toBe(Date.parse(ca.validTo));
 });
 
-test('a certificate stays until 30 days before its end, or until it lacks a name', () => {
+test('a certificate is kept until 30 days before it expires, or until it lacks a name', () => {
   const now = Date.now();
   const files = open(now).keep('server', server);
   const kept = readFileSync(files.certFile, 'utf8');
@@ -87,7 +87,7 @@ test('only the owner may read its files', () => {
   expect(modes.map((mode) => mode & 0o777)).toEqual([0o600, 0o600, 0o600, 0o600]);
 });
 
-test('an authority that cannot be used is told, and never replaced', () => {
+test('an authority that cannot be used is reported, and never replaced', () => {
   const { caFile } = open();
   const whole = readFileSync(caFile);
   const refused = (nowMs?: number): unknown => {

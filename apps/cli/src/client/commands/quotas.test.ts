@@ -29,12 +29,12 @@ test.each(['1.5', '1,5GB', 'GB', '5PB', '99999999TB'])('--bytes %s is refused', 
   await expect(requestOf('--bytes', size)).rejects.toThrow(/a size such as/);
 });
 
-test('0 keys is a limit, and a quota needs one', async () => {
+test('--keys 0 is a valid limit, and a quota without any limit is refused', async () => {
   expect(await requestOf('--keys', '0')).toEqual({ namespace: 'own', keys: 0 });
   await expect(requestOf('shop')).rejects.toThrow(/quota delete/);
 });
 
-test('a row has the usage beside each limit', () => {
+test('a row shows the usage next to each limit', () => {
   const quota = { namespace: 'shop', bytes: 2_048, used_keys: 3, used_bytes: 1_536 };
   expect(quotaRow({ ...quota, used_percent: 75 })).toEqual({
     namespace: 'shop',

@@ -30,7 +30,7 @@ const ENTRIES = [
   ['b', 'ÿ'],
 ];
 
-test('lines of export', async () => {
+test('the line format of kvstore export', async () => {
   expect(await read(LINES)).toEqual(ENTRIES);
   const whole = {
     key: 'k',
@@ -65,7 +65,7 @@ const DOCUMENTS: Readonly<Record<string, string>> = {
 };
 
 describe.each(Object.entries(SAVED))('a file that was saved %s', (_name, save) => {
-  test.each(Object.entries(DOCUMENTS))('is read as before: %s', async (_form, text) => {
+  test.each(Object.entries(DOCUMENTS))('yields the same entries: %s', async (_form, text) => {
     for (const size of [1, 7, 1_000]) {
       const found = await read(save(text), size);
       expect(found.map(([key, value]) => [key, value])).toEqual(ENTRIES);
@@ -140,7 +140,7 @@ test('a .env file has the values that dotenv reads', async () => {
   }
 });
 
-test('flags of Consul are a tag, and keys with a lease of etcd are marked', async () => {
+test('Consul flags become a tag, and keys with an etcd lease are marked', async () => {
   expect(await read('[{"key":"a","flags":42.0,"value":""}]')).toEqual([['a', '', { flags: '42' }]]);
   expect(
     await read('[{"Key":"a","Flags":18446744073709551615,"Value":null,"LockIndex":0}]'),
@@ -207,12 +207,12 @@ test.each([
   [Buffer.from('{"a": "1",\n\n"b": "\xff"}', 'latin1'), 'line 3: it is not UTF-8'],
   [Buffer.from('A=1\nB=caf\xe9', 'latin1'), 'line 2: it is not UTF-8'],
   [Buffer.from('{"a": "1"}', 'utf16le'), 'line 1: it has a NUL'],
-])('%j is refused with its place and cause', async (file, message) => {
+])('%j is refused with its position and cause', async (file, message) => {
   for (const size of [1, 7, 1_000]) await expect(read(file, size)).rejects.toThrow(message);
 });
 
 test.each(['{"key":"a","value":"', '{"a":[1', 'A='])(
-  'a line without an end that begins with %s is refused early',
+  'an unterminated line that begins with %s is refused early',
   async (start) => {
     const chunk = Buffer.from('1'.repeat(65_536));
     let bytes = 0;

@@ -16,7 +16,7 @@ async function read(source: Source, options: Partial<RecordOptions> = {}) {
   return Array.fromAsync(records(), ({ key, value }) => `${key}=${Buffer.from(value).toString()}`);
 }
 
-test('a table reads alike however it was saved', () =>
+test('a table yields the same records however it was saved', () =>
   forSeeds(25, async (dice) => {
     const table = [
       ['name', 'id', 'zip', 'price', 'sold'],
@@ -97,7 +97,7 @@ test.each([
   expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]]);
 });
 
-test('the rule of a Markdown table is not a record', async () => {
+test('the separator row of a Markdown table is not a record', async () => {
   expect(await read(sourceOf('| id | n |\n| --- | -: |\n| a | 1 |'))).toEqual([
     'a={"id":"a","n":1}',
   ]);
@@ -121,7 +121,7 @@ test.each([
   'id,note,n\na,"one, two\nthree",1',
   'id,n\n"a ""1"", b",1',
   'id\tname\n"a"\t"Ann"',
-])('%j has one reading, and gets no warning', async (text) => {
+])('%j is unambiguous, and gets no warning', async (text) => {
   const warn = jest.fn();
   await read(sourceOf(text), { warn });
   expect(warn).not.toHaveBeenCalled();

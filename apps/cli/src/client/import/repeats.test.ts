@@ -9,7 +9,7 @@ async function repeatsIn(texts: readonly string[]): Promise<readonly number[]> {
   return texts.flatMap((text, place) => repeats.earlier(text, place) ?? []);
 }
 
-test('any repeat is found although more hashes collide than one pass can compare', async () => {
+test('every duplicate is found even if more hashes collide than one pass can compare', async () => {
   const texts = Array.from({ length: 60 }, (_, n) => `key ${n}`);
   expect(await repeatsIn(texts)).toEqual([]);
   for (const [place, text] of texts.entries())

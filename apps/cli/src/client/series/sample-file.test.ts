@@ -26,7 +26,7 @@ function appends(file: string | Source, options: Options = {}) {
 const read = async (file: string | Source, options?: Options) =>
   (await Array.fromAsync(appends(file, options))).flatMap(({ samples }) => samples);
 
-test('a table reads alike however it was saved', () =>
+test('a table yields the same samples however it was saved', () =>
   forSeeds(25, async (dice) => {
     const samples = [20, 1.234, -0.5, 1e21].map((value, i) => ({ time: NOON + i, value }));
     const order = dice.pick([
@@ -101,7 +101,7 @@ test.each<[string, Options]>([
   [`| time | kg |\n|---|---|\n| ${ISO} | 5 |`, {}],
   ['20261227,1300,5', { unit: 'date', zone, timeColumn: '1,2' }],
   ['20261227,13:00,5', { unit: 'date', zone, timeColumn: '1,2' }],
-])('%j is 5 at noon', async (text, options) => {
+])('%j is read as the value 5 at noon', async (text, options) => {
   expect(await read(text, options)).toEqual([{ time: NOON, value: 5 }]);
 });
 
@@ -167,7 +167,7 @@ test.each([
   expect(warnings).toEqual([]);
 });
 
-test('local times beside a change of the clocks have the offset of their side', async () => {
+test('local times just before and after a daylight saving change get the matching offset', async () => {
   const samples = await read('2026-03-29 01:59,1\n2026-03-29 03:00,1', { zone });
   expect(samples.map(({ time }) => time)).toEqual([
     Date.UTC(2026, 2, 29, 0, 59),
@@ -210,7 +210,7 @@ test.each([
   await expect(read(rows.join('\n'), { zone })).rejects.toThrow('--repeated-hour first');
 });
 
-test('samples are cut at both limits of an append', async () => {
+test('samples are split into batches at both limits of an append', async () => {
   const sizes = (count: number, stepMs: number) => {
     const lines = Array.from({ length: count }, (_, i) => `${(count - i) * stepMs},${i}`);
     return Array.fromAsync(appends(lines.join('\n')), ({ samples }) => samples.length);

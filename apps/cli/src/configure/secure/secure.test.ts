@@ -40,7 +40,7 @@ test('machines get private files without the secrets of the administrator, and l
   expect(() => run('--secure')).toThrow('backup-key is missing or empty');
 });
 
-test('the folder of a cluster on NATS keeps its meaning', () => {
+test('--secure refuses a folder that has the files of a cluster on NATS', () => {
   run('node-1=10.0.0.1');
   expect(() => run(SECURE)).toThrow('has the files of a cluster on NATS');
 });

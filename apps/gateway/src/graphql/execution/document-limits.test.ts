@@ -43,7 +43,7 @@ test.each([
     `{ ...f ...f ...f } fragment f on Query { ${times(40, (i) => `a${i}: ${KEY}`)} }`,
     120,
   ],
-] as const)('the limit on %s holds before anything runs', async (limit, query, actual) => {
+] as const)('the limit on %s is enforced before anything runs', async (limit, query, actual) => {
   const { answer, code, errors } = await ask(gateway, query);
   expect([answer.status, code]).toEqual([400, 'INVALID_ARGUMENT']);
   expect(errors).toHaveLength(1);
@@ -52,7 +52,7 @@ test.each([
   expect(errors[0]?.message).toContain(`the limit is ${DocumentLimits[limit]}`);
 });
 
-test('fragments that double what they spread are counted in no time', async () => {
+test('fragments that expand exponentially are counted quickly', async () => {
   const fragments = times(200, (i) => `fragment f${i} on Query { ...f${i + 1} ...f${i + 1} }`);
   const { code, errors } = await ask(
     gateway,
@@ -83,7 +83,7 @@ test.each([
   expect(errors[0]?.message).toContain(path);
 });
 
-test('a schema is told as every client asks for it, a few times at once', async () => {
+test('the standard introspection query is answered, even a few times in one document', async () => {
   const introspection = getIntrospectionQuery({
     specifiedByUrl: true,
     directiveIsRepeatable: true,
@@ -115,7 +115,7 @@ interface DescribedType extends Described {
   readonly enumValues: readonly Described[] | null;
 }
 
-test('each type, field and argument says what it is', async () => {
+test('each type, field and argument has a description', async () => {
   const { data } = await ask(
     gateway,
     `{ __schema { types {

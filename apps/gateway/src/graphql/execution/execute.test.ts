@@ -108,7 +108,7 @@ async function bothWays(
 const shown = (errors: NonNullable<ExecutionResult['errors']>) =>
   errors.map((error) => JSON.stringify(error));
 
-test('data, errors and the order of mutations are those of graphql-js', async () => {
+test('data, errors and the order of mutations match graphql-js', async () => {
   let failures = 0;
   await forSeeds(200, async (dice) => {
     const document = randomDocument(dice);
@@ -127,7 +127,7 @@ test('data, errors and the order of mutations are those of graphql-js', async ()
   expect(failures).toBeGreaterThan(200);
 });
 
-test('so is the data if resolvers return promises, where errors race each other', async () => {
+test('the data also matches graphql-js when resolvers return promises and errors race', async () => {
   await forSeeds(300, async (dice) => {
     const world = { faultOneIn: dice.pick([8, 40, 400]), hasPromises: true };
     const { errors, expected } = await bothWays(
@@ -148,7 +148,7 @@ test('a long list is answered whole, and lets other work run meanwhile', async (
   expect(hasOtherRun).toBe(true);
 });
 
-test('the introspection of the real schema is that of graphql-js, and each abstract type has one possible type', async () => {
+test('the introspection of the real schema matches graphql-js, and each abstract type has one possible type', async () => {
   const real = buildSchema(SCHEMA);
   const document = getIntrospectionQuery();
   const prepared = new DocumentCache(real).prepare({

@@ -37,7 +37,7 @@ async function page(variables: object): Promise<Page> {
 
 const keysOf = ({ edges }: Page): string => edges.map(({ node }) => node.key).join('');
 
-test('pages follow each other by the cursor of the page and of each entry, both ways', async () => {
+test('pagination works with page cursors and entry cursors, in both directions', async () => {
   for (const [reverse, all] of [
     [false, 'abcde'],
     [true, 'edcba'],
@@ -62,14 +62,14 @@ test('pages follow each other by the cursor of the page and of each entry, both 
   }
 });
 
-test('pages show the revision of the first one, and the number of keys then', async () => {
+test('all pages show the revision and key count of the first page', async () => {
   const first = await page({ first: 2 });
   await gateway.put('/api/v1/keys/bb');
   expect(keysOf(await page({ after: first.edges[0]?.cursor }))).toBe('bcde');
   expect(keysOf(await page({ after: first.pageInfo.endCursor }))).toBe('cde');
 });
 
-test('only what is asked is read', async () => {
+test('only the requested data is read', async () => {
   const asked = async (fields: string) => {
     const { errors } = await ask(
       gateway,
@@ -96,7 +96,7 @@ test('a page without entries is refused, and so is one that is too large', async
   }
 });
 
-test('an answer has a bound, also where aliases ask for a value often', async () => {
+test('the size of an answer is limited, even if aliases request a value many times', async () => {
   for (let i = 0; i < 10; i++) await gateway.put(`/api/v1/keys/large${i}`, 'x'.repeat(300_000));
   const often = Array.from({ length: 20 }, (_, i) => `v${i}: text`).join(' ');
   const { errors, answer } = await ask(gateway, `{ keys(prefix: "large") { nodes { ${often} } } }`);
@@ -106,7 +106,7 @@ test('an answer has a bound, also where aliases ask for a value often', async ()
   expect(answer.body.length).toBeLessThan(20_000_000);
 });
 
-test('with every, the cursor of an entry and the count keep to each Nth key', async () => {
+test('with every, the cursor of an entry and the count refer to each Nth key', async () => {
   for (const [reverse, all] of [
     [false, 'ace'],
     [true, 'eca'],

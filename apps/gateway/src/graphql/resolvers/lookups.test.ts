@@ -57,7 +57,7 @@ async function pageOf<Shape>(query: string, variables?: object): Promise<Shape> 
 }
 
 test.each(['keys(prefix: "e/"', 'keys(prefix: "e/", every: 1', 'index(name: "from"'])(
-  'with present, page 2 of %s) has the keys of now under their usual ids',
+  'with present, page 2 of %s) has the current keys under their usual ids',
   async (field) => {
     const query = `query ($first: Int, $after: String) {
       page: ${field}, present: true, first: $first, after: $after) { nodes { id modRevision } pageInfo { endCursor } }

@@ -26,7 +26,7 @@ test.each(['2176e1d4', 'f2b7a88e'])('the schema has no breaking change since %s'
   expect(breakingChanges(release, SCHEMA)).toEqual([]);
 });
 
-test('a renamed field would be seen', () => {
+test('a renamed field is detected as a breaking change', () => {
   expect(breakingChanges('f2b7a88e', SCHEMA.replaceAll(' key:', ' renamed:'))).toContainEqual(
     expect.stringContaining('.key was removed'),
   );

@@ -56,7 +56,7 @@ async function subscribe(scheme: 'ws' | 'http', query: string, variables = {}, u
 const TEXTS = 'subscription { watch(prefix: "") { events { text } } }';
 const resultOf = (...events: object[]) => ({ data: { watch: { events } } });
 
-test('a change is executed once for all documents and transports that select the same', async () => {
+test('a change is executed once for all documents and transports that select the same fields', async () => {
   const all = await Promise.all([
     subscribe('ws', TEXTS),
     subscribe('http', TEXTS),
@@ -86,7 +86,7 @@ test('aliases, arguments, conditions and previous entries are not mixed up', asy
   for (const [next, event] of cases) expect(await next()).toEqual(resultOf(event));
 });
 
-test('an error names the place in the document of its own subscriber', async () => {
+test('an error names the location in the document of its own subscriber', async () => {
   const query = TEXTS.replace('text', 'json(pointer: "no slash")');
   const all = [await subscribe('ws', query), await subscribe('ws', `\n${query}`)];
   await admin.put('c', {});
@@ -109,7 +109,7 @@ test('a change that takes several turns to execute is not overtaken', async () =
   ]);
 });
 
-test('a revoked subscriber gets nothing more from an execution that goes on for others', async () => {
+test('a revoked subscriber gets nothing more from an execution that continues for others', async () => {
   const revoked = [
     await subscribe('ws', TEXTS, {}, 'guest'),
     await subscribe('http', TEXTS, {}, 'guest'),

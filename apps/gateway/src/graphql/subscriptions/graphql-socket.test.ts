@@ -87,7 +87,7 @@ class Watched {
 const put = (key: string, value: string): Promise<unknown> =>
   gateway.put(`/api/v1/keys/${key}`, value, { 'content-type': 'text/plain' });
 
-test('each revision is an event, with all that is asked of it', async () => {
+test('each revision is an event with all selected fields', async () => {
   await put('a', 'old');
   const fields = `type namespace key value text contentType version createRevision modRevision expiresAt
     tags { name value } previous { text version }`;
@@ -135,7 +135,7 @@ test('each revision is an event, with all that is asked of it', async () => {
   ]);
 });
 
-test('five subscriptions of one socket miss nothing while the server is away', async () => {
+test('five subscriptions of one socket miss nothing while the server is down', async () => {
   const detour = await Detour.start(gateway.gateway.httpPort);
   ends.push(() => detour.end());
   const client = connect(detour.port);
@@ -153,7 +153,7 @@ test('five subscriptions of one socket miss nothing while the server is away', a
   expect(texts).toEqual([['a!', 'more'], ['b!'], ['c!'], ['d!'], ['e!']]);
 });
 
-test('a gateway that stops is an interruption to its clients, and no error', async () => {
+test('clients see a stopping gateway as an interruption, not an error', async () => {
   const stopping = await new GatewayHarness().start();
   const client = connect(stopping.gateway.httpPort);
   const codes: number[] = [];
@@ -187,7 +187,7 @@ test.each([
   ]);
 });
 
-test('what history does not have is an error with the oldest revision', async () => {
+test('a compacted revision is an error that names the oldest revision', async () => {
   for (const value of ['1', '2', '3']) await put('k', value);
   await gateway.client.compact();
   const query = 'subscription { watch(key: "k", fromRevision: 1) { revision } }';
@@ -198,7 +198,7 @@ test('what history does not have is an error with the oldest revision', async ()
   expect(await failed).toMatchObject([{ extensions: { code: 'REVISION_COMPACTED', oldest: 3 } }]);
 });
 
-test('queries go by POST, and subscriptions do not', async () => {
+test('a query over the socket and a subscription by plain POST are both refused', async () => {
   const failed = new Promise((resolve) => {
     const sink = { next: resolve, error: resolve, complete: () => undefined };
     connect().subscribe({ query: '{ status { version } }' }, sink);
@@ -209,7 +209,7 @@ test('queries go by POST, and subscriptions do not', async () => {
   expect(asked.code).toBe('INVALID_ARGUMENT');
 });
 
-test('a connection has so many subscriptions', async () => {
+test('subscriptions beyond the limit of a connection are refused', async () => {
   const client = connect();
   const all = Array.from(
     { length: SUBSCRIPTIONS_MAX },
@@ -261,7 +261,7 @@ test('a client that does not read costs no memory, and has missed nothing when i
   await eventually('the slow one has all', () => slow.every(({ events }) => events.length === 10));
 });
 
-test('the watches of a client that has gone are over', async () => {
+test('the watches of a disconnected client are closed', async () => {
   await eventually('those of other tests are', () => openWatches(gateway, 'graphql') === 0);
   const client = connect();
   const all = ['a', 'b', 'c'].map((key) => new Watched(client, `key: "${key}"`));
@@ -273,7 +273,7 @@ test('the watches of a client that has gone are over', async () => {
   await eventually('none is left', () => openWatches(gateway, 'graphql') === 0);
 });
 
-test('another protocol, or none, is told so by the code for it', async () => {
+test('a wrong or missing subprotocol is refused with the matching code', async () => {
   for (const protocols of [['graphql-ws'], []]) {
     const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`, protocols);
     expect((await once(socket, 'close'))[0]).toBe(4406);

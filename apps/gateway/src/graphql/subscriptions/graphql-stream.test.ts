@@ -22,7 +22,7 @@ const changeOf = (...texts: string[]) => ({
   data: { watch: { events: texts.map((text) => ({ text })) } },
 });
 
-test('graphql-sse gets each change, and its watch ends when it leaves', async () => {
+test('graphql-sse gets each change, and its watch ends when it disconnects', async () => {
   const changes = results(WATCH);
   expect((await changes.next()).value).toEqual(changeOf());
   const text = 'two\n\nevent: complete\r\nlines';

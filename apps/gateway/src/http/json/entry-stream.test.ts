@@ -34,7 +34,7 @@ function stream(query = '', method = 'GET'): Promise<string> {
   return gateway.exchange(`${head}accept: application/x-ndjson\r\n\r\n`);
 }
 
-test('every entry of one revision is a line, without a limit of a page', async () => {
+test('every entry of one revision is streamed as a line, with no page limit', async () => {
   for (let i = 0; i < 1_200; i++) await gateway.put(`/api/v1/keys/k${1_000 + i}`, '');
   const all = await stream('?keys_only=true');
   expect(linesIn(all)).toHaveLength(1_200);
@@ -47,7 +47,7 @@ test('every entry of one revision is a line, without a limit of a page', async (
   expect(linesIn(await stream('', 'HEAD'))).toEqual([]);
 });
 
-test('what is refused is a problem, before anything is sent', async () => {
+test('a refused request gets a problem document before anything is streamed', async () => {
   for (const query of [
     'cursor=x',
     'count_only=true',
@@ -63,7 +63,7 @@ test('what is refused is a problem, before anything is sent', async () => {
   expect(problemOf(answer).code).toBe('NO_LEADER');
 });
 
-test('a client that does not read holds back the listing, and gets what was there then', async () => {
+test('a client that does not read pauses the listing, and still gets the original revision', async () => {
   await putLarge();
   const asked = jest.spyOn(gateway.client, 'query');
   const socket = await openUnread();
@@ -76,7 +76,7 @@ test('a client that does not read holds back the listing, and gets what was ther
   expect(asked.mock.calls.length).toBeGreaterThan(before);
 });
 
-test('what a client that has gone does not take is not read', async () => {
+test('the listing stops reading when its client disconnects', async () => {
   await putLarge();
   const asked = jest.spyOn(gateway.client, 'query');
   const taker = await openUnread();
@@ -93,7 +93,7 @@ test('what a client that has gone does not take is not read', async () => {
   await untilStill(() => asked.mock.calls.length);
 });
 
-test('a listing that cannot go on ends within its body', async () => {
+test('a listing that cannot continue ends within its body', async () => {
   await putLarge();
   const socket = await openUnread();
   gateway.client.failing = failure('UNAVAILABLE', 'Gone.');

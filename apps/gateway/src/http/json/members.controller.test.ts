@@ -36,7 +36,7 @@ test.each([
     { kind: 'priority', node: 'node-4', priority: 7 },
   ],
   ['POST', 'leader', { node: 'node-2' }, { kind: 'transfer', node: 'node-2' }],
-])('%s %s asks for it and answers with the members', async (method, path, body, asked) => {
+])('%s %s forwards the request and returns the members', async (method, path, body, asked) => {
   gateway.client.memberList = {
     kind: 'members',
     index: 12,
@@ -97,7 +97,7 @@ test.each([
   expect(gateway.client.lastMemberRequest).toBeUndefined();
 });
 
-test('what the cluster refuses is a problem', async () => {
+test('a refusal by the cluster becomes a problem document', async () => {
   gateway.client.failing = failure('CONDITION_FAILED', 'node-4 has not caught up.');
   const answer = await gateway.request(`${BASE}/members/node-4/promote`, json('POST'));
   expect(problemOf(answer)).toMatchObject({ code: 'CONDITION_FAILED', retryable: false });

@@ -77,7 +77,7 @@ test('random and mutated JSON is read as JSON.parse reads it, in every encoding'
   expect(Math.min(seen.read, seen.refused)).toBeGreaterThan(500);
 });
 
-test('the levels of a long body are counted as JSON.parse nests them', async () => {
+test('the nesting depth of a long body matches that of JSON.parse', async () => {
   const padding = ' '.repeat(64 * 1024);
   await forSeeds(amount(400, 2_000), (dice) => {
     const inner = jsonLike(dice).toString();

@@ -9,19 +9,19 @@ test.each([
   ['UTF-8', (text: string) => Buffer.from(text)],
   ['UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
   ['UTF-16 of the other order', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-])('a long body in %s has a limit of levels', (_coding, encode) => {
+])('a long body in %s has a nesting limit', (_coding, encode) => {
   expect(readJson(encode(nested(NESTING_MAX)))).toHaveProperty('a', LONG);
   expect(() => readJson(encode(nested(NESTING_MAX + 1)))).toThrow(
     'The body has 65 levels, the limit is 64.',
   );
 });
 
-test('brackets in a text are none, whatever is escaped before them', () => {
+test('brackets inside strings are not counted, whatever is escaped before them', () => {
   const value = { 'é\\"[': `\\"${'[{\\'.repeat(30_000)}`, b: '"'.repeat(5), c: '\u5b22\\' };
   expect(readJson(Buffer.from(JSON.stringify(value)))).toEqual(value);
   expect(readJson(Buffer.from(`\uFEFF${JSON.stringify(value)}`, 'utf16le'))).toEqual(value);
 });
 
-test('brackets that nothing closes are not parsed', () => {
+test('a body of unclosed brackets is not parsed', () => {
   expect(() => readJson(Buffer.alloc(4 * 1024 * 1024, '['))).toThrow('has 4194304 levels');
 });

@@ -11,7 +11,7 @@ afterAll(() => gateway.close());
 const post = (path: string, body: string | Uint8Array, headers: Record<string, string> = {}) =>
   gateway.request(`/api/v1/${path}`, { method: 'POST', body, headers });
 
-test('a batch may have many bytes, and a body that has too many is told so', async () => {
+test('a large batch is accepted, and an oversized body is refused as too large', async () => {
   const value = 'é'.repeat(2_000);
   const entries = Array.from({ length: 1_000 }, (_, i) => ({ key: `k${i}`, value }));
   const answer = await post('batch/put', JSON.stringify({ entries }));
@@ -20,7 +20,7 @@ test('a batch may have many bytes, and a body that has too many is told so', asy
   expect(problemOf(tooLarge).code).toBe('VALUE_TOO_LARGE');
 });
 
-test('the time of a lease is a duration, as in a query', async () => {
+test('the time to live of a lease is a duration, as in a query', async () => {
   for (const ttl of ['"1m"', '60', '"60"']) {
     const answer = await post('leases', `{"ttl":${ttl}}`);
     expect([answer.status, answer.json()['ttl_seconds']]).toEqual([200, 60]);
@@ -98,49 +98,55 @@ test.each([
 test.each([
   ['as it stands', (transaction: object) => transaction],
   ['with an outer `transaction`', (transaction: object) => ({ transaction })],
-])('profile, leftovers and last login change together, %s', async (name, bodyOf) => {
-  const namespace = name.startsWith('as') ? 'plain' : 'outer';
-  const request = (key: string, method = 'GET') =>
-    gateway.request(`/api/v1/keys/user:123:${key}?namespace=${namespace}`, { method, body: '{}' });
-  const change = JSON.stringify(
-    bodyOf({
-      operations: [
-        {
-          type: 'PUT',
-          key: 'user:123:profile',
-          value: '{"name": "John Doe", "email": "john@example.com"}',
-          conditions: [{ if_version_match: 5 }],
-        },
-        { type: 'DELETE', key: 'user:123:temp_data' },
-        {
-          type: 'PUT',
-          key: 'user:123:last_login',
-          value: '2024-01-15T10:30:00Z',
-          ttl_seconds: 86400,
-        },
-      ],
-    }),
-  );
-  for (let version = 1; version <= 4; version++) await request('profile', 'PUT');
-  await request('temp_data', 'PUT');
-  const early = problemOf(await post(`transaction?namespace=${namespace}`, change));
-  expect(early).toMatchObject({ status: 409, failed: [{ operation: 0, actual: 4 }] });
-  expect((await request('temp_data')).status).toBe(200);
+])(
+  'a transaction updates a profile, deletes temporary data and sets the last login atomically, %s',
+  async (name, bodyOf) => {
+    const namespace = name.startsWith('as') ? 'plain' : 'outer';
+    const request = (key: string, method = 'GET') =>
+      gateway.request(`/api/v1/keys/user:123:${key}?namespace=${namespace}`, {
+        method,
+        body: '{}',
+      });
+    const change = JSON.stringify(
+      bodyOf({
+        operations: [
+          {
+            type: 'PUT',
+            key: 'user:123:profile',
+            value: '{"name": "John Doe", "email": "john@example.com"}',
+            conditions: [{ if_version_match: 5 }],
+          },
+          { type: 'DELETE', key: 'user:123:temp_data' },
+          {
+            type: 'PUT',
+            key: 'user:123:last_login',
+            value: '2024-01-15T10:30:00Z',
+            ttl_seconds: 86400,
+          },
+        ],
+      }),
+    );
+    for (let version = 1; version <= 4; version++) await request('profile', 'PUT');
+    await request('temp_data', 'PUT');
+    const early = problemOf(await post(`transaction?namespace=${namespace}`, change));
+    expect(early).toMatchObject({ status: 409, failed: [{ operation: 0, actual: 4 }] });
+    expect((await request('temp_data')).status).toBe(200);
 
-  await request('profile', 'PUT');
-  const answer = await post(`transaction?namespace=${namespace}`, change);
-  expect(answer.json()).toMatchObject({
-    succeeded: true,
-    results: [
-      { type: 'put', version: 6 },
-      { type: 'delete', existed: true },
-      { type: 'put', version: 1 },
-    ],
-  });
-  expect((await request('profile')).text).toMatch('John Doe');
-  expect((await request('temp_data')).status).toBe(404);
-  expect((await request('last_login')).headers).toHaveProperty('kv-expires-at');
-});
+    await request('profile', 'PUT');
+    const answer = await post(`transaction?namespace=${namespace}`, change);
+    expect(answer.json()).toMatchObject({
+      succeeded: true,
+      results: [
+        { type: 'put', version: 6 },
+        { type: 'delete', existed: true },
+        { type: 'put', version: 1 },
+      ],
+    });
+    expect((await request('profile')).text).toMatch('John Doe');
+    expect((await request('temp_data')).status).toBe(404);
+    expect((await request('last_login')).headers).toHaveProperty('kv-expires-at');
+  },
+);
 
 test.each([
   ['if-match', '"1"', /takes no if-match/],
@@ -165,7 +171,7 @@ test.each([
   expect((await gateway.request('/api/v1/keys/many')).status).toBe(200);
 });
 
-test('the namespace and the way to read stand in the query, or in the body', async () => {
+test('the namespace and the read options may be in the query or in the body', async () => {
   await gateway.put('/api/v1/keys/n?namespace=one');
   const keys = ['n'];
   const found = { results: [{ key: 'n', status: 'ok' }] };

@@ -24,7 +24,7 @@ test('the status is JSON with a request id, for any client that accepts it', asy
   }
 });
 
-test('its timeout reaches the cluster', async () => {
+test('the timeout of a status request reaches the cluster', async () => {
   await gateway.request('/api/v1/admin/status?timeout=2s');
   expect(gateway.client.lastTimeoutMs).toBe(2_000);
   expect(problemOf(await gateway.request('/api/v1/admin/status?timeout=2h')).code).toBe(
@@ -40,7 +40,7 @@ test.each([
   expect(gateway.client.lastTimeoutMs).toBe(waitMs);
 });
 
-test('readiness is the cluster’s, liveness is not', async () => {
+test('readiness depends on the cluster, and liveness does not', async () => {
   expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
   gateway.client.notReady = 'no leader elected yet';
   expect(problemOf(await gateway.request('/readyz'))).toMatchObject({
@@ -52,7 +52,7 @@ test('readiness is the cluster’s, liveness is not', async () => {
   gateway.client.notReady = undefined;
 });
 
-test('an upgrade that is not finished is a note of readiness, and no reason to be unready', async () => {
+test('an unfinished upgrade is noted in the readiness report, but does not fail it', async () => {
   gateway.client.upgradePending = ['storage node-3', 'gateway gateway-2'];
   const answer = await gateway.request('/readyz?verbose');
   gateway.client.upgradePending = [];
@@ -62,7 +62,7 @@ test('an upgrade that is not finished is a note of readiness, and no reason to b
   });
 });
 
-test('what is wrong with members is a note of readiness', async () => {
+test('member faults are noted in the readiness report', async () => {
   const storage = { healthy: false } as NonNullable<NodeStatus['storage']>;
   const answering = { role: 'follower', progress: [] } as unknown as NodeStatus['consensus'];
   gateway.client.nodes = [

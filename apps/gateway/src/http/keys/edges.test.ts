@@ -149,7 +149,7 @@ test.each([
   ['requests about one key', step, 150],
   ['transactions and batches', posted, 60],
   ['listings', fc.oneof(step, listed, listed), 30],
-])('any history of %s has the same answers from both', async (_name, request, numRuns) => {
+])('any sequence of %s gets the same answers from both edges', async (_name, request, numRuns) => {
   const hot = await new GatewayHarness().start();
   const node = await new GatewayHarness().start();
   try {
@@ -172,7 +172,7 @@ test.each([
   }
 });
 
-test('each of them comes by its own way', async () => {
+test('the test requests really reach two different edges', async () => {
   const get = jest.spyOn(KeyRoutes.prototype, 'get');
   const gateway = await new GatewayHarness().start();
   try {

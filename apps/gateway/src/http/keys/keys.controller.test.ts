@@ -264,7 +264,7 @@ describe('get', () => {
     expect(gateway.client.lastGet).toMatchObject({ consistency: { kind: 'linearizable' } });
   });
 
-  test('the past is read by revision', async () => {
+  test('a past value is read by its revision', async () => {
     await gateway.put(`${KEYS}a`, 'old');
     await gateway.put(`${KEYS}a`, 'new');
     expect((await gateway.request(`${KEYS}a?revision=1`)).text).toBe('old');
@@ -326,7 +326,7 @@ describe('conditions', () => {
     expect((await gateway.request(KEYS + key, { method, headers, ...body })).status).toBe(status);
   });
 
-  test('a failed condition tells what the key has', async () => {
+  test('a failed condition reports the current state of the key', async () => {
     const answer = await gateway.put(`${KEYS}a`, 'w', { 'if-match': '"9"' });
     expect(problemOf(answer)).toMatchObject({
       code: 'CONDITION_FAILED',
@@ -362,7 +362,7 @@ describe('conditions', () => {
     expect((await gateway.request(`${KEYS}a?if_version=1`, { method: 'DELETE' })).status).toBe(412);
   });
 
-  test('a 304 has the tag and no body', async () => {
+  test('a 304 has the ETag and no body', async () => {
     const answer = await gateway.request(`${KEYS}a`, { headers: { 'if-none-match': '"1"' } });
     expect(answer.body.length).toBe(0);
     expect(answer.headers).toMatchObject({ etag: '"1"', 'kv-revision': '1' });
@@ -378,7 +378,7 @@ describe('delete', () => {
     expect([again.status, again.headers['kv-revision']]).toEqual([204, '2']);
   });
 
-  test('a strict delete of nothing is 404', async () => {
+  test('a strict delete of a missing key is 404', async () => {
     const problem = problemOf(await gateway.request(`${KEYS}a?strict=true`, { method: 'DELETE' }));
     expect([problem.status, problem.code]).toEqual([404, 'KEY_NOT_FOUND']);
     expect((await gateway.request(`${KEYS}a?strict=false`, { method: 'DELETE' })).status).toBe(204);
@@ -466,7 +466,7 @@ describe('failures of the cluster', () => {
   test.each([
     ['a content type', { contentType: 'a\r\nset-cookie: b' }],
     ['a tag', { tags: [{ name: 'a: b\r\nset-cookie', value: 'c' }] }],
-  ])('%s from below that would end its header line is INTERNAL', async (_what, broken) => {
+  ])('%s from the store that contains a line break is INTERNAL', async (_what, broken) => {
     await gateway.put(`${KEYS}a`);
     const get = gateway.client.get.bind(gateway.client);
     gateway.client.get = async (request, timeoutMs) => {
@@ -480,7 +480,7 @@ describe('failures of the cluster', () => {
     expect(answer.headers['set-cookie']).toBeUndefined();
   });
 
-  test('a bug below is INTERNAL, logged with its request id, and tells nothing', async () => {
+  test('a bug in a lower layer is INTERNAL, is logged with its request id, and reveals no details', async () => {
     gateway.client.get = () => Promise.reject(new TypeError('secret'));
     const problem = problemOf(await gateway.request(`${KEYS}a`));
     expect([problem.status, problem.code]).toEqual([500, 'INTERNAL']);

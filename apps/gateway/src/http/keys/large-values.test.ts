@@ -60,7 +60,7 @@ test('a body of unknown length is stored, whether it is small or large', async (
   }
 });
 
-test('answers in parts keep their place among pipelined requests', async () => {
+test('streamed answers keep their order among pipelined requests', async () => {
   const value = bytesOf(MIB);
   await gateway.put(`${KEYS}large`, value);
   await gateway.put(`${KEYS}small`, 'v');
@@ -77,7 +77,7 @@ test('answers in parts keep their place among pipelined requests', async () => {
   expect(answers.endsWith('v')).toBe(true);
 });
 
-test('above 16 MiB it is refused with the limit, whether the length is announced or not', async () => {
+test('a value above 16 MiB is refused with the limit, whether the length is announced or not', async () => {
   const value = Buffer.alloc(16 * MIB + 1);
   const refused = problemOf(await gateway.put(`${KEYS}a`, value));
   expect([refused.status, refused.code]).toEqual([413, 'VALUE_TOO_LARGE']);
@@ -86,7 +86,7 @@ test('above 16 MiB it is refused with the limit, whether the length is announced
   expect((await gateway.request(`${KEYS}a`)).status).toBe(404);
 });
 
-test('conditions hold as for a small value, and are found before the upload', async () => {
+test('conditions apply as for a small value, and are checked before the upload', async () => {
   await gateway.put(`${KEYS}a`, 'v');
   const refused = await gateway.put(`${KEYS}a`, bytesOf(MIB), { 'if-none-match': '*' });
   expect(refused.status).toBe(412);
@@ -115,7 +115,7 @@ test('a request with an idempotency key is applied once, and another one is refu
   expect(other.status).toBe(422);
 });
 
-test('answers with entries have its size, and its value is read by itself', async () => {
+test('entries show only the size of a large value, which is read separately', async () => {
   const value = bytesOf(MIB);
   await gateway.put(`${KEYS}a`, value);
   await gateway.put(`${KEYS}b`, 'small');
@@ -136,7 +136,7 @@ test('answers with entries have its size, and its value is read by itself', asyn
   expect(batch.json()).toMatchObject({ results: [{ ...omitted, status: 'ok' }] });
 });
 
-test('a compressed value is sent as it is, or unpacked up to 4 MiB', async () => {
+test('a compressed value is sent as it is, or decompressed up to 4 MiB', async () => {
   const text = Buffer.from(bytesOf(MIB).toString('hex'));
   const packed = gzipSync(text);
   expect(packed.length).toBeGreaterThan(320 * 1024);
@@ -153,7 +153,7 @@ test('a compressed value is sent as it is, or unpacked up to 4 MiB', async () =>
   }
 });
 
-test('a value whose rest cannot be read is cut, and never looks whole', async () => {
+test('the response is aborted if the rest of a value cannot be read, so it never looks complete', async () => {
   await gateway.put(`${KEYS}a`, bytesOf(MIB));
   const query = gateway.client.query.bind(gateway.client);
   for (const edge of EDGES) {

@@ -16,21 +16,24 @@ afterAll(() => gateway.close());
 const KEY = '/api/v1/keys/k';
 const seen = { headers: { 'if-none-match': '"1"' } };
 
-test.each<HttpEdge>(['hot', 'node'])('the answer comes with the change (%s)', async (edge) => {
-  const answer = gateway.request(`${KEY}?wait=60s`, seen, edge);
-  await gateway.put('/api/v1/keys/other');
-  await gateway.put(KEY, 'new');
-  expect(await answer).toMatchObject({ status: 200, text: 'new' });
-  expect((await answer).headers['etag']).toBe('"3"');
-});
+test.each<HttpEdge>(['hot', 'node'])(
+  'the answer is sent when the key changes (%s)',
+  async (edge) => {
+    const answer = gateway.request(`${KEY}?wait=60s`, seen, edge);
+    await gateway.put('/api/v1/keys/other');
+    await gateway.put(KEY, 'new');
+    expect(await answer).toMatchObject({ status: 200, text: 'new' });
+    expect((await answer).headers['etag']).toBe('"3"');
+  },
+);
 
-test('a key that is deleted is not found then', async () => {
+test('a key that is deleted during the wait is answered as not found', async () => {
   const answer = gateway.request(`${KEY}?wait=60s`, seen);
   await gateway.request(KEY, { method: 'DELETE' });
   expect(problemOf(await answer).code).toBe('KEY_NOT_FOUND');
 });
 
-test('what the client does not have yet is answered at once, and nothing at the end of the time', async () => {
+test('a different ETag is answered at once, and an unchanged key gets 304 when the wait ends', async () => {
   const other = { headers: { 'if-none-match': '"9"' } };
   expect((await gateway.request(`${KEY}?wait=60s`, other)).status).toBe(200);
   expect((await gateway.request(`${KEY}?wait=50ms`, seen)).status).toBe(304);

@@ -68,7 +68,7 @@ function servedRoutes(module: DynamicModule): readonly string[] {
 
 const textOf = (path: unknown): string => (typeof path === 'string' ? path : '');
 
-test('what is served is in the document, and what is in the document is served', () => {
+test('the served routes and the documented routes are the same', () => {
   const { health } = gateway;
   const module = GatewayModule.register(gateway.gateway.service, {
     health,
@@ -113,7 +113,7 @@ test.each([
   expect([status, headers['accept-patch']]).toEqual([400, 'application/merge-patch+json']);
 });
 
-test('an answer that is not as the document says would be seen', async () => {
+test('an answer that contradicts the document is detected', async () => {
   const route = 'GET /api/v1/namespaces';
   const answer = await gateway.request('/api/v1/namespaces');
   documented.expectAnswer(route, answer);

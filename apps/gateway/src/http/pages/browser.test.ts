@@ -37,7 +37,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await browser.evaluate('origin')).toBe('null');
   });
 
-  test('a page of another origin writes and reads when it is named, and cannot otherwise', async () => {
+  test('a page of another origin writes and reads if that origin is allowed, and cannot otherwise', async () => {
     const pages = createServer((_, response) => response.end('a page')).listen(0, '127.0.0.1');
     await once(pages, 'listening');
     const page = `http://127.0.0.1:${(pages.address() as AddressInfo).port}`;

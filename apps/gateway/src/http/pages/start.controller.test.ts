@@ -43,7 +43,7 @@ test('the page runs nothing but its own script, and loads nothing from elsewhere
   expect(text).not.toMatch(/(src|href)="(https?:)?\/\//);
 });
 
-test('the page has less than 72 KB on its way', async () => {
+test('the gzipped page is smaller than 72 KB', async () => {
   const headers = { accept: 'text/html', 'accept-encoding': 'gzip' };
   const { body } = await gateway.request('/', { headers });
   expect(body.length).toBeLessThan(72 * 1024);
@@ -64,7 +64,7 @@ test.each(['application/json', 'application/json, text/plain, */*'])(
 );
 
 test.each(['*/*', 'image/png', 'text/html;q=0', ''])(
-  'whatever else accepts %p gets what released versions answer',
+  'any other client that accepts %p gets the same answer as in released versions',
   async (accept) => {
     const answer = await gateway.request('/', { headers: { accept } });
     expect(answer.status).toBe(404);

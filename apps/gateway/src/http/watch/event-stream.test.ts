@@ -102,7 +102,7 @@ test('every change of a prefix is an event, with its revision as the id', async 
   });
 });
 
-test('a client that connects again goes on behind the last event that it had', async () => {
+test('a client that reconnects resumes after the last event that it received', async () => {
   for (const value of ['1', '2', '3', '4']) await put('k', value);
   const ids = async (events: Events, count: number): Promise<string> =>
     (await events.first(count)).map(({ id }) => id).join(' ');
@@ -112,7 +112,7 @@ test('a client that connects again goes on behind the last event that it had', a
   expect(await ids(await watch('k?from_revision=1', { 'last-event-id': '3' }), 2)).toBe('3 4');
 });
 
-test('one key, a range, the entry before, and marks of progress can be asked for', async () => {
+test('a watch can request one key, a range, previous entries and progress events', async () => {
   await put('a', 'old');
   const key = await watch('?key=a&previous=true');
   const range = await watch('?start=b&end=c&progress_ms=100');
@@ -132,7 +132,7 @@ test('one key, a range, the entry before, and marks of progress can be asked for
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
 });
 
-test('what is gone is said once, with the oldest revision, and the next connection goes on there', async () => {
+test('a compacted revision is reported once with the oldest revision, where the next connection resumes', async () => {
   for (const value of ['1', '2', '3']) await put('k', value);
   await gateway.client.compact();
   const events = await watch('k?from_revision=1');
@@ -144,7 +144,7 @@ test('what is gone is said once, with the oldest revision, and the next connecti
   expect(await next.first(1)).toMatchObject([{ event: 'open', id: '3' }]);
 });
 
-test('what cannot be watched is a problem', async () => {
+test('an invalid watch gets a problem document', async () => {
   await put('k', '1');
   for (const [target, detail] of [
     ['k?from_revision=900', 'another history'],
@@ -202,7 +202,7 @@ test('large values are read once for all watchers', async () => {
   expect(ownReads()).toBe(0);
 });
 
-test('a client that does not take the end of its stream either is cut off', async () => {
+test('a client that does not read the end of its stream is disconnected', async () => {
   const closed = new Promise<void>((resolve) => {
     const server = createServer((raw, response) => {
       const request = { raw, id: 'r' } as HttpRequest;

@@ -69,13 +69,13 @@ test('watches share a connection, each under its id, with the bodies of server-s
   expect((await client.next(1, 6))[0]).toMatchObject({ op: 'change', id: 2, revision: 3 });
 });
 
-test('a quiet watch says how far it is', async () => {
+test('an idle watch reports its progress', async () => {
   const client = await connect();
   client.send({ op: 'subscribe', id: 1, start: 'a', end: 'b', progress_ms: 100 });
   expect((await client.next(2))[1]).toEqual({ op: 'progress', id: 1, revision: 0 });
 });
 
-test('what cannot be done is an error, and the connection stays', async () => {
+test('an invalid request gets an error, and the connection stays open', async () => {
   const client = await connect();
   await client.ask({ op: 'subscribe', id: 'a', prefix: '' });
   for (const [message, detail, id] of [
@@ -111,7 +111,7 @@ test('what cannot be done is an error, and the connection stays', async () => {
   await eventually('the first one goes on', () => revisionsOf(client.told, 'a').length === 1);
 });
 
-test('a watch whose history is gone ends with the oldest revision, from which the next one goes on', async () => {
+test('a watch whose history was compacted ends with the oldest revision, from which the next watch resumes', async () => {
   for (const value of ['1', '2', '3']) await put('k', value);
   await gateway.client.compact();
   const client = await connect();
@@ -121,7 +121,7 @@ test('a watch whose history is gone ends with the oldest revision, from which th
   expect(await client.ask(next)).toMatchObject({ op: 'subscribed', revision: 3 });
 });
 
-test('a connection has so many subscriptions, and one more when one of them has ended', async () => {
+test('subscriptions beyond the limit of a connection are refused until one ends', async () => {
   const client = await connect();
   for (let id = 0; id < SUBSCRIPTIONS_MAX; id++)
     client.send({ op: 'subscribe', id, key: `k${id}` });
@@ -168,7 +168,7 @@ test('a client that does not read costs no memory, and has missed nothing when i
   for (const id of ids) expect(revisionsOf(slow.told, `p${id}`)).toEqual(all);
 });
 
-test('the watches of a client that has gone are over', async () => {
+test('the watches of a disconnected client are closed', async () => {
   const client = await connect();
   for (const id of [1, 2, 3]) await client.ask({ op: 'subscribe', id });
   await client.ask({ op: 'unsubscribe', id: 1 });
@@ -184,7 +184,7 @@ test('a message that is too long ends its connection only', async () => {
   expect(await other.ask({ op: 'subscribe', id: 1 })).toMatchObject({ op: 'subscribed' });
 });
 
-test('a gateway that stops says so to every watch, and closes', async () => {
+test('a stopping gateway notifies every watch and closes the connection', async () => {
   const stopping = await new GatewayHarness().start();
   const client = await WatchClient.open(stopping.gateway.httpPort);
   await client.ask({ op: 'subscribe', id: 1, prefix: 'a' });

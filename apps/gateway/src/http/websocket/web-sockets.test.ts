@@ -60,7 +60,7 @@ async function statusOf(path: string, headers: Record<string, string>): Promise<
   }
 }
 
-test('what is no handshake for a path of WebSockets is answered as any other request', async () => {
+test('a request that is not a handshake on a WebSocket path is answered as an ordinary request', async () => {
   gateway = await new GatewayHarness().start();
   await gateway.put('/api/v1/keys/a', 'hello');
   const h2c = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
@@ -79,7 +79,7 @@ test('what is no handshake for a path of WebSockets is answered as any other req
   }
 });
 
-test('they count among the connections of the server', async () => {
+test('WebSockets count toward the connections of the server', async () => {
   gateway = await new GatewayHarness().start({ connectionsMax: 2 });
   const { httpPort } = gateway.gateway;
   const open = [await WatchClient.open(httpPort), await WatchClient.open(httpPort)];
@@ -121,7 +121,7 @@ describe('with a short tick', () => {
     return socket;
   };
 
-  test('a peer that does not answer is cut off, one that has no subscription is sent away', async () => {
+  test('an unresponsive peer is dropped, and a peer without a subscription is closed', async () => {
     const silent = await connect(false);
     const [code] = (await once(silent, 'close')) as [number];
     expect(code).toBe(1008);

@@ -1,7 +1,7 @@
 import { forSeeds } from '@kvstore/testing';
 import { type Interval, IntervalTree } from './interval-tree.ts';
 
-test('the tree finds the same intervals as a search of all', async () => {
+test('the tree finds the same intervals as a linear search', async () => {
   await forSeeds(3, (dice) => {
     const tree = new IntervalTree<string>(dice);
     const model = new Map<string, Interval>();

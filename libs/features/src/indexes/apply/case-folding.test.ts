@@ -6,7 +6,7 @@ const CHARACTERS = Array.from({ length: 0x2_0000 }, (_, code) => String.fromCode
   (character) => !/\p{Surrogate}/u.test(character),
 );
 
-test('two letters fold alike exactly if a regular expression of the pinned Node.js matches them without case', () => {
+test('two letters fold alike exactly if a regular expression of the pinned Node.js matches them case-insensitively', () => {
   const cased = CHARACTERS.filter(
     (each) => /[\p{CWCM}\p{CWCF}]/u.test(each) || foldCase(each) !== each,
   );

@@ -121,7 +121,7 @@ test('an expired key is not found, and another key can take its unique value', (
   expect(machine.entry([batch])).toMatchObject([{ outcomes: [WRITTEN] }]);
 });
 
-test('a value that a JSON index cannot read is refused, and an index of tags takes it', () => {
+test('a value that a JSON index cannot read is refused, and an index of tags accepts it', () => {
   machine.run([addIndex('mail', ['/mail'], { prefix: 'u' }), addIndex('team', ['tag:team'])]);
   const more = { tags: [{ name: 'team', value: 'x' }] };
   const chunked = (key: string) =>

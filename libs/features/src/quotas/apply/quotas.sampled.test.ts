@@ -72,7 +72,7 @@ test('above its quota a namespace can be changed in every way that does not grow
   expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 1, bytes: 5 }]);
 });
 
-test('an idempotency key does not remember a refusal, and a success stays one', () => {
+test('an idempotency key does not remember a refusal, but does remember a success', () => {
   const once = put('a', '1', { idempotencyKey: 'once' });
   const commands = [quota({ keys: 0 }), once, quota({ keys: 1 }), once, quota({ keys: 0 }), once];
   const written = { kind: 'put', revision: 1 };

@@ -6,7 +6,7 @@ import { WriteOrder } from './write-order.ts';
 const RANGE = '*';
 
 test.each([1, 2, 3, 4, 5, 6])(
-  'writes keep their order, and only slow ones are passed (seed %i)',
+  'writes keep their order, and only slow ones are overtaken (seed %i)',
   async (seed) => {
     const random = new SeededRandom(seed);
     const hasSlow = seed > 2;

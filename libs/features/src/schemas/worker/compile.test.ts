@@ -256,7 +256,7 @@ test.each<[Json, number, ...string[]]>([
   [{ pattern: '\\-' }, 2],
   [{ items: [] }, 2],
   [{ items: { $id: 'a', items: { $ref: '#' } } }, 2],
-])('%j has dialect %d, and what is not enforced is named', (schema, dialect, ...ignored) => {
+])('%j has dialect %d, and unenforced keywords are reported', (schema, dialect, ...ignored) => {
   const warnings = ignored.map((what) => `Not enforced: ${what}.`);
   expect(vetted(schema)).toMatchObject({ dialect, warnings });
 });

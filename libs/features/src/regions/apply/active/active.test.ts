@@ -66,7 +66,7 @@ test.each(['present', 'missing'])(
   },
 );
 
-test('a key expires in each region by its own clock, and that is not sent', () => {
+test('a key expires in each region by its own clock, and the expiry is not replicated', () => {
   const [a, b] = sides();
   a.do(put('k', 'v', { ttlMs: 5_000 }));
   sync(b, a);
@@ -90,7 +90,7 @@ test('leases, additions, patches and unique indexes are refused, in either order
   expect(a.add()).toMatchObject({ ...REFUSED, detail: expect.stringContaining('index mail') });
 });
 
-test('writes of the peer pass quotas, schemas and indexes', () => {
+test('writes of the peer bypass quotas, schemas and indexes', () => {
   const [a, b] = sides();
   b.run([
     addIndex('mail', ['/mail']),

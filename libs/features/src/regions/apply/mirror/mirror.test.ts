@@ -282,7 +282,7 @@ test('only a primary takes writes, and a retry of an applied one still gets its 
   expect(store.run([control(FORCE), refused])[1]).toMatchObject({ revision: 2 });
 });
 
-test('the sinks of a demoted store go on, and those of a standby stay paused', () => {
+test('the sinks of a demoted store keep running, and those of a standby stay paused', () => {
   const body = encodeSinkBody({ mode: 'active', cursor: revision(0), rest: NOTHING });
   const cursor = change({ kind: SINK_KIND, namespace: '', name: 'a' }, { kind: 'set', body });
   const demoted = new Store();
@@ -318,7 +318,7 @@ test('the hold of a standby outlasts a long outage', () => {
   expect(store.machine.retained.oldest).toBe(1);
 });
 
-describe('changes with much work', () => {
+describe('changes that need a lot of work', () => {
   const heavy = Array.from({ length: TOO_MANY + 5 }, (_, n) => set(heavyKey(n), heavyValue(n)));
 
   function indexedStandby(): Store {

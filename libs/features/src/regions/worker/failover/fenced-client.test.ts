@@ -50,17 +50,20 @@ test.each([
   [0, { code: 'NOT_PRIMARY' }, { code: 'NOT_PRIMARY' }],
   [1, { code: 'COMMIT_UNKNOWN' }, { code: 'NOT_PRIMARY' }],
   [2, { kind: 'decided' }, { kind: 'not-found' }],
-])('with a promise for %d checks, a write is %j and a read %j', async (checks, written, read) => {
-  expect(await promisedFor(checks).write(DELETE, 10_000)).toMatchObject(written);
-  expect(await promisedFor(checks).get(GET, 10_000)).toMatchObject(read);
-});
+])(
+  'with a lease valid for %d checks, a write is %j and a read %j',
+  async (checks, written, read) => {
+    expect(await promisedFor(checks).write(DELETE, 10_000)).toMatchObject(written);
+    expect(await promisedFor(checks).get(GET, 10_000)).toMatchObject(read);
+  },
+);
 
-test('a read that may be stale needs no promise', async () => {
+test('a read that may be stale needs no lease', async () => {
   const eventual = { ...GET, consistency: { kind: 'eventual' } } as const;
   expect(await promisedFor(0).get(eventual, 10_000)).toMatchObject({ kind: 'not-found' });
 });
 
-test.each([0, 1])('a watch with a promise for %d checks ends once', async (checks) => {
+test.each([0, 1])('a watch with a lease valid for %d checks ends once', async (checks) => {
   const fenced = promisedFor(checks);
   const ends: Failure[] = [];
   let isOpen = false;

@@ -16,7 +16,7 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('after a failure it asks the next address, with its credentials read again', async () => {
+test('after a failure the client tries the next address, with its credentials read again', async () => {
   const silent = await serve(() => undefined);
   const echo = await serve(({ url, headers }, answer) =>
     answer.end(JSON.stringify({ url, ...headers })),

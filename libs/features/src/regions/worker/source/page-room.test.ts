@@ -1,7 +1,7 @@
 import { AnswerBudget, AnswerMemory } from '@kvstore/service';
 import { PageRoom } from './page-room.ts';
 
-test('a page above the limit of an answer is not refused, and no other page grows beside it', async () => {
+test('a page above the limit of an answer is not refused, and no other page grows at the same time', async () => {
   const budget = new AnswerBudget(3_000);
   const memory = new AnswerMemory(budget);
   const [large, other] = [

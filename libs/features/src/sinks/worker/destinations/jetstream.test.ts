@@ -42,7 +42,7 @@ async function stored(): Promise<readonly (readonly [string, string])[]> {
   ]);
 }
 
-test('it creates the stream, gives each namespace a subject, and a retry adds nothing', async () => {
+test('the destination creates the stream, gives each namespace a subject, and a retry adds nothing', async () => {
   const events = [eventOf('a'), eventOf('a', { namespace: 'a.b' }), eventOf('a', { value: 'ü' })];
   await (await open({ url: server.url, max_age: '1h' })).deliver(events.slice(0, 2), NEVER);
   await (await open({ url: server.url })).deliver(events, NEVER);
@@ -118,7 +118,7 @@ describe('a duplicate counts as delivered only if it is the same message', () =>
     expect(await stored()).toEqual(events.map(({ json }) => ['shop', json]));
   });
 
-  test('a user that may not read the stream publishes it again', async () => {
+  test('a user that may not read the stream publishes a duplicate again', async () => {
     const publish = '["$JS.API.STREAM.INFO.*", "one.>", "two.>"]';
     const config = `authorization { timeout: 30, users: [
       { user: admin, password: p }, { user: kv, password: p, permissions: { publish: ${publish} } }] }`;
@@ -209,7 +209,7 @@ test('only the stream acknowledges an event', async () => {
   other.unsubscribe();
 });
 
-test('a call ends with its signal while the server hangs, and fails when the server dies', async () => {
+test('a call can be aborted while the server hangs, and fails when the server dies', async () => {
   const own = await NatsServer.start({ jetstream: true });
   const [first, second] = [await open({ url: own.url }), await open({ url: own.url })];
   own.pause();
@@ -224,7 +224,7 @@ test('a call ends with its signal while the server hangs, and fails when the ser
   await failed;
 });
 
-test('it logs in over TLS, and reports a wrong password, a missing permission and missing TLS', async () => {
+test('the destination logs in over TLS, and reports a wrong password, a missing permission and missing TLS', async () => {
   const { server: files, client } = certificatesIn(folder.path);
   const config = `
     tls { cert_file: "${files.certFile}", key_file: "${files.keyFile}", ca_file: "${client.ca_file}", verify: true, timeout: 30 }
