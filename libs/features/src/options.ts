@@ -6,7 +6,7 @@ import { sinkOptions } from './sinks/options.ts';
 export { etcdFault } from './etcd/options.ts';
 export { regionFault } from './regions/options.ts';
 
-/** In the order in which `--help` and the reference show them. */
+/** The features' option topics, in the order in which `--help` and the reference show them. */
 export const FEATURE_TOPICS = [
   { name: 'sinks', title: 'Destinations of change events', rows: sinkOptions },
   { name: 'regions', title: 'Standbys, edges and failover', rows: regionOptions },

@@ -19,7 +19,7 @@ export const etcdOptions = {
   ),
 } as const;
 
-/** Returns why the options do not go together, or undefined if they do. */
+/** Returns the conflict between the options, or undefined if there is none. */
 export function etcdFault(
   config: Readonly<Record<keyof typeof etcdOptions, unknown>>,
 ): { message: string; remedy: string } | undefined {

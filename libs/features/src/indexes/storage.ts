@@ -1,4 +1,4 @@
-/** What a storage reports about indexes. */
+/** The metrics that a storage reports about indexes. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
 import type { StorageFeature } from '../storage-feature.ts';

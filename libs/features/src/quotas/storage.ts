@@ -1,4 +1,4 @@
-/** What a storage reports about quotas. */
+/** The status and metrics that a storage reports about quotas. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
 import type { StorageFeature } from '../storage-feature.ts';
@@ -19,7 +19,10 @@ function fullestFirst(a: Quota, b: Quota): number {
   return usedPercent(b) - usedPercent(a) || (a.namespace < b.namespace ? -1 : 1);
 }
 
-/** Why `kv_namespace`: in Kubernetes, Prometheus gives every series a label `namespace`. */
+/**
+ * The label is `kv_namespace`, because in Kubernetes, Prometheus already gives every series a
+ * `namespace` label.
+ */
 function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
   const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void => {
     const samplesOf = (quota: Quota) =>

@@ -108,7 +108,7 @@ interface Fault {
   readonly remedy: string;
 }
 
-/** Returns why the options do not go together, or undefined if they do. */
+/** Returns the conflict between the options, or undefined if there is none. */
 export function regionFault(config: RegionConfig): Fault | undefined {
   return mirrorFault(config) ?? failoverFault(config);
 }
@@ -137,7 +137,10 @@ function mirrorFault(config: RegionConfig): Fault | undefined {
     : undefined;
 }
 
-/** Clocks may differ in rate by less than this. */
+/**
+ * The minimum ratio of `failover.wait` to `failover.promise`. Clock rates must differ by less than
+ * this factor.
+ */
 const WAIT_PER_PROMISE_MIN = 1.25;
 
 function failoverFault(config: RegionConfig): Fault | undefined {

@@ -1,4 +1,4 @@
-/** What a storage reports about sinks. */
+/** The sink metrics that a storage reports. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
 import { MirrorTable } from '../regions/apply/mirror/mirror-table.ts';
@@ -8,7 +8,7 @@ import { type SinkLag, SinkTable } from './apply/sink-table.ts';
 
 export const sinkReports: StorageFeature = { observe: observeSinks };
 
-/** Why here: a storage knows every sink, also one that no gateway delivers. */
+/** Storages report these metrics because they know every sink, even one that no gateway delivers. */
 function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
   const sinks = () => (replica.isReadable ? replica.table(SinkTable).all : []);
   // Log time stands still without writes, and a clock that is behind would hide the lag.
@@ -24,7 +24,7 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
   observe(
     'lag_revisions',
     'Revisions after the stored cursor of a sink.',
-    // The cursor of a restored sink is of another history.
+    // The cursor of a restored sink belongs to another history.
     ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
   );
   observe(

@@ -50,7 +50,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
 
-/** point · u16+key to resume at */
+/** Cursor layout: point · u16+key to resume at */
 function readPosition(bytes: Uint8Array) {
   const reader = new ByteReader(bytes);
   const position = { at: readPoint(reader), resumeAt: reader.bytes16() };
@@ -59,11 +59,11 @@ function readPosition(bytes: Uint8Array) {
 }
 
 class Totals {
-  /** Undefined: values are only counted. */
+  /** If undefined, values are only counted. */
   readonly #field: Pointer | undefined;
   readonly #groupBy: Pointer | undefined;
   readonly #all = new Statistics();
-  /** By the JSON of the group's value. */
+  /** Keyed by the JSON of the group's value. */
   readonly #groups = new Map<string, Statistics>();
   readonly #skipped = new Map<Reason, { reason: Reason; keys: number; first_key: string }>();
 

@@ -2,8 +2,8 @@
  * Estimates which keys this gateway has read and written most in the last minute.
  *
  * An access that is not sampled costs a decrement. Each window of ten seconds begins by sampling
- * every access, so the figures of a quiet store are exact. Then the stride doubles up to 64. Gaps are
- * random, so that no pattern of requests hides a key, and a sample counts as many as the stride.
+ * every access, so the figures of a quiet store are exact. Then the stride doubles up to 64. Gaps
+ * are random, so that no pattern of requests hides a key, and a sample is weighted by the stride.
  *
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
@@ -13,7 +13,7 @@ import type { WriteRequest } from '@kvstore/state-machine';
 
 interface Window {
   readonly startMs: number;
-  /** By namespace and key. */
+  /** Keyed by namespace and key. */
   keys: Map<string, KeyAccesses>;
   samples: number;
 }
@@ -53,7 +53,8 @@ export class KeySampler implements KeyMonitor {
   write(request: WriteRequest): void {
     const { namespace } = request;
     if (request.kind === 'transaction') {
-      // Only apply knows which branch runs. Most transactions succeed.
+      // Only the state machine knows which branch runs. Assume `success`, as most transactions
+      // succeed.
       for (const { kind, key } of request.success) {
         if (--this.#gap === 0) this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
       }

@@ -97,7 +97,7 @@ function queryOf(request: UsageRequest): UsageQuery {
   };
 }
 
-/** point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
+/** Cursor layout: point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
 function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).bytes16(resumeAt);
   return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();

@@ -1,4 +1,4 @@
-/** Of etcd's service Auth, only logging in. Users and roles are those of the store. */
+/** etcd's Auth service, limited to logging in. Users and roles come from the store. */
 import { orThrow } from '@kvstore/contract';
 import { ANONYMOUS, type Authenticator, type OperationContext } from '@kvstore/service';
 import { LEASE_IMPORT_LEVEL } from '@kvstore/state-machine';
@@ -13,13 +13,13 @@ const PASSWORD_ID_LEVEL = 22;
 
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
-  // Why a read: the store may have users that this gateway has not heard of.
+  // Read first, because the store may have users that this gateway does not know yet.
   const statusFor = async (context: OperationContext) => ({
     header: keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present),
     enabled: context.client.principal !== ANONYMOUS.principal,
   });
   registry.unary('AuthStatus', (_, context) => statusFor(context));
-  // The login in the request was the credentials of this call.
+  // This call was already authenticated with the login in its request.
   registry.unary('Authenticate', async (login, context) => {
     const { header, enabled } = await statusFor(context);
     if (!enabled) return EtcdErrors.authNotEnabled;

@@ -96,7 +96,10 @@ export function etcdStatusOf(why: Failure): EtcdStatus {
   return { code: errorRow(code).grpc, message };
 }
 
-/** Why a watch is cancelled. etcd gives a refusal of access as Go prints a status, and clients match that. */
+/**
+ * The cancel reason of a watch. etcd formats an access refusal like a Go gRPC status, and clients
+ * match that text.
+ */
 export function cancelReasonOf(why: Failure): string {
   const { message } = etcdStatusOf(why);
   const name = ACCESS_STATUS_NAMES.get(message);

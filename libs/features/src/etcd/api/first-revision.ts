@@ -33,7 +33,7 @@ export class FirstRevision {
     this.#keyspace = keyspace;
   }
 
-  /** Set while old or missing processes keep the cluster below that level. */
+  /** Set while old or missing processes keep the cluster below `ETCD_LEVEL`. */
   get notReady(): string | undefined {
     const { featureLevel, upgradePending } = this.#client;
     if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
@@ -50,7 +50,7 @@ export class FirstRevision {
     const { namespace } = this.#keyspace;
     // This query waits for the level, or names the processes that lack it.
     orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
-    // Why linearizable: a storage that replays its log looks like a new store.
+    // The read must be linearizable, because a storage that replays its log looks like a new store.
     const { result } = orThrow(
       await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
     );
@@ -58,7 +58,7 @@ export class FirstRevision {
     if (revision === result.oldest) {
       const done = await this.#putAndDelete(timeoutMs);
       if (!isFailure(done)) ({ revision } = done);
-      // A standby serves reads as it is.
+      // A standby cannot write, and serves reads without this step.
       else if (done.code === 'NOT_PRIMARY') return;
       else
         throw new FailureException(

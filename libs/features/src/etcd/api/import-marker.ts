@@ -3,7 +3,7 @@ import type { KvClient } from '@kvstore/cluster-client';
 
 export const MARKER_KEY = 'kvstore-import';
 
-/** The status must answer while no storage does. */
+/** A short timeout, because the status must respond even when no storage does. */
 const READ_MS_MAX = 1_000;
 
 /** Returns a warning if the marker can be read. `client` has no access checks. */

@@ -1,6 +1,6 @@
 /**
- * etcd's API v3 on one namespace: its messages, errors and handlers. It is an entry of its own, so
- * that nothing of it is loaded without `etcd_port`.
+ * etcd's API v3 on one namespace: its messages, errors and handlers. This is a separate entry
+ * point, so that none of the code is loaded without `etcd_port`.
  */
 export { decodeJson, encodeJson, jsonPieces } from './codec/json.ts';
 export { type Layout, layoutOf, type Message } from './codec/layout.ts';

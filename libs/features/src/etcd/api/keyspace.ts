@@ -5,7 +5,7 @@ import type { GatewayIdentity } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import type { ResponseHeader } from './messages.ts';
 
-/** The term and the leader that this gateway last heard of. */
+/** The last term and leader known to this gateway. */
 export interface Leadership {
   readonly term: number;
   readonly leader: string | undefined;

@@ -15,14 +15,14 @@ import type {
 import { ifCurrent } from './region-fence.ts';
 import type { EtcdRegistry, EtcdStream } from './registry.ts';
 
-/** As in etcd, which grants the minimum for any shorter time. */
+/** Shorter TTLs are raised to this minimum, as in etcd. */
 const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
 /** The limit for one stream. A client renews all its leases on one stream, and each renewal is a write. */
 const KEEP_ALIVES_AT_ONCE = 256;
 /** The memory of a listed lease, with its encoding. */
 const LEASE_BYTES = 128;
-/** The keys of a lease are encoded at once, as JSON in several steps. */
+/** Memory factor for a lease's keys: they are all encoded at once, and JSON takes several steps. */
 const KEY_COPIES = 4;
 
 export function serveLeases(registry: EtcdRegistry): void {

@@ -1,4 +1,4 @@
-/** The series of etcd that common alerts read, as far as a gateway knows their values. */
+/** The etcd metrics that common alerts read, as far as a gateway knows their values. */
 import { isFailure } from '@kvstore/contract';
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { type MetricFamily, MetricRegistry, type MetricSource } from '@kvstore/metrics';

@@ -25,7 +25,7 @@ const INVALID_TIMES = failure(
 export function serveMigration(registry: EtcdRegistry): void {
   const { keyspace } = registry;
 
-  // It changes nothing, and refuses what a later step of the import would refuse.
+  // `CheckImport` changes nothing, and refuses what a later step of the import would refuse.
   registry.unary('CheckImport', async (request, context) => {
     const { client, timeoutMs } = context;
     const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
@@ -47,7 +47,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });
 
-  // The store moves far beyond etcd's revision, because etcd goes on counting. Revision 0 changes nothing.
+  // The store moves far beyond etcd's revision, because etcd keeps issuing revisions. Revision 0
+  // changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { present } = await historyOf(keyspace, context);

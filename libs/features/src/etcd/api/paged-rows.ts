@@ -2,7 +2,7 @@
 import type { KeyValue, ResponseOp, TxnResponse } from './messages.ts';
 
 export interface PagedRows {
-  /** Their size as a repeated field of protobuf. gRPC sends the size of a message first. */
+  /** The rows' size as a repeated protobuf field. Needed because gRPC sends the size of a message first. */
   readonly protobufBytes: number;
   /** Yields all rows, or throws `FailureException`. No page is empty. */
   pages(): AsyncIterable<readonly KeyValue[] | LargeRow>;
@@ -32,7 +32,7 @@ export function isPaged(message: MaybePaged & TxnResponse & ResponseOp): boolean
   return nested !== undefined && isPaged(nested);
 }
 
-/** What one row adds to `protobufBytes`. Its value need not have been read. */
+/** The bytes that one row adds to `protobufBytes`. Its value need not have been read. */
 export function protobufBytesOf(row: KeyValue, valueBytes: number): number {
   const leaseBits = row.lease === 0n ? 0 : BigInt.asUintN(64, row.lease).toString(2).length;
   return delimitedBytes(

@@ -1,6 +1,7 @@
 /**
- * Clients of etcd know no regions. They leave an endpoint only if it is unhealthy or fails, so a region that lacks
- * the present keys has to do both. Serializable reads are still served.
+ * Clients of etcd know no regions. They leave an endpoint only if it is unhealthy or fails, so a
+ * region that lacks the present keys must both report itself unhealthy and fail requests.
+ * Serializable reads are still served.
  *
  * That includes a standby with a complete copy: it lags, and has no keys with a lease, so every lock would look free.
  * Its watches get the changes that it copies, and stay open.
@@ -12,13 +13,13 @@ import { regionOf } from '../../regions/api/region-worker.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
-/** What the port needs to know of its region. The role was read less than a second ago. */
+/** The etcd port's view of its region. The role was read less than a second ago. */
 interface RegionFence {
   /** With a witness, the port's own writes use this client. */
   readonly client: KvClient | undefined;
-  /** Why streams are refused. */
+  /** Returns the failure with which streams are refused, if any. */
   readonly refusal: () => Failure | undefined;
-  /** Why the port is unhealthy. */
+  /** Returns the reason why the port is unhealthy, if it is. */
   readonly problem: () => string | undefined;
 }
 
@@ -32,7 +33,10 @@ export function regionFence(service: Service): RegionFence {
   return { client: failover?.client, refusal, problem };
 }
 
-/** For a linearizable read. The role is read beside it, so no read succeeds that begins after a demotion. */
+/**
+ * Guards a linearizable read. The region's role is read concurrently, so a read that begins after a
+ * demotion fails.
+ */
 export function ifCurrent<Result>(
   context: OperationContext,
   read: Promise<Result>,

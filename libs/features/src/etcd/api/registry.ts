@@ -1,6 +1,7 @@
 /**
- * How a method is served. Its handler is registered once, and knows neither gRPC nor JSON. Every
- * call goes through the pipeline of `call.ts`. A handler returns a `Failure`, or throws it as a `FailureException`.
+ * The registry of etcd method handlers. A handler is registered once, and knows neither gRPC nor
+ * JSON. Every call goes through the pipeline of `call.ts`. A handler returns a `Failure`, or throws
+ * it as a `FailureException`.
  */
 import type { Failure } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -35,10 +36,10 @@ export interface EtcdStream<Response> {
   failureOf(error: unknown): Failure;
 }
 
-/** Its methods are called one after another: the next call waits for the promise of the last. */
+/** The methods are called one after another: the next call waits for the promise of the last. */
 export interface StreamReceiver<Request> {
   message(request: Request): Promise<void> | void;
-  /** The client sends no more, and still listens. */
+  /** Called when the client has finished sending, but still receives. */
   halfClosed(): Promise<void> | void;
 }
 

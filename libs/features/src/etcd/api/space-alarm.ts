@@ -1,6 +1,7 @@
 /**
- * etcd's alarm NOSPACE, by the quota of the namespace. A quota of bytes is rarely used up exactly, so the alarm
- * is also on after this gateway has had a write refused, until there is more room than there was then.
+ * etcd's alarm NOSPACE, derived from the quota of the namespace. A quota of bytes is rarely used up
+ * exactly, so the alarm is also on after this gateway has had a write refused, until there is more
+ * room than there was then.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';

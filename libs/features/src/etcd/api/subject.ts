@@ -1,4 +1,4 @@
-/** What the audit log says about a request of etcd's API: keys, leases and revisions, never values. */
+/** The audit log's details of a request of etcd's API: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
 import { KEYS_MAX, type Subject, decodeKey } from '@kvstore/service';
 import { AlarmAction } from './messages.ts';

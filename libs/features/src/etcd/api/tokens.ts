@@ -2,7 +2,7 @@
  * The tokens of etcd's Authenticate. A token is its login and an expiry, encrypted with a key from the
  * cluster secret. So every gateway accepts it without shared state. Each use extends it at that gateway.
  *
- * It holds the password only while older gateways need that.
+ * A token holds the password only while older gateways need that.
  *
  * Invariant: a token never allows more than its password did when it was last checked.
  *
@@ -17,7 +17,7 @@ import { crash } from '@kvstore/std';
 import type { AuthenticateRequest } from './messages.ts';
 
 const LIFE_MS = 3_600_000;
-/** Beyond this, the token that was unused for longest loses its extension. */
+/** Beyond this many cached tokens, the least recently used loses its extension. */
 const OPENED_MAX = 50_000;
 /** A token in constant use is extended this often. */
 const EXTEND_MS = 1_000;
@@ -25,7 +25,7 @@ const EXTEND_MS = 1_000;
 const SHARE_MS = 60_000;
 const SALT_BYTES = 16;
 const HEAD_BYTES = 32;
-/** Each token has a key of its own. */
+/** A fixed nonce is safe, because each token has its own key. */
 const NONCE = new Uint8Array(12);
 
 interface Login {
@@ -44,9 +44,9 @@ export type Proof =
   AuthenticateRequest | LdapSession | { readonly name: string; readonly passwordId: string };
 
 export class EtcdTokens {
-  /** The second one is accepted while the secret is rotated. */
+  /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
-  /** In the order of their expiry. */
+  /** The decrypted tokens, in order of expiry. */
   readonly #opened = new Map<string, Login>();
   readonly #threads: ThreadChannel<TokenUse> | undefined;
 
@@ -67,7 +67,10 @@ export class EtcdTokens {
     return Buffer.concat([salt, cipher.getAuthTag(), ...sealed]).toString('base64url');
   }
 
-  /** Any other token may be a JWT, or the one of `auth_token_file`. */
+  /**
+   * A token that is not a valid etcd token is passed on as a bearer token: it may be a JWT, or come
+   * from `auth_token_file`.
+   */
   authorizationOf(token: string, nowMs = Date.now()): string {
     const login = this.#loginOf(token);
     if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;

@@ -41,7 +41,7 @@ function subjectOfLookup(input: object): Subject {
 }
 
 function subjectOfTraversal(input: object): Subject {
-  // Its `start` has fields of values, not the first key of a range.
+  // In `Traverse`, `start` holds field values, not the first key of a range.
   const { namespace, index, revision } = input as RequestOf<'Traverse'>;
   const parameters = { index, revision: revision || undefined };
   return { namespace: namespace || DEFAULT_NAMESPACE, parameters };

@@ -23,7 +23,10 @@ export class ArrayElements {
     this.#scanner = new JsonScanner([withinElement]);
   }
 
-  /** Views of the JSON of each value in a well-formed array. A string says what is wrong with the array. */
+  /**
+   * Views of the JSON of each value in a well-formed array. Returns the reason as a string if the
+   * array cannot be indexed.
+   */
   valuesOf(array: Uint8Array): Uint8Array[] | string {
     const scanner = this.#scanner;
     const elements = scanner.elements(array, ELEMENTS_MAX + 1);

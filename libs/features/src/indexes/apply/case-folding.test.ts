@@ -1,7 +1,7 @@
 import { crc32c, encodeUtf8 } from '@kvstore/std';
 import { foldCase } from './case-folding.ts';
 
-/** No later plane has letters with case. */
+/** No higher Unicode plane has letters with case. */
 const CHARACTERS = Array.from({ length: 0x2_0000 }, (_, code) => String.fromCodePoint(code)).filter(
   (character) => !/\p{Surrogate}/u.test(character),
 );

@@ -118,7 +118,8 @@ export class IndexRows {
 
   /** The first `limit` keys that have this term at the revision. */
   holders(rows: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
-    // Why no bound on the work: replicas store different amounts of history, and must find the same.
+    // The work is unbounded, because replicas store different amounts of history and must get the
+    // same result.
     const slice = new Slice(() => false, Infinity);
     const bounds = { from: term, to: prefixEnd(term, term.length), reverse: false };
     const walk = new RowWalk(this.#store, rows, bounds, revision, slice);

@@ -1,8 +1,8 @@
 /**
- * What apply maintains for an index, beside its definition.
+ * The state that the state machine keeps for an index, in addition to its definition.
  *
  *   u64 id · u8 phase (+ 64: counts, + 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
- *   · if it counts: u64 left out
+ *   · with the flag "counts": u64 left out
  */
 import type { IndexSpec } from '@kvstore/state-machine';
 import {
@@ -25,7 +25,7 @@ export interface Index {
   readonly body: Uint8Array;
   readonly spec: IndexSpec;
   readonly state: IndexState;
-  /** The namespace of its rows. */
+  /** The namespace of the index's rows. */
   readonly rows: string;
   readonly terms: TermReader;
 }
@@ -34,13 +34,13 @@ export interface IndexState {
   /** Identifies the namespace of the rows. Each build has a new id. */
   readonly id: number;
   phase: (typeof PHASES)[number];
-  /** It was ready in the former primary, and was still being built here at the promotion. */
+  /** True if the index was ready in the former primary, and was still being built here at the promotion. */
   isInherited?: boolean;
   /** Number of keys that have a row. */
   rows: number;
-  /** Number of maintained keys without a row. Undefined: the build began below `INDEX_OPTIONS_LEVEL`. */
+  /** Number of maintained keys without a row. Undefined if the build began below `INDEX_OPTIONS_LEVEL`. */
   leftOut: number | undefined;
-  /** When ready: the first revision at which it can be read. */
+  /** When ready: the first revision at which the index can be read. */
   readyAt: Revision;
   /** While building: the first key that is not indexed yet. When failed: the key that caused it. */
   key: Uint8Array;

@@ -1,7 +1,7 @@
 /**
- * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in an entry without
- * commands, and the leader adds such entries at its own pace while work is left. So no process has to
- * drive a build, and it goes on after any crash.
+ * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in an entry
+ * without commands, and the leader adds such entries at its own pace while work is left. So no
+ * process has to drive a build, and a build resumes after any crash.
  *
  * Invariant: a step that writes rows takes a revision of its own. Rows at an earlier revision would change
  * what replicas have already compared (`state-sum.ts`).
@@ -23,7 +23,7 @@ import { rowFor } from './indexed-key.ts';
 
 /** Keys or rows in one step. These must never change. A unique index also searches for each term. */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
-/** A record counts as one more key for each such number of bytes, because it has to be scanned. */
+/** A record counts as one extra key per this many bytes, because it has to be scanned. */
 const BYTES_PER_KEY = 1_024;
 const NOTHING = new Uint8Array(0);
 
@@ -32,7 +32,7 @@ type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
   readonly expired: Uint8Array[];
-  /** The keys of leases, and what each adds to the end of its lease once it is indexed. */
+  /** The leased keys, each with the work that its index rows will add when its lease ends. */
   readonly leased: { readonly key: Uint8Array; readonly lease: number; readonly work: number }[];
   /** Number of live keys without a term. */
   leftOut: number;
@@ -42,7 +42,7 @@ interface Page {
   next: Uint8Array | undefined;
 }
 
-/** A new index takes its first step at once, so one over few keys is ready for the next command. */
+/** A new index takes its first step at once, so an index over few keys is ready for the next command. */
 export function setIndex(
   keyspace: Keyspace,
   id: DefinitionId,
@@ -63,8 +63,9 @@ export function stepIndexes(keyspace: Keyspace): void {
 }
 
 /**
- * A standby gets only the indexes that are ready at its source. Its keys may violate one for a moment,
- * during a resync or while they are older than the definition, and that must not fail its build.
+ * A standby gets only the indexes that are ready at its source. Its keys may violate an index for a
+ * moment, during a resync or while they are older than the definition, and that must not fail its
+ * build.
  */
 function isCopy(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
@@ -154,7 +155,7 @@ function firstDuplicate(
   return undefined;
 }
 
-/** The keys of a lease end in one revision, so their rows must fit the work limit together. */
+/** The keys of a lease are removed in one revision, so their rows must fit the work limit together. */
 function overloadedLease(
   keyspace: Keyspace,
   { namespace }: Index,

@@ -141,7 +141,7 @@ export class IndexTable {
     if (index.state.rows > 0) this.droppedUpTo(index.state.id, NOTHING);
   }
 
-  /** A standby is promoted: the indexes that it is building were ready at its source. */
+  /** Called when a standby is promoted: the indexes that it is building were ready at its source. */
   inheritBuilds(): void {
     for (const index of this.#building) this.update(index, { isInherited: true });
   }

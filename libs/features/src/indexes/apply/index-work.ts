@@ -5,10 +5,10 @@ import { indexedOf } from './indexed-key.ts';
 import { reverseWork, rowsWork, termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
 
-/** Looking for the terms of a stored value, also if it has none. */
+/** The work of looking up the terms of a stored value, even if it has none. */
 const LOOKUP_WORK = 64;
 
-/** The key gets `content`, or is removed if that is undefined. */
+/** The work of writing `content` to the key, or of removing the key if `content` is undefined. */
 export function updateWork(at: KeyAtHand, content: Indexable | undefined): number {
   let work = 0;
   for (const each of indexedOf(at)) {
@@ -20,7 +20,10 @@ export function updateWork(at: KeyAtHand, content: Indexable | undefined): numbe
   return work;
 }
 
-/** The key is removed later, when it has `content`, or its present value if that is undefined. */
+/**
+ * The work of removing the key later, when it holds `content` (or its current value if `content` is
+ * undefined).
+ */
 export function removalWork(at: KeyAtHand, content: Indexable | undefined): number {
   let work = 0;
   for (const each of indexedOf(at)) {
@@ -31,13 +34,13 @@ export function removalWork(at: KeyAtHand, content: Indexable | undefined): numb
   return work;
 }
 
-/** A small value is scanned again by each index. Undefined: the key does not exist. */
+/** A small value is scanned again by each index. `valueLength` is undefined if the key does not exist. */
 export function lookupWork(valueLength: number | undefined): number {
   if (valueLength === undefined) return 0;
   return LOOKUP_WORK + (needsReverse(valueLength) ? 0 : scanWork(valueLength));
 }
 
-/** The work of `IndexRows.replace`, with that of finding the terms. */
+/** The work of `IndexRows.replace`, including the work of finding the terms. */
 export function replacementWork(rows: string, key: Uint8Array, before?: Row, after?: Row): number {
   const hasReverse = before?.hasReverse === true || after?.hasReverse === true;
   return (

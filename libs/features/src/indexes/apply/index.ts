@@ -1,4 +1,4 @@
-/** What other libs and tests use of indexes. */
+/** The exports of the indexes feature for other libs and tests. */
 export { INDEX_KIND, indexId, parseField } from './index-definition.ts';
 export { decodeIndexState } from './index-state.ts';
 export { firstTermWithin } from './match-walk.ts';

@@ -14,7 +14,10 @@ export interface LookedUpKey {
   readonly rows: IndexRows;
   readonly work: WorkMeter;
   readonly key: Uint8Array;
-  /** A copy of a small record. A large one has reverse rows. Undefined: the key does not exist. */
+  /**
+   * A copy of the record if it is small, 'large' if it has reverse rows instead, or undefined if
+   * the key does not exist.
+   */
   readonly record: Uint8Array | 'large' | undefined;
 }
 
@@ -44,7 +47,7 @@ export class IndexedKey {
     return this.isMaintained && this.#of.record !== undefined && this.row === undefined;
   }
 
-  /** As `rowFor`, for a new value of the key. */
+  /** Like `rowFor`, for a new value of the key. */
   nextRowOrProblem(content: Indexable): Row | string | undefined {
     if (this.#next?.content !== content) {
       this.#next = { content, row: rowFor(this.index, content, this.#of.work) };

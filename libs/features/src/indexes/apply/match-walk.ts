@@ -3,8 +3,9 @@
  *
  * Invariants
  *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
- *   2. A key with several rows within the bounds is visited at the first of them, in the direction of the
- *      query. That depends only on its value, so it comes once however the result is paged.
+ *   2. A key with several rows within the bounds is visited at the first of them, in the direction
+ *      of the query. That depends only on its value, so it appears once however the result is
+ *      paged.
  */
 import {
   decodeRecord,

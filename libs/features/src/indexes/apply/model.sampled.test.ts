@@ -55,7 +55,7 @@ const INDEXES = {
 type Name = keyof typeof INDEXES;
 const NAMES = Object.keys(INDEXES) as Name[];
 const ENTRIES = 100;
-/** Fills a step of a build with few keys. */
+/** Padding, so that a few keys fill one step of a build. */
 const PADDING = ' '.repeat(60_000);
 const UNPADDED_BYTES = 200;
 
@@ -75,11 +75,11 @@ class World {
   readonly #dice: Dice;
   readonly #session: number;
   readonly #leases: number[] = [];
-  /** What the shaken replica has on disk, and the entries after it. */
+  /** The on-disk state of the crashing (`shaken`) replica, and the entries after it. */
   #durable: MemoryStore;
   #log: AppliedEntry[] = [];
   #nowMs = 1_000_000;
-  /** Sums of versions, which must stay the same for as long as their point can be read. */
+  /** Checksums of versions, which must stay the same for as long as their point can be read. */
   #sums: { readonly at: SumPoint; readonly sum: string }[] = [];
 
   constructor(dice: Dice) {
@@ -316,7 +316,7 @@ const FIELDS_OF: Record<Name, (scanned: Scanned) => readonly Fields[]> = {
   marks: ({ team, json }) => json.marks?.map(({ n }) => [team?.toLowerCase(), n]) ?? [],
 };
 
-/** What the index must have, in its order. */
+/** The rows that the index must have, in index order. */
 function rowsOf(name: Name, all: readonly Scanned[]): ModelRow[] {
   return all
     .filter(({ key }) => key.startsWith(INDEXES[name].prefix))

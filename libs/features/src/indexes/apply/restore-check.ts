@@ -68,7 +68,7 @@ async function conflictWith(
   return undefined;
 }
 
-/** A value that cannot be indexed counts as one, so that there is a pass which finds it. */
+/** A value that cannot be indexed counts as one term, so that at least one pass runs and finds it. */
 async function countTerms(reader: TermReader, keys: AsyncIterable<PreviewedKey>): Promise<number> {
   let count = 0;
   for await (const key of keys) {

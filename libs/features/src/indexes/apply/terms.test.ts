@@ -12,8 +12,8 @@ const NOT_JSON = Symbol('not JSON');
 const hexOf = (text: string): string => Buffer.from(text, 'utf16le').toString('hex');
 
 /**
- * With all strings in hexadecimal. Why: `JSON.parse` of Node.js 24 reads an escaped name as a backslash
- * if an earlier object had that name at the same place.
+ * Parses JSON with all strings converted to hexadecimal. Why: `JSON.parse` of Node.js 24 reads an
+ * escaped name as a backslash if an earlier object had that name at the same place.
  */
 function parsed(bytes: Uint8Array): unknown {
   try {

@@ -76,7 +76,7 @@ export class TermReader {
   readonly #fields: readonly IndexField[];
   /** Undefined if all fields are tags, so the value can be anything. */
   readonly #scanner: JsonScanner | undefined;
-  /** The field with `each:`, and its place among the pointers of the scanner. */
+  /** The field with `each:`, and its position among the pointers of the scanner. */
   readonly #array: ArrayField | undefined;
   readonly #term = new ByteWriter(0);
 
@@ -93,8 +93,8 @@ export class TermReader {
   }
 
   /**
-   * The distinct terms in ascending order, which the caller owns. There is none if a field is missing or
-   * null. A string says why the value cannot be indexed.
+   * The distinct terms in ascending order, which the caller owns. There is none if a field is
+   * missing or null. Returns the reason as a string if the value cannot be indexed.
    */
   termsOf(content: Indexable): Uint8Array[] | string {
     const unreadable = this.#scan(content);
@@ -249,7 +249,7 @@ function addString(term: ByteWriter, bytes: Uint8Array, from: number, to: number
   return true;
 }
 
-/** The bytes are a JSON number. */
+/** The bytes must be a valid JSON number. */
 function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number): true | string {
   if (to - from > FIELD_BYTES_MAX) return `is longer than ${FIELD_BYTES_MAX} bytes`;
   const isNegative = bytes[from] === MINUS;

@@ -6,10 +6,10 @@ import { type Quota, usedPercent } from '../apply/quota.ts';
 
 /** The alert `KVStoreQuotaNearlyFull` has the same threshold. */
 const WARNING_PERCENT = 80;
-/** So that it fits its field, however small the quota is. */
+/** Caps the percentage so that it fits its field, however small the quota is. */
 const PERCENT_MAX = 2 ** 31 - 1;
 
-/** Reported by the storage that has applied most. */
+/** Returns the quotas as reported by the most up-to-date storage. */
 export function quotaStatus(nodes: readonly NodeStatus[]): readonly Draft<Shown>[] {
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
   const [newest] = storages.sort((a, b) => b.appliedIndex - a.appliedIndex);

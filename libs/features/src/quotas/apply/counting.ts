@@ -8,7 +8,7 @@ import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
 const StepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
-/** So many bytes of a record count as another key, because they are read with it. */
+/** A record counts as one extra key per this many bytes, because they are read along with the key. */
 const BYTES_PER_KEY = 4_096;
 
 /** A new quota takes its first step at once, so in a small namespace it is enforced from the next command on. */

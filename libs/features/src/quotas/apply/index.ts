@@ -1,4 +1,4 @@
-/** What apps and tests use of quotas. */
+/** The exports of the quotas feature for apps and tests. */
 export { QuotaTable } from './quota-table.ts';
 export {
   decodeQuota,

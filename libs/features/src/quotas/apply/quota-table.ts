@@ -6,7 +6,7 @@
  *   1. `keys` and `bytes` count exactly the keys below the cursor whose newest version is a value, also
  *      expired ones that are not removed yet. Without a cursor that is all of them.
  *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
- *   3. Between two entries, the store has what memory has.
+ *   3. Between two entries, the stored state equals the state in memory.
  */
 import {
   type DefinitionTable,
@@ -59,7 +59,7 @@ export class QuotaTable {
     return entry && quotaOf(namespace, entry.limits, entry);
   }
 
-  /** In no order. */
+  /** All quotas, in no particular order. */
   get all(): readonly Quota[] {
     return Array.from(this.#entries, ([namespace, each]) => quotaOf(namespace, each.limits, each));
   }
@@ -94,12 +94,15 @@ export class QuotaTable {
     this.#store.delete(usageKey(namespace));
   }
 
-  /** Undefined: the namespace is not being counted. */
+  /** Returns undefined if the namespace is not being counted. */
   cursorOf(namespace: string): Uint8Array | undefined {
     return this.#entries.get(namespace)?.cursor;
   }
 
-  /** A step has counted the keys from the cursor to `next`. Undefined: to the end. */
+  /**
+   * Records that a step has counted the keys from the cursor to `next`, or to the end if `next` is
+   * undefined.
+   */
   counted(namespace: string, keys: number, bytes: number, next: Uint8Array | undefined): void {
     const entry = this.#entries.get(namespace);
     assert(entry !== undefined, 'a count without a quota');

@@ -10,7 +10,7 @@ import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 
 export const QUOTA_KIND = 'quota';
 
-/** Undefined: no limit. */
+/** An undefined field means no limit. */
 export interface QuotaLimits {
   readonly keys: number | undefined;
   /** Counts the bytes of keys and values. */
@@ -22,7 +22,7 @@ export interface Quota {
   readonly limits: QuotaLimits;
   readonly keys: number;
   readonly bytes: number;
-  /** What large values that are still arriving will add. */
+  /** The bytes that uploads in progress will add. */
   readonly uploadBytes: number;
   /** The usage is not complete yet, and nothing is refused. */
   readonly isCounting: boolean;
@@ -32,7 +32,7 @@ export interface QuotaUsage {
   keys: number;
   bytes: number;
   uploadBytes: number;
-  /** The first key that is not counted yet. Undefined: all are. */
+  /** The first key that is not counted yet, or undefined once all are counted. */
   cursor: Uint8Array | undefined;
 }
 
@@ -58,7 +58,7 @@ export function decodeQuotaLimits(body: Uint8Array): QuotaLimits {
   return limits;
 }
 
-/** Why this is not the definition of a quota. Undefined if it is one. */
+/** Returns the reason why the quota definition is invalid, or undefined if it is valid. */
 export function invalidQuota(id: DefinitionId, body: Uint8Array): string | undefined {
   if (id.namespace === '' || id.name !== '') return 'a quota has a namespace and no name';
   try {
@@ -89,7 +89,7 @@ export function usedPercent({ limits, keys, bytes, uploadBytes }: Quota): number
 export function decodeUsage(stored: Uint8Array): QuotaUsage {
   const reader = new ByteReader(stored);
   const counts = { keys: reader.u64(), bytes: reader.u64(), uploadBytes: reader.u64() };
-  // Why a copy: the stored bytes are a view.
+  // Copy the cursor, because the stored bytes are a view.
   const cursor = reader.flag() ? new Uint8Array(reader.bytes16()) : undefined;
   reader.end();
   return { ...counts, cursor };

@@ -108,7 +108,7 @@ test('a large namespace is counted by clock entries, and nothing is refused unti
   expect(machine.run([put('b', '')])).toMatchObject([EXCEEDED]);
 });
 
-/** What the store has of a namespace, found without the quota's own counters. */
+/** The usage of a namespace, recounted without the quota's own counters. */
 function recount({ store }: TestMachine, namespace: string) {
   const used = { keys: 0, bytes: 0, uploadBytes: 0 };
   let newest: Uint8Array | undefined;
@@ -225,7 +225,7 @@ test('after random commands, restarts and counting steps, the usage is that of a
       if (!isRefused) {
         expect(growsBeyond(enforced, recount(restarted, 'default'))).toBe(false);
       } else if (command.kind !== 'upload-begin') {
-        // Without the limits, it would have gone beyond them.
+        // Without the limits, the same commands would have exceeded them.
         const unlimited = new TestMachine(restarted.store.clone());
         unlimited.run([quota({}), command]);
         expect(growsBeyond(enforced, recount(unlimited, 'default'))).toBe(true);

@@ -1,6 +1,7 @@
 /**
- * Up to which revision a region may report expiries. One that was replaced still expires its keys, although they may
- * have got a longer time to live at its successor. `undefined` means that this is not known yet.
+ * The revision up to which a region may report expiries. A region that was replaced still expires
+ * its keys, although they may have got a longer time to live at its successor. `undefined` means
+ * that the limit is not known yet.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
@@ -20,7 +21,10 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
   };
 }
 
-/** By the role as it was read less than a second ago. Undefined: there is no other region, or a witness fences watches. */
+/**
+ * Based on the region's role as read within the last second. Returns undefined if there is no other
+ * region, or a witness fences watches.
+ */
 export function expiryLimitOfWatches({
   mirror,
   failover,

@@ -4,7 +4,8 @@ import { regionOf } from './region-worker.ts';
 
 export const failoverStatus: Handler<'FailoverStatus'> = async (_request, context) => {
   const { client } = context;
-  // Why before and after: the read brings this gateway the present access rules.
+  // Check access both before and after the read, because the read updates this gateway's access
+  // rules.
   const refusal = await client.refusalOfQuery({ kind: 'mirror' });
   if (refusal !== undefined) return refusal;
   const report = (await regionOf(context).failover?.report()) ?? { enabled: false };

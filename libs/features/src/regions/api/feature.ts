@@ -17,7 +17,7 @@ export const regionsApi = {
     },
   },
   traits: {
-    // Every gateway of the other region asks for it once a second.
+    // Every gateway of the other region calls this once a second.
     FailoverStatus: { audit: { isRoutine: true } },
     MirrorRead: { reservesMemory: true },
     ActiveRead: { reservesMemory: true },

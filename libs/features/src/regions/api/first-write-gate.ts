@@ -1,4 +1,7 @@
-/** The cluster as callers use it in a region without a witness: a new store takes no write before it has asked its peer. */
+/**
+ * Wraps the cluster client in a region without a witness, so that a new store takes no write before
+ * it has asked its peer.
+ */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { TimeLeft } from '@kvstore/service';

@@ -1,2 +1,2 @@
-/** What apps use of the API of regions. */
+/** The exports of the regions API for apps. */
 export { regionOf, type RegionParts, RegionWorker } from './region-worker.ts';

@@ -42,7 +42,7 @@ export const followPeer: Handler<'MirrorFollow'> = async (
 ) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
-  // It replaces all users.
+  // Following a source replaces all users, so the caller needs permission for the access rules.
   orThrow(await client.refusalOfQuery({ kind: 'access' }));
   if (isDryRun) return compare(context);
   const options = { discards, isProtected: restoreAccess.isProtected, timeoutMs };
@@ -75,7 +75,8 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   }
   const left = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
-  // Why: if this region is lost next, a forced promotion of the other one has to know of this one.
+  // Why: if this region is lost next, a forced promotion of the other region has to know of this
+  // promotion.
   await failover?.untilPeerYields(left.ms / 2);
   return answerPromotion(promoted, context);
 };

@@ -1,6 +1,7 @@
 /**
- * The region in the reply to `Status`. It is read for each request, so it agrees with a command that has just succeeded.
- * The status is needed most without a quorum, and then has what this gateway last polled.
+ * The region in the reply to `Status`. It is read for each request, so it agrees with a command
+ * that has just succeeded. The status is needed most without a quorum, and then falls back to this
+ * gateway's last poll.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';

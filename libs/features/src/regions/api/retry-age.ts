@@ -2,8 +2,9 @@
  * Refuses the retry of a write that may have been applied in the former primary. Idempotency keys are not
  * mirrored, so this store would apply it a second time.
  *
- * A client says how long ago it first sent such a write. What was first sent after the promotion cannot be
- * in the copy, so it is safe. That needs no common clock, and works behind a load balancer.
+ * A client says how long ago it first sent such a write. A write first sent after the promotion
+ * cannot be in the copy, so it is safe. That needs no common clock, and works behind a load
+ * balancer.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
@@ -23,7 +24,7 @@ export async function refusalOfRetry(
   const state = await mirrorState(context.gateway.client, context.timeoutMs);
   if (isFailure(state)) return state;
   if (state.source === '') return undefined;
-  // Why here: the store may be promoted before it would refuse the write itself.
+  // Refuse here, because the store may be promoted before the write reaches it.
   if (state.role !== 'primary')
     return failure('NOT_PRIMARY', 'Nothing was changed: this store is a mirror.');
   const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;

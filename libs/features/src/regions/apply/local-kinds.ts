@@ -1,4 +1,4 @@
-/** The definitions in which a region stores what concerns only itself. A standby neither copies nor refuses them. */
+/** The definitions in which a region stores its local state. A standby neither copies nor refuses them. */
 
 /** What the store last learned of the other region. */
 export const REGION_PEER = 'region-peer';

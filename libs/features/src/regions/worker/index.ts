@@ -1,4 +1,4 @@
-/** The background work of a gateway that knows another store. See ../DESIGN.md. */
+/** The background work of a gateway that is linked to another store. See ../DESIGN.md. */
 export type { Failover } from './failover/failover.ts';
 export { Follower } from './mirror/follower.ts';
 export type { MirrorLink } from './mirror/link.ts';

@@ -11,7 +11,7 @@ interface Parts {
   readonly client: ClusterClient;
   readonly metrics: MetricRegistry;
   readonly health: HealthRegistry;
-  /** By its configuration, every request needs credentials. */
+  /** True if the gateway's configuration requires credentials for every request. */
   readonly isProtected: boolean;
 }
 
@@ -25,7 +25,8 @@ export async function openRegion(
   // Only the main thread of a node reports on the region.
   const metrics = (thread?.index ?? 0) === 0 ? parts.metrics : new MetricRegistry();
   const link = openLink(config, log);
-  // Why by the credentials: an edge has to start while its source cannot be asked.
+  // Infer from the credentials that the source is protected, because an edge must start even if its
+  // source is unreachable.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
     throw new StartError(
       'CONFIGURATION',
@@ -67,7 +68,8 @@ export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void
     health.addNote('source', () => mirror.follower.notCopying);
     return;
   }
-  // Why no readiness: the regions must reach each other through their load balancers.
+  // Only a note, not a readiness check: the regions must still reach each other through their load
+  // balancers.
   health.addNote(
     'mirror',
     () => mirror.follower.alarm ?? mirror.follower.notUsable ?? mirror.follower.notCopying,

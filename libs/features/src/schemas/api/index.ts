@@ -1,2 +1,2 @@
-/** What tests use of the API of schemas. */
+/** The exports of the schemas API for tests. */
 export { SchemaGate } from './schema-gate.ts';

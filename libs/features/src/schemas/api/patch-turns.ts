@@ -1,9 +1,10 @@
 /**
- * Under a schema a patch is optimistic: the gateway reads the key and validates the result, and apply
- * refuses the patch if the key was written in between. So the patches of one key take turns in a gateway,
- * and conflict only with other gateways and other kinds of writes.
+ * Under a schema a patch is optimistic: the gateway reads the key and validates the result, and the
+ * state machine refuses the patch if the key was written in between. So the patches of one key take
+ * turns in a gateway, and conflict only with other gateways and other kinds of writes.
  *
- * Bounded: a patch waits no longer than its deadline, and a key has at most `WAITING_MAX` of them.
+ * Bounded: a patch waits no longer than its deadline, and a key has at most `WAITING_MAX` waiting
+ * patches.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WriteResult } from '@kvstore/cluster-client';
@@ -13,8 +14,8 @@ import { until } from './validator.ts';
 
 const WAITING_MAX = 1_000;
 /**
- * After this many turns in a row, a gateway pauses for the time of `PAUSE_TURNS`. Otherwise the one that
- * is nearest to the leader would win every conflict.
+ * After this many consecutive turns, a gateway pauses for as long as `PAUSE_TURNS` turns take.
+ * Otherwise the gateway nearest to the leader would win every conflict.
  */
 const TURNS_IN_A_ROW = 16;
 const PAUSE_TURNS = 4;
@@ -57,7 +58,8 @@ export class PatchTurns {
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
-      // Why later: the next patch of the same principal comes only now, and its turn counts too.
+      // Keep the queue a little longer: the same principal's next patch arrives only now, and must
+      // count as a consecutive turn.
       setImmediate(() => {
         if (--queue.waiting === 0) this.#queues.delete(key);
       });

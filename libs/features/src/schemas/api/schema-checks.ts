@@ -25,10 +25,16 @@ import type { Verdict } from './validator.ts';
 import { COMPRESSED, TOO_LARGE, type Violation, violationOf } from './violation.ts';
 
 const VIOLATIONS_MAX = 1_000;
-/** No validation starts after this share of the timeout, so the last one still has its full second. */
+/**
+ * No validation starts after this share of the timeout, so the last one still has its full time
+ * limit of one second.
+ */
 const CHECKING_SHARE = 0.5;
 
-/** A page ends with `VIOLATIONS_MAX`, or when its time is up. Each page reads the latest revision. */
+/**
+ * A page ends after `VIOLATIONS_MAX` violations, or when its time is up. Each page reads the latest
+ * revision.
+ */
 export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const { client, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);

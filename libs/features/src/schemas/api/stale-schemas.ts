@@ -1,4 +1,4 @@
-/** The refusal of a write that was validated with other schemas than the present ones. */
+/** The refusal of a write that was validated with outdated schemas. */
 import type { WriteResult } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import { type Rejected, RejectCode } from '@kvstore/state-machine';

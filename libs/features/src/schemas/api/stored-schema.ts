@@ -2,8 +2,9 @@
  * A schema as a stored definition. Its name is the prefix. Its body is a JSON list of its versions, the newest
  * first: the last ten, as far as they fit.
  *
- * A newest version of dialect 2 says so in its first member, where apply looks for it (`levelOfSchema`). Older versions
- * are only shown, and lose that member: 0.2.0 may get them as a standby, and could not show them with it.
+ * If the newest version uses dialect 2, its first member says so, and the state machine looks there
+ * (`levelOfSchema`). Older versions are only shown, and lose that member: 0.2.0 may get them as a
+ * standby, and could not show them with it.
  *
  * Dialect 3 is stored as dialect 2 with the member `exact`. Version 0.3.0 ignores that, and compares rounded numbers.
  */

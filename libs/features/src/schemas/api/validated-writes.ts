@@ -2,8 +2,9 @@
  * Writes in namespaces that have schemas. A gateway does not watch the schemas: it reads them when the cluster
  * refuses a write with an outdated digest, and then retries it.
  *
- * A write that does not match is sent too, but names no schemas. Apply then answers the outcome of its idempotency
- * key, or refuses it with the present digest. So a violation is only reported if the schemas are still in force.
+ * A write that fails validation is sent too, but without a digest. The state machine then returns
+ * the stored outcome for its idempotency key, or refuses it and reports the current digest. So a
+ * violation is only reported if the schemas are still in force.
  *
  * Invariant: a write names a digest only if all its values match all the schemas with that digest.
  */
@@ -59,7 +60,7 @@ type Finding = Violation | Failure | undefined;
 interface Judged {
   readonly digest: number;
   readonly finding: Finding;
-  /** The schemas for a patch that is validated in its turn. */
+  /** The schemas for a patch whose validation is deferred until its turn. */
   readonly deferred?: Known;
 }
 
@@ -72,7 +73,7 @@ export class ValidatedWrites {
   readonly #client: KvClient;
   /** Has an entry for each namespace with schemas. The entry is a promise while they are being loaded. */
   readonly #known = new Map<string, Known | Promise<Known | Failure>>();
-  /** By `flowOf`, while a write waits. */
+  /** Keyed by `flowOf`. An entry exists only while a write is waiting. */
   readonly #orders = new Map<string, WriteOrder>();
   readonly #patchTurns = new PatchTurns();
 
@@ -80,7 +81,7 @@ export class ValidatedWrites {
     this.#client = client;
   }
 
-  /** One attempt, with the schemas that are known. */
+  /** Makes one attempt, with the cached schemas. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const known = this.#known.get(request.namespace);
     const isWaiting = this.#orders.size > 0 && this.#orders.has(flowOf(request));
@@ -169,7 +170,8 @@ export class ValidatedWrites {
       endMs,
       async () => {
         const result = await attempt();
-        // Why again: the first read may have overtaken a write that was sent before this patch.
+        // Retry after a violation: the first read may have overtaken a write that was sent before
+        // this patch.
         return isFailure(result) && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
       },
     );
@@ -189,7 +191,8 @@ export class ValidatedWrites {
     const entry = found.kind === 'found' ? found.entry : undefined;
     const applies = entry !== undefined && firstFailed(conditions, entry) === undefined;
     const merged = applies ? mergePatch(entry, patch) : undefined;
-    // Without a result there is nothing to validate: apply refuses the patch for the same reason.
+    // If the patch cannot be merged, there is nothing to validate: the state machine refuses it for
+    // the same reason.
     const results: Storing[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
     const stage = await this.#judge(request, results, known, endMs);
@@ -249,7 +252,7 @@ export class ValidatedWrites {
     if (hasStaleSchemas(result)) {
       return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
     }
-    // The last schema may be gone.
+    // The last schema of the namespace may have been deleted.
     const known = this.#known.get(request.namespace);
     if (result.kind === 'decided' && known && 'digest' in known) this.#reload(request.namespace);
     return result;
@@ -261,7 +264,7 @@ export class ValidatedWrites {
       else this.#known.set(namespace, known);
       return known;
     });
-    // The writes that wait for it report an exception.
+    // An exception is reported by the writes that await this read.
     reading.catch(() => this.#known.delete(namespace));
     this.#known.set(namespace, reading);
   }
@@ -276,7 +279,10 @@ export class ValidatedWrites {
 
 const NONE: Known = { digest: NO_SCHEMAS, schemas: [] };
 
-/** The result of a patch depends on the writes before it. So under a schema it steps aside, and waits for them. */
+/**
+ * The result of a patch depends on the writes before it. So under a schema its validation is
+ * deferred, and waits for those writes.
+ */
 async function deferPatch(
   { key }: PatchRequest,
   reading: Known | Promise<Known | Failure>,
@@ -293,7 +299,7 @@ function flowOf({ namespace, principal }: WriteRequest): string {
   return `${namespace} ${principal}`;
 }
 
-/** Includes both branches of a transaction, because only apply knows which one runs. */
+/** Includes both branches of a transaction, because only the state machine knows which one runs. */
 function storingOf(request: WriteRequest): readonly Storing[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
@@ -308,7 +314,7 @@ function storingOf(request: WriteRequest): readonly Storing[] {
     );
   }
   const { kind } = request;
-  // A small value is uploaded only for a transaction, and validated with that.
+  // A small value is uploaded only for a transaction, and validated with that transaction.
   if (kind === 'upload-begin' && request.bytes > 0 && isSmall(request.bytes)) return [];
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
 }

@@ -1,10 +1,11 @@
 /**
- * Validates values on two threads, so that no schema and no value can stall the gateway. The first thread gives a
- * value 25 ms. One that needs more starts again on the second, where it has a second and delays only other slow work.
+ * Validates values on two threads, so that no schema and no value can stall the gateway. The first
+ * thread gives a value 25 ms. A value that needs more is restarted on the second thread, where it
+ * gets 1 s and delays only other slow work.
  *
  * Invariants
- *   1. A value holds up the first thread once, for 30 ms if the thread has a core. A flow with three such values
- *      under way uses only the second thread until one is done.
+ *   1. A value holds up the first thread once, for 30 ms if the thread has a core. A flow with
+ *      three such values in flight uses only the second thread until one is done.
  *   2. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
@@ -24,7 +25,7 @@ export interface Job {
   readonly flow: string;
 }
 
-/** Undefined: the value matches. A failure says nothing about the value. */
+/** Undefined if the value matches. A `Failure` means that the value was not validated. */
 export type Verdict = Mismatch | Failure | undefined;
 
 export const LATE = failure(
@@ -48,7 +49,7 @@ const TOO_SLOW: Mismatch = {
 };
 
 export class Validator {
-  /** Values that overran the first thread and are not done, by flow. */
+  /** The number of unfinished values per flow that exceeded the first thread's time limit. */
   readonly #overruns = new Map<string, number>();
   readonly #quick = new Lane(
     QUICK_MS,
@@ -66,7 +67,7 @@ export class Validator {
     };
   }
 
-  /** For work that writes must not wait for. */
+  /** Validates on the slow thread, for work that must not delay writes. */
   async validateSlowly(job: Job): Promise<Verdict> {
     const verdict = await this.#slow.validate(job);
     return typeof verdict === 'string' ? TOO_SLOW : verdict;
@@ -140,7 +141,10 @@ class Lane {
     return new Promise((settle, fail) => this.#queue.push({ ...job, settle, fail }));
   }
 
-  /** One task at a time. Undefined: the thread ran out of memory. Rejects if it fails otherwise. */
+  /**
+   * Runs tasks one at a time. Resolves to undefined if the thread ran out of memory, and rejects on
+   * any other thread failure.
+   */
   run<Reply>(task: Task, endMs = Infinity): Promise<Reply | Failure | undefined> {
     const done = this.#lastTask.then(async () => {
       if (performance.now() >= endMs) return LATE;
@@ -216,7 +220,10 @@ class Lane {
   }
 }
 
-/** Why one buffer: a view would be copied with all of the buffer that it is a part of. */
+/**
+ * Packs the values into one buffer, because posting a view to a thread would copy its whole
+ * underlying buffer.
+ */
 function taskOf(batch: readonly Job[], limitMs: number): Task {
   const schemas = [...new Set(batch.map(({ schema }) => schema))];
   const values = new Uint8Array(batch.reduce((sum, { value }) => sum + value.length, 0));

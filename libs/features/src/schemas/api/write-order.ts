@@ -3,7 +3,8 @@
  * requests and the items of a batch expect.
  *
  * Invariants
- *   1. Writes are sent in the order in which they came, except that a slow one steps aside.
+ *   1. Writes are sent in arrival order, except that a write with a slow validation is set aside,
+ *      so that others can overtake it.
  *   2. Writes of the same key are always sent in that order.
  */
 import { decodeKey } from '@kvstore/service';
@@ -13,21 +14,24 @@ import { crash } from '@kvstore/std';
 /** The result of a validation, or `later` if it is slow. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
-/** Stands for a range, which may have any key. No key is empty. */
+/** Stands for a range, which may contain any key. Real keys are never empty. */
 const ANY_KEY = '';
 
 export class WriteOrder {
   #waiting = 0;
-  /** Resolves when the last write has been sent, or has stepped aside. */
+  /** Resolves when the last write has been sent or set aside. */
   #last: Promise<void> | undefined;
-  /** By key: resolves when the last write of it that stepped aside has been sent. */
+  /** One promise per key, which resolves when the key's last set-aside write has been sent. */
   readonly #aside = new Map<string, Promise<void>>();
 
   get isEmpty(): boolean {
     return this.#waiting === 0;
   }
 
-  /** Calls `send` when it is the turn of this write. After a stage `later`, the next writes of its keys wait for the promise that `send` returns. */
+  /**
+   * Calls `send` when it is the turn of this write. If the validation returns `later`, subsequent
+   * writes of the same keys wait for the promise that `send` returns.
+   */
   async inTurn<Result>(
     request: WriteRequest,
     validation: Promise<Stage<Result>>,

@@ -1,2 +1,2 @@
-/** What apps and tests use of schemas. */
+/** The exports of the schemas feature for apps and tests. */
 export { SCHEMA_KIND, schemaDigest } from './schema-digests.ts';

@@ -1,12 +1,14 @@
 /**
- * What apply knows of schemas: one digest for each namespace that has some. Gateways validate values,
+ * The state machine keeps one digest for each namespace that has schemas. Gateways validate values,
  * because regular expressions and libraries are not deterministic enough for apply. A write of keys
- * names the digest of the schemas that it was validated with, and is refused unless that is the present one.
+ * names the digest of the schemas that it was validated with, and is refused unless that digest is
+ * current.
  *
- * Why all writes of the namespace, and not only those under a prefix: after a change they are all
- * refused and retried, so they keep their order.
+ * The check covers all writes of the namespace, not only those under a schema's prefix: after a
+ * change they are all refused and retried, so they keep their order.
  *
- * Invariant: the digests depend only on the stored definitions. No namespace has `NO_SCHEMAS` or `EXEMPT`.
+ * Invariant: the digests depend only on the stored definitions. No digest equals `NO_SCHEMAS` or
+ * `EXEMPT`.
  */
 import {
   type Definition,
@@ -28,7 +30,7 @@ const SCHEMA_DIALECT_LEVEL = 23;
 type Digested = Pick<Definition, 'id' | 'body'>;
 
 const HASHES = 2 ** 52;
-/** The start of a body whose newest version the gateways of earlier levels cannot enforce. */
+/** A body starts with these bytes if gateways of earlier feature levels cannot enforce its newest version. */
 const DIALECT_2 = encodeUtf8('[{"dialect":2,');
 
 /** The feature level from which a schema can be stored. */
@@ -42,7 +44,7 @@ export function schemaDigest(schemas: readonly Digested[]): number {
 }
 
 export class SchemaDigests {
-  /** By namespace, then by prefix. */
+  /** The hash of each schema, keyed by namespace and then by prefix. */
   readonly #hashes = new Map<string, Map<string, number>>();
   readonly #digests = new Map<string, number>();
 
@@ -50,7 +52,7 @@ export class SchemaDigests {
     for (const { id, body } of definitions.ofKind(SCHEMA_KIND)) this.changed(id, body);
   }
 
-  /** Without a body: the schema was deleted. */
+  /** `body` is undefined if the schema was deleted. */
   changed(id: Definition['id'], body: Uint8Array | undefined): void {
     const hashes = this.#hashes.get(id.namespace) ?? new Map<string, number>();
     if (body === undefined) hashes.delete(id.name);

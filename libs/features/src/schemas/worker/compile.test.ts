@@ -14,7 +14,7 @@ function compiled(schema: unknown): Validate {
   return compileStored(result).validate;
 }
 
-/** Each subset of them is a dynamic scope. */
+/** Each subset of these anchors is a distinct dynamic scope. */
 const anchors = Array.from({ length: 20 }, (_, n) => `a${n}`);
 const toAnchors = anchors.map(($ref) => ({ $ref }));
 const scopes = Object.fromEntries(

@@ -23,7 +23,7 @@ import type { NormalForm } from './normalize/normal-form.ts';
 import { normalize } from './normalize/normalize.ts';
 import type { Dialect, Mismatch, SchemaSource } from './task.ts';
 
-/** Undefined: the value matches. */
+/** Returns undefined if the value matches. */
 export type Validate = (value: Json) => Mismatch | undefined;
 
 export interface Compiled {
@@ -46,11 +46,11 @@ const OPTIONS: Options = {
     optimize: false,
     regExp: Object.assign((source: string) => compilePattern(source), { code: 'compilePattern' }),
   },
-  // Otherwise every object has `constructor`.
+  // Without this option, every object would appear to have the inherited member `constructor`.
   ownProperties: true,
-  // Otherwise a required member with an empty name may be missing.
+  // Without this option, ajv may overlook a missing required member whose name is empty.
   loopRequired: 1,
-  // The code of a schema then grows no faster than its text.
+  // Keeps the size of the generated code linear in the size of the schema.
   inlineRefs: false,
 };
 
@@ -76,7 +76,7 @@ export function compile({ root, definitions }: NormalForm, dialect: Dialect): Va
     dialect === 3,
   );
   for (const [name, schema] of definitions) ajv.addSchema(schema, name);
-  // Why all at once: the time limit of a value must not end within a compilation.
+  // Compile everything up front, so that a value's time limit never interrupts a compilation.
   for (const [name, schema] of definitions) compiled.set(name, ajv.compile(schema));
   const validate = ajv.compile(root);
   return (value) => {
@@ -89,7 +89,7 @@ export function messageOf(error: unknown): string {
   return shortName((error as Error).message, ERROR_SHOWN_MAX);
 }
 
-/** Why one for each schema: an instance keeps all that it has compiled. */
+/** Creates an ajv instance per schema, because an instance retains everything that it has compiled. */
 function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   const ajv = new Ajv2020(OPTIONS);
   // The constructor turns ajv's own tracking on, whatever the options say.
@@ -137,7 +137,8 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
 
 /** The last error is the one that decides. Those before it belong to alternatives. */
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
-  // Keywords find the digits of a number through its parent.
+  // Our keywords look up the exact digits of a number through its parent, so a top-level number
+  // needs one too.
   const place: Partial<Place> | undefined = isExactNumber(value)
     ? { parentData: [value], parentDataProperty: 0 }
     : undefined;

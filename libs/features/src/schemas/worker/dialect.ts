@@ -19,7 +19,7 @@ const OPTIONS_OF_DIALECT_1: Options = {
   logger: false,
   inlineRefs: false,
   formats: fullFormats,
-  // The code is never run.
+  // The generated code is never run, so it needs no optimization.
   code: { optimize: false },
 };
 
@@ -28,7 +28,7 @@ export function lowestDialect(schema: Json, { hasNewReferences }: Normalized): D
   if (hasNewReferences || hasMember(schema, (name) => name === '__proto__')) return 2;
   try {
     const ajv = new AJV_OF_DRAFT[draftOf(schema)](OPTIONS_OF_DIALECT_1);
-    // That version has its own `enum`, which may be empty.
+    // Version 0.2.0 has its own `enum`, which may be empty.
     ajv
       .removeKeyword('enum')
       .addKeyword('enum')

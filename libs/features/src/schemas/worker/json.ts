@@ -1,4 +1,7 @@
-/** Reads JSON strictly. What parsers disagree about is refused, so that every reader sees the value that was validated. */
+/**
+ * Reads JSON strictly. Input that parsers disagree about is refused, so that every reader sees the
+ * value that was validated.
+ */
 import { repeatedName } from '@kvstore/api';
 import { type ExactNumber, isExactNumber, parseJsonText } from '@kvstore/std';
 import { withLargeIntegers } from './large-integers.ts';
@@ -11,10 +14,10 @@ export type JsonObject = { readonly [name: string]: Json | undefined };
 const DEPTH_MAX = 64;
 const NAME_SHOWN_MAX = 64;
 const POINTER_SHOWN_MAX = 256;
-/** It skips a byte-order mark. */
+/** This decoder skips a byte-order mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** `what` is the subject of a refusal. */
+/** `what` names the input in error messages. */
 export function readJson(bytes: Uint8Array, what: string): { readonly json: Json } | Mismatch {
   const refusal = (why: string): Mismatch => ({ pointer: '', detail: `${what} ${why}` });
   let text: string;
@@ -48,10 +51,10 @@ export function below(pointer: string, name: string | number): string {
   return `${pointer}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
-/** Names may be as long as a value, and an error has to fit a header of gRPC. */
+/** Truncates a name, because it may be as long as a value, and an error must fit in a gRPC header. */
 export function shortName(name: string, lengthMax = NAME_SHOWN_MAX): string {
   const short = name.length > lengthMax ? `${name.slice(0, lengthMax)}…` : name;
-  // Why converted: half of a surrogate pair has no UTF-8 form.
+  // The round trip replaces a lone surrogate, which has no UTF-8 form.
   return Buffer.from(short).toString();
 }
 

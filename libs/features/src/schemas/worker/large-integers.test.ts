@@ -3,7 +3,7 @@ import { readJson } from './json.ts';
 import type { SchemaSource } from './task.ts';
 import { vet } from './vet.ts';
 
-/** Both are the same double. */
+/** Both integers round to the same double. */
 const [EVEN, ODD] = ['9007199254740992', '9007199254740993'];
 
 function stored(schema: string, previous?: SchemaSource): SchemaSource {

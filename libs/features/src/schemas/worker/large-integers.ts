@@ -7,11 +7,11 @@
 import { type ExactNumber, isExactNumber, parseExactJson } from '@kvstore/std';
 import { decimalOf } from './keywords/multiple-of.ts';
 
-/** Also matches within some strings. */
+/** Detects integers of 16 or more digits. It may also match inside a string. */
 const LONG_INTEGER = /(?:^|[:,[])\s*-?\d{16}/;
 const INTEGER = /^(-?\d{16,})(?:\.0+)?$/;
 
-/** The twins of objects and arrays, in both directions. */
+/** Maps objects and arrays to their rounded twins, and back. */
 const roundedTwins = new WeakMap<object, unknown>();
 const exactTwins = new WeakMap<object, unknown>();
 
@@ -20,7 +20,7 @@ export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
   return LONG_INTEGER.test(text) ? (restored(parsed, parseExactJson(text)) as Value) : parsed;
 }
 
-/** Takes a result of `withLargeIntegers`, or a part of one. */
+/** Returns the rounded twin of a result of `withLargeIntegers`, or of a part of such a result. */
 export function rounded<Value>(json: Value): Value {
   if (typeof json !== 'object' || json === null) return json;
   return (isExactNumber(json) ? Number(json.rawJSON) : (roundedTwins.get(json) ?? json)) as Value;

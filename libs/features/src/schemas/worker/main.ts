@@ -2,7 +2,8 @@
  * A validation thread: an entry point of its own, and the only code that loads the validator. Work is stopped at its
  * time limit by `node:vm`, also within a regular expression, so the thread keeps its compiled schemas.
  */
-// Why not the global one: Node.js loads that at its first use, and a time limit that ends there breaks it for good.
+// Node.js loads the global `performance` lazily, and a timeout during that load would break it
+// permanently.
 import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
@@ -14,14 +15,14 @@ import { vet } from './vet.ts';
 /** Values share one timer if they begin within this time. Why: a timer starts a thread. */
 const SLICE_MS = 5;
 const VET_MS = 4_000;
-/** Of a value whose time ran out while the thread waited for a core. */
+/** The maximum attempts for a value that timed out while the thread was waiting for a CPU core. */
 const ATTEMPTS_MAX = 4;
-/** Of the texts of compiled schemas. Their code is many times as large. */
+/** Limits the total text length of the cached schemas. Their compiled code is many times as large. */
 const COMPILED_CHARACTERS_MAX = 1024 * 1024;
 
 const sandbox = createContext({ work: (): void => undefined });
 const callWork = new Script('work()');
-/** The one that was used longest ago comes first. */
+/** A cache of compiled schemas, least recently used first. */
 const compiled = new Map<string, Compiled>();
 let compiledCharacters = 0;
 
@@ -32,7 +33,7 @@ parentPort?.on('message', (task: Task) => {
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
   const validators = schemas.map(compiledFor);
   const verdicts: Validated[number][] = [];
-  /** The value that was stopped last. */
+  /** The value whose validation was most recently interrupted. */
   let stopped = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
@@ -79,7 +80,7 @@ function compiledFor(source: SchemaSource): Validate {
   return found.validate;
 }
 
-/** Whether the work has ended by itself. One that overflows the stack has not. */
+/** Runs `work`. Returns false if it times out or overflows the stack. */
 function within(timeout: number, work: () => void): boolean {
   try {
     sandbox['work'] = work;

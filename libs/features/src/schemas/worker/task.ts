@@ -4,9 +4,10 @@ export const COMPATIBILITIES = ['backward', 'forward', 'full', 'none'] as const;
 export type Compatibility = (typeof COMPATIBILITIES)[number];
 
 /**
- * 1: version 0.2.0 can enforce the schema, and keywords beside a `$ref` of draft 7 apply, as they did there.
- * 2: only later versions can, and those keywords are ignored, as draft 7 demands.
- * 3: like 2, and its integers from 2^53 on are exact. In the other dialects they may have been rounded when they were stored.
+ * How a stored schema is interpreted. 1: version 0.2.0 can enforce it, and the siblings of a draft
+ * 7 `$ref` apply, as they did there. 2: only later versions can enforce it, and those siblings are
+ * ignored, as draft 7 requires. 3: like 2, and integers from 2^53 on are exact. The other dialects
+ * may have stored them rounded.
  */
 export type Dialect = 1 | 2 | 3;
 
@@ -17,19 +18,19 @@ export interface SchemaSource {
 }
 
 export interface Mismatch {
-  /** JSON pointer into the value. Empty: the whole value. */
+  /** JSON pointer into the value. Empty for the whole value. */
   readonly pointer: string;
-  /** Begins with the place. It has no part of the value but the names of members. */
+  /** A message that begins with the location. It reveals nothing of the value except member names. */
   readonly detail: string;
 }
 
 export interface ValidateTask {
   readonly kind: 'validate';
-  /** For each value. */
+  /** The time limit per value. */
   readonly limitMs: number;
   readonly schemas: readonly SchemaSource[];
   readonly values: Uint8Array<ArrayBuffer>;
-  /** Each is a position in `schemas` and a part of `values`. */
+  /** Each item has an index into `schemas` and a byte range of `values`. */
   readonly items: readonly {
     readonly schema: number;
     readonly start: number;
@@ -37,12 +38,15 @@ export interface ValidateTask {
   }[];
 }
 
-/** For the first items, up to one that has overrun its limit. Undefined: it matches. */
+/**
+ * One result per item, up to the first item that exceeded its time limit. Undefined means that the
+ * value matches.
+ */
 export type Validated = readonly (Mismatch | 'overrun' | undefined)[];
 
 export interface VetTask {
   readonly kind: 'vet';
-  /** As the user has written it. */
+  /** The schema text as the user wrote it. */
   readonly schema: string;
   readonly previous?: (SchemaSource & { readonly compatibility: Compatibility }) | undefined;
 }

@@ -30,7 +30,8 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);
     compile(next, dialect);
-    // A bound is not stricter than its own rounded form, which an earlier version has stored.
+    // An earlier dialect stored bounds rounded. Compare in rounded form, so that the same bound
+    // does not count as stricter.
     const compared =
       dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
     const { loss, assumed } = compareWith(previous, compared);

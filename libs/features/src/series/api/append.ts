@@ -28,7 +28,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, retention));
   if (keeping.length > 0) {
     checkDistinct(keeping);
-    // Why the idempotency key: a retry must be the same command.
+    // The salt derives from the idempotency key, because a retry must produce the same command.
     const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
     puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }
@@ -64,13 +64,13 @@ function checkSamples(samples: readonly Sample[]): void {
   refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: write ${form}`);
 }
 
-/** A block has one sample for each time. */
+/** A block can hold only one sample per timestamp. */
 function checkDistinct(samples: readonly Sample[]): void {
   if (new Set(samples.map(({ time_ms: time }) => time)).size === samples.length) return;
   refuse('Two samples with keep_others have the same time: send them in separate appends.');
 }
 
-/** In ascending order. Of samples with the same time, the last one stays. */
+/** Groups samples by hour, in ascending order. Among samples with the same time, the last one wins. */
 function byHour(samples: readonly Sample[]): readonly (readonly Sample[])[] {
   const sorted = samples.toSorted((a, b) => a.time_ms - b.time_ms);
   const hours: Sample[][] = [];

@@ -6,8 +6,8 @@
  * that begins at some time needs only the blocks of that hour and that minute as a whole, and those
  * from that second on. So its cost does not depend on how many small appends came before.
  *
- * DIGEST is that of the block. An append therefore needs no read, a retry is the same command, and
- * a read detects a value that was changed.
+ * DIGEST is a hash of the block. An append therefore needs no read, a retry is the same command,
+ * and a read detects a value that was changed.
  */
 import { hash } from 'node:crypto';
 import { isoTime } from '@kvstore/api';
@@ -59,7 +59,10 @@ export function periodStart(span: Span): number {
   return span.first - (span.first % periodOf(span).ms);
 }
 
-/** The ranges of keys, in order, whose blocks may have samples from `from` up to before `to`. Empty: no bound. */
+/**
+ * The ranges of keys, in order, whose blocks may have samples in [`from`, `to`). An empty bound
+ * means unbounded.
+ */
 export function keyRanges(
   prefix: string,
   from: number,

@@ -51,14 +51,17 @@ export class BlockScan {
     this.#scan.retain(bytes);
   }
 
-  /** The blocks that may have samples in the range, by the start of their period. */
+  /** The blocks that may have samples in the range, ordered by the start of their period. */
   async *slices({ from, to }: TimeRange): AsyncGenerator<BlockSlice, void> {
     for (const [start, end] of keyRanges(this.#prefix, from, to)) {
       yield* this.#slices(start, end, this.#query);
     }
   }
 
-  /** The time from which the range has its last blocks, up to `limit` of them. Undefined: it has none. */
+  /**
+   * Returns the time at which the last `limit` blocks of the range begin, or undefined if the range
+   * has no blocks.
+   */
   async startOfLast(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
     const bounds = keyRanges(this.#prefix, from, to).flat();
     const query = { ...this.#query, reverse: true, limit };
@@ -92,7 +95,7 @@ export class BlockScan {
   }
 }
 
-/** A slice, and the copies of its blocks. */
+/** The bytes of memory used by a slice and the copies of its blocks. */
 function footprintOf({ items, count }: RangeResult): number {
   return 2 * items.length + count * BLOCK_BYTES;
 }

@@ -28,7 +28,7 @@ const UNIQUE_SALT_MIN = 2 ** 48;
 const KEEPING_SALT_MIN = 2 ** 49;
 const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 const FLOATS = 255;
-/** The zigzag of a difference of two such integers is still exact. */
+/** The largest scaled value. The zigzag encoding of a difference of two such values is still exact. */
 const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
 const FLOAT = new DataView(new ArrayBuffer(8));
@@ -39,7 +39,7 @@ export function uniqueSalt(seed: string, keepsOthers: boolean): number {
   return min + hash('sha256', seed, 'buffer').readUIntBE(0, 6);
 }
 
-/** `samples`: at least one, with ascending times. */
+/** `samples` must be non-empty and in ascending order of time. */
 export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Array {
   const [first, last] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
   const digits = SCALES.findIndex((scale) => samples.every(({ value }) => isExact(value, scale)));
@@ -65,12 +65,12 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
 }
 
 function isExact(value: number, scale: number): boolean {
-  // Why + 0: the sign of a zero would be lost.
+  // Adding 0 turns -0 into 0, as the integer encoding would.
   const scaled = Math.round(value * scale) + 0;
   return Math.abs(scaled) <= SCALED_MAX && Object.is(scaled / scale, value);
 }
 
-/** Moves over the samples of a block. Throws `DecodeError`. */
+/** Iterates over the samples of a block. Throws `DecodeError`. */
 export class BlockReader {
   readonly first: number;
   readonly last: number;

@@ -17,7 +17,7 @@ export function bucketStart(time: number, stepMs: number): number {
 export class Buckets {
   /** The complete buckets, each with its start as time. */
   readonly closed: Sample[] = [];
-  /** The start of the bucket that takes samples. -1: there is none yet. */
+  /** The start time of the bucket being filled, or -1 before the first sample. */
   openAt = -1;
   readonly #stepMs: number;
   readonly #aggregate: Aggregate;

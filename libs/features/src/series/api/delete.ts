@@ -1,13 +1,15 @@
 /**
- * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches beyond
- * it by one with its other samples.
+ * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches
+ * beyond it with a block of its remaining samples.
  *
  * Invariants
  *   1. Samples outside the range read the same at every revision: the rest of a block is written in the
  *      transaction that deletes the block, with its stamp and what is left of its retention.
- *   2. A block is changed only if it is as it was read, so concurrent deletions bring no sample back.
- *   3. The blocks of an hour go in the order of their stamps, so a replaced sample does not reappear
- *      between two transactions. This holds as far as they fit `HELD_BYTES_MAX` and the node's memory.
+ *   2. A block is changed only if it is unchanged since it was read, so concurrent deletions bring
+ *      no sample back.
+ *   3. The blocks of an hour are deleted in the order of their stamps, so a replaced sample does
+ *      not reappear between two transactions. This holds as far as they fit `HELD_BYTES_MAX` and
+ *      the node's memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';
@@ -38,20 +40,20 @@ import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
 /** A change has up to two operations. */
 const STEP_CHANGES_MAX = Limits.transactionOperationsMax / 2;
-/** Bytes of blocks that are decoded before other requests run. */
+/** How many bytes of blocks to decode before yielding to other requests. */
 const BYTES_PER_TURN = 64 * 1024;
 const PASSES_MAX = 32;
 /** Zero, or a time from 2001 to 2286. */
 const PLAUSIBLE_MILLISECONDS = /^(?:0|[1-9]\d{12})$/;
 const LINEARIZABLE = { consistency: 'CONSISTENCY_UNSPECIFIED', min_revision: 0 } as const;
 
-/** What happens to one block. */
+/** The deletion or rewrite of one block. */
 interface Change {
   readonly stamp: Stamp;
   readonly compare: Compare;
   readonly operations: readonly Operation[];
   readonly deleted: number;
-  /** An upper bound of its size in a transaction. */
+  /** An upper bound of the change's size in a transaction. */
   readonly bytes: number;
 }
 
@@ -65,7 +67,7 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
     if (!(error instanceof FailureException)) throw error;
     const { deleted } = deletion;
     if (deleted === 0) return deletionRefusal(request.name, error.failure);
-    // Why not the original failure: it would say that nothing was written.
+    // The original failure alone would wrongly say that nothing was written.
     const detail = `${deleted} samples are deleted, and others may be left: send the request again. ${error.failure.detail}`;
     return failure('COMMIT_UNKNOWN', detail, { extra: { deleted } });
   }
@@ -155,7 +157,7 @@ class Deletion {
     scan.retain(0);
   }
 
-  /** Undefined: the block has no sample in the range. */
+  /** Returns undefined if the block has no sample in the range. */
   #changeOf(block: StoredBlock, logTime: number): Change | undefined {
     const { stamp, samples, expiresAt } = block;
     const rest: Sample[] = [];
@@ -175,7 +177,8 @@ class Deletion {
     const operations: Operation[] = [{ kind: 'delete', key }];
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (rest.length > 0) {
-      // Why a salt: another block may have just these samples, with another stamp.
+      // The salt keeps the key unique: another block may have exactly these samples, with a
+      // different stamp.
       const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
       const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
       operations.push({

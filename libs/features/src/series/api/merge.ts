@@ -24,11 +24,11 @@ export class Merge {
   /** The time and value of the current sample. `next` sets them. */
   time = -1;
   value = 0;
-  /** Samples that were decoded, also those that are left out. The caller may reset it. */
+  /** The number of decoded samples, including skipped ones. The caller may reset it. */
   work = 0;
   /** A binary heap. The first block has the earliest sample. */
   readonly #heap: Block[] = [];
-  /** The values of the present time that are still to come, the next one last. */
+  /** A stack of the remaining values with the current timestamp. */
   readonly #ties: number[] = [];
   #heldBytes = 0;
 
@@ -36,7 +36,7 @@ export class Merge {
     return this.#heldBytes;
   }
 
-  /** Takes the samples of the block from `from` on. Throws `FailureException`. */
+  /** Adds the block's samples at or after `from`. Throws `FailureException`. */
   add(block: Block, from: number): void {
     do if (!this.#advance(block)) return;
     while (block.samples.time < from);
@@ -78,7 +78,7 @@ export class Merge {
     }
   }
 
-  /** Puts the block in place of the first one, and restores the order. */
+  /** Replaces the root of the heap with the block, and sifts it down. */
   #sink(block: Block): void {
     const heap = this.#heap;
     let at = 0;
@@ -106,7 +106,7 @@ export function nextSample({ key, samples }: Block): boolean {
   }
 }
 
-/** Why the key too: blocks of two regions may share a stamp, and all reads must choose the same one. */
+/** The key breaks ties: blocks of two regions may share a stamp, and all reads must choose the same one. */
 function isBefore(a: Block, b: Block): boolean {
   const order =
     a.samples.time - b.samples.time ||

@@ -2,8 +2,9 @@
  * A page of buckets, in either order. Blocks arrive by the start of their period, so all samples before
  * that time are final and leave the merge. Memory holds only blocks that overlap.
  *
- * Blocks can only be decoded forwards. So a descending page reads windows of time, each one forwards,
- * from the end of the range on. Each window has twice as many blocks as the one before.
+ * Blocks can only be decoded forwards. So a descending page reads windows of time, each one
+ * forwards, starting at the end of the range. Each window has twice as many blocks as the one
+ * before.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { periodStart } from './block-key.ts';
@@ -13,7 +14,7 @@ import { type Bucketing, Buckets, bucketStart, LastBuckets } from './buckets.ts'
 import { Merge } from './merge.ts';
 import type { TimeRange } from './time-range.ts';
 
-/** Samples that are decoded before other requests run. */
+/** How many samples to decode before yielding to other requests. */
 const WORK_PER_TURN = 20_000;
 /** The memory of a decoded sample. */
 const SAMPLE_BYTES = 64;
@@ -22,7 +23,7 @@ const WINDOW_BLOCKS_MAX = 1_000;
 
 interface Page {
   readonly samples: readonly Sample[];
-  /** The first millisecond that the next page reads. Undefined: this is the last one. */
+  /** The first millisecond that the next page reads. Undefined on the last page. */
   readonly next: number | undefined;
 }
 
@@ -95,7 +96,10 @@ async function fill(
   return true;
 }
 
-/** Moves the samples before `end` into buckets. False: it must be called again, in the next turn. */
+/**
+ * Moves the samples before `end` into buckets. Returns false if it must be called again after
+ * yielding to the event loop.
+ */
 function drain(merge: Merge, buckets: Buckets, end: number): boolean {
   while (merge.work < WORK_PER_TURN) {
     if (buckets.isFull || !merge.next(end)) return true;

@@ -88,7 +88,7 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   return { stepMs, aggregate: given ?? 'AVG' };
 }
 
-/** point · u64 time · u16 skip, unless it is 0 */
+/** Layout: read point · u64 time · u16 skip (omitted if 0) */
 function writePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).u64(time);
   const skip = page.filter((sample) => sample.time_ms === time).length;

@@ -12,7 +12,7 @@ export function rangeWarning({ from, to }: RangeFields): string | undefined {
   return time === undefined ? undefined : warningAbout(time);
 }
 
-/** As seconds, these numbers are of the years 2001 to 2096. */
+/** Read as Unix seconds, these numbers fall in the years 2001 to 2096. */
 function looksLikeSeconds(time: number): boolean {
   return time >= 1e9 && time < 4e9;
 }

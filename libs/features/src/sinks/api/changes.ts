@@ -118,7 +118,8 @@ async function readPage(
     const wasInSnapshot = isInSnapshot(page.next);
     page = orThrow(await feed.read(page.next, limit));
     if (page.events.length > 0) break;
-    // Only the cursor at the end of a snapshot acknowledges it, so the reader has to get that one.
+    // Only the cursor at the end of a snapshot acknowledges it, so the reader has to receive that
+    // cursor.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || gateway.stopping.aborted) break;
     isCatchingUp = hasMore(page, present) && steps.leftMs >= timeoutMs / 2;
@@ -141,7 +142,7 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
   if (!omitted) return event;
   const { id, namespace, key_base64: exact } = event;
   const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
-  // Why the revision of the id: in a snapshot, `mod_revision` may be older than the history.
+  // Use the revision in the event id: in a snapshot, `mod_revision` may be older than the history.
   const atRevision = Number(id.split(':')[1]) as Revision;
   const found = orThrow(
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),

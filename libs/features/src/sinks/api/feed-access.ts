@@ -10,7 +10,7 @@ export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
   return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };
 }
 
-/** What the access rules need to judge this caller later. It has no credentials. */
+/** The caller's identity, without credentials, for later checks against the access rules. */
 export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   const { principal, isOwner, isKnown, mapped } = caller;
   const owner = { principal, isOwner, isKnown, mapped, claimValues };

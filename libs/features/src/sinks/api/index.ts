@@ -1,3 +1,3 @@
-/** What apps use of the API of sinks. */
+/** The exports of the sinks API for apps. */
 export { refusalOfOwner } from './feed-access.ts';
 export { SinkWorker } from './sink-worker.ts';

@@ -1,6 +1,6 @@
 /**
- * Whether a pull sink has a reader. Its cursor cannot tell, because it also stands still while nothing is
- * written. So the time of a read is stored with the sink, at most once a minute.
+ * Tracks whether a pull sink has a reader. Its cursor cannot tell, because it also stands still
+ * while nothing is written. So the time of a read is stored with the sink, at most once a minute.
  */
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { isHoldName } from '../apply/hold-name.ts';
@@ -8,7 +8,7 @@ import { decodeSink, encodeSink, PULL, type Sink } from '../worker/sink.ts';
 import type { SinkRequest } from './sink-request.ts';
 
 const RECORD_EVERY_MS = 60_000;
-/** It covers the age of the record, the longest `wait` of a reader, and a minute of its work. */
+/** Allows for the age of the stored read time, a reader's longest `wait`, and a minute of processing. */
 const UNREAD_AFTER_MS = 180_000;
 
 /** A refusal of the write, as on a full disk, does not fail the read. The next read tries again. */

@@ -1,4 +1,7 @@
-/** Adds, shows, pauses, resumes and removes sinks. A gateway that delivers one sees the change in the store. */
+/**
+ * Adds, shows, pauses, resumes and removes sinks. A gateway that delivers a sink sees the change in
+ * the store.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
@@ -145,7 +148,10 @@ async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: O
   };
 }
 
-/** A sink has no claim at the moment it starts. That needs no advice if this gateway has its destination. */
+/**
+ * A sink that has just started is unclaimed. The reply omits the advice about that if this gateway
+ * has the sink's destination.
+ */
 async function answerToStart(
   found: FoundDefinition,
   steps: SinkRequest,

@@ -16,11 +16,11 @@ import type { FeedRange } from '../worker/feed.ts';
 import { decodeSink, encodeSink, type Sink, sinkId } from '../worker/sink.ts';
 import { presentQuery } from './feed-access.ts';
 
-/** The gateway that delivers a sink changes it up to twice a second. */
+/** Limits compare-and-set retries. The gateway that delivers a sink updates it up to twice a second. */
 const CONFLICTS_MAX = 10;
 
 export class SinkRequest {
-  /** Without access checks. */
+  /** The definitions, without access checks. */
   readonly stored: Definitions;
   readonly #context: OperationContext;
   readonly #time: TimeLeft;
@@ -39,7 +39,7 @@ export class SinkRequest {
     return Math.max(this.#time.ms, 1);
   }
 
-  /** With the permissions of the caller. */
+  /** The definitions, accessed with the caller's permissions. */
   get guarded(): Definitions {
     return new Definitions(this.#context.client, this.#context.principal);
   }

@@ -1,4 +1,7 @@
-/** A sink as the API shows it. Its state is derived from what is stored, so every gateway says the same. */
+/**
+ * A sink as the API shows it. Its state is derived from what is stored, so every gateway gives the
+ * same answer.
+ */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';

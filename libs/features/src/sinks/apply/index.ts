@@ -1,3 +1,3 @@
-/** What apps and tests use of sinks. */
+/** The exports of the sinks feature for apps and tests. */
 export { encodeSinkBody, SINK_KIND } from './sink-body.ts';
 export { SinkTable } from './sink-table.ts';

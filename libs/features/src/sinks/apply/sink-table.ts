@@ -12,11 +12,14 @@ import { decodeSinkBody, HOLD_MAX, restoredSink, SINK_KIND, type SinkBody } from
 /** How far a sink is behind. */
 export interface SinkLag extends Pick<SinkBody, 'mode' | 'cursor'> {
   readonly name: string;
-  /** After its cursor. */
+  /** The number of revisions after the sink's cursor. */
   readonly revisions: number;
-  /** Log time of the first of them. Undefined: there is none, or it is gone. */
+  /**
+   * The log time of the first revision after the cursor. Undefined if there is none, or it is no
+   * longer in history.
+   */
   readonly since: LogTimeMs | undefined;
-  /** Changes after its cursor are gone. */
+  /** Whether history has lost changes after the sink's cursor. */
   readonly hasGap: boolean;
 }
 
@@ -27,7 +30,7 @@ export class SinkTable {
     this.#keyspace = keyspace;
   }
 
-  /** Sorted by name. It reads the store. */
+  /** Reads the lag of every sink from the store, sorted by name. */
   get all(): readonly SinkLag[] {
     const { definitions, retention } = this.#keyspace;
     const { revision, oldest } = retention.retained;

@@ -5,7 +5,7 @@ import type { FeedEvent } from './feed.ts';
 
 const CHANGE = operationOf('Changes').reply.byName.get('changes')?.type as MessageSchema;
 
-/** `cluster`: its name. */
+/** `cluster` is the name of the cluster. */
 export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
   const { id, time, ...data } = event;
   const { type, namespace, key } = event;
@@ -13,12 +13,15 @@ export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
   const when = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
   const head = `"specversion":"1.0","id":"${id}","source":"/kvstore/${cluster}","type":"kvstore.${type}"`;
   const json = `{${head},${subject}${when}"data":${encodeJson(CHANGE, data)}}`;
-  // Why: a compacted topic keeps one record for each key.
+  // Distinct keys must stay distinct, because a compacted topic keeps one record per key.
   const unique = event.key_base64 ? `${key}/${event.key_base64}` : key;
   return { id, type, namespace, key: unique, json };
 }
 
-/** The same event for a receiver that takes none of this size. Undefined: it has no value to omit. */
+/**
+ * Returns the event without its value, for a receiver with a smaller size limit. Returns undefined
+ * if there is no value to omit.
+ */
 export function withoutValue(event: FeedEvent): FeedEvent | undefined {
   const { value, ...others } = event;
   return value?.length ? { ...others, omitted_bytes: value.length } : undefined;

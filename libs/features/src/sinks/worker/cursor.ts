@@ -1,6 +1,6 @@
 /**
  * A position in the feed, and its text for clients. The text names the cluster, because the same
- * revision means other changes in another one.
+ * revision means different changes in another cluster.
  *
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision
@@ -17,16 +17,19 @@ export interface Cursor {
   readonly revision: Revision;
   /** The number of changes of the next revision that have been read. */
   readonly taken: number;
-  /** The keys as of `revision` come before the changes. */
+  /** Set if a snapshot of the keys at `revision` is sent before the changes. */
   readonly snapshot?: Snapshot | undefined;
 }
 
 interface Snapshot {
-  /** Makes the ids of its events differ from those of any other snapshot. */
+  /** Makes the ids of this snapshot's events differ from those of any other snapshot. */
   readonly run: string;
   /** The number of events that have been read. The first one is `reset`. */
   readonly sent: number;
-  /** `<namespace>/<key>` in base64url. Empty: the start. `END`: all keys have been read. */
+  /**
+   * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `END` once all
+   * keys have been read.
+   */
   readonly next: string;
 }
 
@@ -50,7 +53,10 @@ export function isInSnapshot({ snapshot }: Cursor): boolean {
   return snapshot !== undefined && snapshot.next !== END;
 }
 
-/** Whether `a` is strictly after `b`. A snapshot is passed only by its own cursors. */
+/**
+ * Whether `a` is strictly after `b`. Only a cursor of the same snapshot can be ahead of a cursor
+ * within a snapshot.
+ */
 export function isAhead(a: Cursor, b: Cursor): boolean {
   if (!isInSnapshot(a) && !isInSnapshot(b)) {
     return (a.revision - b.revision || a.taken - b.taken) > 0;

@@ -1,7 +1,7 @@
 /**
- * One gateway's turn at a sink, from its claim until that is lost. Three loops run: one reads ahead,
- * one sends, and one stores the cursor and renews the claim. There is no recovery but a new turn, which
- * begins at the stored cursor.
+ * One gateway's turn at delivering a sink, for as long as it holds the claim. Three loops run: one
+ * reads ahead, one sends, and one stores the cursor and renews the claim. The only recovery is a
+ * new turn, which begins at the stored cursor.
  *
  * Invariants
  *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
@@ -11,7 +11,8 @@
  *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a receiver
  *      that drops duplicates for a limited time could take a repeated `reset`, and drop the keys after it.
  *   4. At most `AHEAD_MAX` and one page wait to be sent, however long the receiver is down.
- *   5. Pages that wait are reserved. A failing sink drops those that do not fit, and ends its turn after a pause.
+ *   5. Queued pages have reserved memory. A failing sink drops pages that do not fit, and ends its
+ *      turn after a pause.
  */
 import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -38,8 +39,8 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
 export const WRITE_MS = 3_000;
 const STORE_MS = 1_000;
 /**
- * The pause between two reads of a sink that has caught up: a millisecond for each revision of the last
- * read, within these bounds. Each read and each batch costs more than what is in it.
+ * The pause between two reads of a sink that has caught up: a millisecond for each revision of the
+ * last read, within these bounds. Each read and each batch has a fixed overhead.
  */
 const GATHER_MS = { min: 10, max: 50 } as const;
 /** A new turn forgets the backoff, so it does not begin sooner than this after pages were dropped. */
@@ -49,19 +50,19 @@ const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 export class Delivery {
   readonly #parts: DeliveryParts;
   readonly #stop = new AbortController();
-  /** Aborts at the stop, or before it when the pages are dropped. */
+  /** Aborted when the delivery stops, or earlier if the pages are dropped. */
   readonly #dropped = new AbortController();
   readonly #memory: PageMemory;
   readonly #ahead: Page[] = [];
   #changed = Promise.withResolvers<void>();
   #stored: Sink;
-  /** Undefined: the claim is lost. */
+  /** The version of the stored sink, or undefined once the claim is lost. */
   #version: number | undefined;
   #writing = Promise.resolve();
   #cursor: Cursor;
   #problem: Problem | undefined;
 
-  /** `version`: of the sink after the claim. */
+  /** `version` is the sink's version after the claim. */
   constructor(parts: DeliveryParts, sink: Sink, version: number) {
     this.#parts = parts;
     this.#memory = new PageMemory(parts.pools);
@@ -78,11 +79,12 @@ export class Delivery {
   /** Resolves after `stop`, or when the claim is lost. Rejects only on a bug. */
   async run(): Promise<void> {
     const loops = [this.#send(), this.#keep()].map((loop) => loop.finally(() => this.stop()));
-    // Why not awaited: a read may wait for half a second, and has no effect after the stop.
+    // This loop is not awaited, because a read may wait for half a second, and has no effect after
+    // the stop.
     const reading = this.#read().finally(() => this.stop());
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
     await this.#store();
-    // So that another gateway need not wait for the claim to expire.
+    // Shorten the claim, so that another gateway need not wait for it to expire.
     await this.#claim(1);
   }
 
@@ -119,7 +121,7 @@ export class Delivery {
     return waiting < AHEAD_MAX.events && this.#ahead.length < AHEAD_MAX.pages;
   }
 
-  /** Undefined: history lacks the page. */
+  /** Returns undefined if the page is no longer in history. */
   async #readPage(
     cursor: Cursor,
   ): Promise<{ readonly next: Cursor; readonly pauseMs: number } | undefined> {

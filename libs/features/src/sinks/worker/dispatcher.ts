@@ -1,7 +1,7 @@
 /**
- * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage, which
- * does not wake an idle leader, and claims those of its destinations that are unclaimed. The store
- * decides between gateways that claim at once.
+ * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage,
+ * which does not wake an idle leader, and claims the unclaimed sinks whose destination it has. The
+ * store decides between gateways that claim concurrently.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
@@ -30,7 +30,7 @@ export interface DispatcherParts extends FeedParts {
   readonly log: EventLog;
 }
 
-/** What this gateway knows of a sink that has one of its destinations. */
+/** The local state of a sink whose destination is configured on this gateway. */
 interface Known {
   readonly counts: DeliveryParts['counts'];
   version: number;
@@ -41,7 +41,10 @@ interface Known {
 }
 
 const POLL_MS = 1_000;
-/** An owner writes every two seconds. A claim that may still be valid is tried only after this silence. */
+/**
+ * The claim's holder writes every two seconds. A claim that may still be valid is contested only
+ * after this long without a write.
+ */
 const SILENT_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
@@ -53,7 +56,7 @@ export class Dispatcher {
   readonly #stop = new AbortController();
   readonly #polling: Promise<void>;
 
-  /** It begins at once. */
+  /** Starts polling immediately. */
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
     this.#pools = sinkPoolsOf(parts.answers);
@@ -166,7 +169,10 @@ export class Dispatcher {
     return known;
   }
 
-  /** Why the process goes on: requests do not depend on sinks, and the next turn begins at the stored cursor. */
+  /**
+   * The process keeps running, because requests do not depend on sinks, and the next turn begins at
+   * the stored cursor.
+   */
   #logBug(error: unknown): void {
     crashIfInvariant(error);
     this.#parts.log.event('error', 'the delivery of a sink has failed', { err: error });

@@ -29,7 +29,7 @@ import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from
 import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
 
 export interface FeedRange {
-  /** Empty: all, and then the prefix is empty, too. */
+  /** Empty for all namespaces, in which case the prefix is empty too. */
   readonly namespace: string;
   readonly prefix: string;
 }
@@ -46,32 +46,38 @@ export interface Page {
   readonly next: Cursor;
   /** The next page is known to be there already. */
   readonly hasMore?: boolean;
-  /** The store is demoted, and nothing follows while it is. */
+  /** The store is demoted, so no page follows while it stays demoted. */
   readonly isLast?: boolean;
 }
 
 export interface FeedParts {
   readonly client: FeedSource & Pick<KvClient, 'query' | 'write'>;
-  /** Makes the event of a watch. */
+  /** Converts a change to a watch event. */
   readonly show: (change: Change) => Draft<ShownChange>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly expiryLimit?: ExpiryLimit | undefined;
 }
 
-/** The last revision whose expiries may be reported. Undefined: not known yet. May throw `FailureException`. */
+/**
+ * The last revision whose expiries may be reported. Undefined if not known yet. May throw
+ * `FailureException`.
+ */
 export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 
-/** Why the range may not be read, by the access rules that are known now. */
+/** Resolves to a failure if the currently known access rules forbid reading the range. */
 export type Refusal = () => Promise<Failure | undefined>;
 
-/** Short, so that a storage that died silently costs no more than this. */
+/**
+ * How long a read waits for a change. Kept short, because a storage that dies silently delays the
+ * feed by this much.
+ */
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 const TIMEOUT_MS = 5_000;
 const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
-/** Longer than any key. Those of etcd's API may have any byte. */
+/** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class Feed {
@@ -113,7 +119,7 @@ export class Feed {
       return { ...page, hasMore: page.isLast !== true && page.next.revision < next.revision };
     }
     if (next.kind === 'unreadable') {
-      // Only this answer says why.
+      // Repeat the read as a query, because only its reply gives the reason for the failure.
       const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
       return this.#pageBeforeDemotion(
         from,
@@ -121,14 +127,14 @@ export class Feed {
         limit,
       );
     }
-    // A storage that does not serve says at once that it has none.
+    // Avoid a busy loop: a storage that is not serving replies immediately that it has no changes.
     if (clock.monotonicMs() - askedMs < PAUSE_MS) {
       await new Promise<void>((resolve) => timers.after(PAUSE_MS, resolve));
     }
     return { events: [], next: from };
   }
 
-  /** Only expiry changes a demoted store, so other pages need no look at the role. */
+  /** Only expiry changes a demoted store, so pages without expiries skip the role check. */
   async #pageBeforeDemotion(from: Cursor, result: ChangesResult, limit: number): Promise<Page> {
     const page = this.#pageOf(from, result, limit);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
@@ -172,7 +178,7 @@ export class Feed {
     return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
   }
 
-  /** `reset` is a page of its own. */
+  /** Reads a page of a snapshot. The `reset` event gets a page of its own. */
   async #keys(from: Cursor, limit: number): Promise<Page> {
     const { run, sent, next: place } = from.snapshot as NonNullable<Cursor['snapshot']>;
     const { namespace: only, prefix } = this.#range;
@@ -186,7 +192,8 @@ export class Feed {
       const range = { namespace: only, key: prefix, mod_revision: from.revision };
       return page([{ id: idOf(0), type: 'reset', ...range }], '');
     }
-    // Why no log time: a key that has expired is followed by the change that says so.
+    // Read without a log time, which includes expired keys: their `expire` events follow the
+    // snapshot.
     const at = { revision: from.revision, logTime: undefined };
     let { namespace, key } = readPlace(place);
     if (only !== '') namespace = only;

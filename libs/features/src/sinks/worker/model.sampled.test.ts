@@ -140,7 +140,7 @@ class World {
     this.#gateways.set(gateway, { life, dispatcher });
   }
 
-  /** `isFinal`: it does not come back. */
+  /** Injects a fault into a gateway. If `isFinal`, the gateway does not come back. */
   strike(gateway: string, isFinal = false): void {
     const dice = this.#dice;
     const { life, dispatcher } = this.#gateways.get(gateway)!;
@@ -195,7 +195,7 @@ function expectedOf(history: readonly Change[]): readonly Received[] {
   });
 }
 
-/** What a receiver has that follows the rules of the manual: the revision of each live key. */
+/** The state of a receiver that follows the rules of the manual: the revision of each live key. */
 function copyOf(events: Iterable<Received>): Record<string, number> {
   const copy = new SinkCopy();
   for (const event of events) {
@@ -205,7 +205,7 @@ function copyOf(events: Iterable<Received>): Record<string, number> {
   return Object.fromEntries([...copy.puts].map(([name, { data }]) => [name, data.mod_revision]));
 }
 
-/** The same of the store, by its whole history. */
+/** The revision of each live key in the store, computed from its whole history. */
 function liveKeysOf(history: readonly Received[]): Record<string, number> {
   const last = new Map(history.map(({ data }) => [`${data.namespace}/${data.key}`, data]));
   const live = [...last].filter(([, { type }]) => type === 'put');

@@ -1,6 +1,7 @@
 /**
- * Reserves the pages of one push sink, from their read until the receiver has acknowledged them. Sinks that fail have a
- * pool of their own, so that they do not hold up the others.
+ * Reserves memory for the pages of one push sink, from their read until the receiver has
+ * acknowledged them. Sinks that fail have a pool of their own, so that they do not hold up the
+ * others.
  */
 import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
 import type { Page } from './feed.ts';
@@ -12,7 +13,7 @@ export interface SinkPools {
 
 /** A page of a few small events needs no reservation. */
 const FREE_BYTES = 4 * 1024;
-/** The object of an event, and its envelope. */
+/** The estimated memory for an event object and its envelope. */
 const EVENT_BYTES = 1024;
 /** An event is encoded as a string, and then as bytes. */
 const JSON_COPIES = 2;
@@ -27,7 +28,7 @@ export function sinkPoolsOf(budget: AnswerBudget): SinkPools {
 export class PageMemory {
   readonly #pools: SinkPools;
   readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
-  /** For the page that `keep` has refused. */
+  /** The reservation for the page that `keep` has refused. */
   #next: Hold | undefined;
 
   constructor(pools: SinkPools) {
@@ -38,7 +39,10 @@ export class PageMemory {
     return this.#held.size === 0;
   }
 
-  /** Returns the page to send. Undefined: drop it, and read it again after `waitForRoom`. */
+  /**
+   * Returns the page to send, or undefined if the caller must drop it and read it again after
+   * `waitForRoom`.
+   */
   keep(page: Page, isFailing: boolean): Page | undefined {
     const bytes = bytesOf(page);
     if (bytes <= FREE_BYTES && this.#next === undefined) return detached(page);
@@ -60,7 +64,10 @@ export class PageMemory {
     this.#held.delete(page);
   }
 
-  /** Reserves the pages again after a failure, behind other failing sinks that wait. False: they must be dropped. */
+  /**
+   * Reserves memory for the pages again after a failure, giving priority to other failing sinks
+   * that are waiting. Returns false if the pages must be dropped.
+   */
   keepAfterFailure(): boolean {
     const pages = [...this.#held];
     this.close();
@@ -84,7 +91,7 @@ export class PageMemory {
 function bytesOf({ events }: Page): number {
   let bytes = 0;
   for (const { key, value, tags } of events) {
-    // The key is also the subject of the envelope.
+    // The key counts twice, because it is also the subject of the envelope.
     const json =
       2 * JSON.stringify(key).length +
       (tags ? JSON.stringify(tags).length : 0) +

@@ -13,7 +13,7 @@ import { sleep } from './sleep.ts';
 
 export interface SenderParts {
   readonly sink: string;
-  /** Its name. */
+  /** The name of the cluster. */
   readonly cluster: string;
   readonly destination: Destination;
   readonly refusal: Refusal;
@@ -35,7 +35,7 @@ export class Sender {
     this.#batches = new BatchSender(BATCH_MAX.events, parts.timers);
   }
 
-  /** False: it was stopped first. It may replace items of `events`. */
+  /** Resolves to false if the sender is stopped before all events are sent. May replace items of `events`. */
   async send(events: FeedEvent[]): Promise<boolean> {
     const { signal, onSent } = this.#parts;
     let at = 0;
@@ -67,7 +67,7 @@ export class Sender {
     await connection?.close();
   }
 
-  /** Resolves when the owner of the sink may read its range, or when it is stopped. */
+  /** Resolves when the owner of the sink may read its range, or when the sender is stopped. */
   async #untilAllowed(): Promise<void> {
     const { refusal, signal } = this.#parts;
     for (let denials = 0; !signal.aborted; denials++) {
@@ -112,7 +112,7 @@ export class Sender {
     let bytes = 0;
     for (const event of events) {
       let sent = cloudEventOf(event, cluster);
-      // A unit of UTF-16 has at most three bytes.
+      // A UTF-16 code unit takes at most three bytes in UTF-8.
       if (sent.json.length * 3 > eventBytesMax && Buffer.byteLength(sent.json) > eventBytesMax) {
         sent = cloudEventOf(withoutValue(event) ?? event, cluster);
       }

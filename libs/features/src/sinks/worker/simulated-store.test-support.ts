@@ -1,4 +1,7 @@
-/** For the model: the real state machine in virtual time, behind clients that are slow, fail, stall and die. */
+/**
+ * The store for the model test: the real state machine in virtual time, behind clients that are
+ * slow, fail, stall and die.
+ */
 import type { FeedSource, KvClient, QueryAnswer } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -17,7 +20,7 @@ import {
 import { assert, ByteWriter, logIndex, logTimeMs, term } from '@kvstore/std';
 import { changes, type Dice, MemoryOrderedStore, VirtualTime } from '@kvstore/testing';
 
-/** A gateway's process, as far as its requests show it. */
+/** The state of a gateway process, as far as it affects requests. */
 export interface Life {
   isDead: boolean;
   stalledUntilMs: number;
@@ -26,7 +29,7 @@ export interface Life {
 export class SimulatedStore {
   readonly time = new VirtualTime(1_000_000);
   readonly machine = new StateMachine(new MemoryOrderedStore(), APPLY_FEATURES);
-  /** Every change that there ever was. */
+  /** The complete history of changes. */
   readonly history: Change[] = [];
   /** Added to the wall clock and to log time. */
   skippedMs = 0;
@@ -74,7 +77,7 @@ export class SimulatedStore {
     return { kind: 'answered', result, revision: this.machine.revision };
   }
 
-  /** The way of a message from or to a gateway. */
+  /** Simulates the network delay of a message from or to a gateway. */
   async travel(life: Life, ms = this.#dice.below(40)): Promise<void> {
     const waitMs = Math.max(ms, life.stalledUntilMs - this.time.nowMs);
     await new Promise<void>((resolve) => this.time.after(waitMs, () => life.isDead || resolve()));

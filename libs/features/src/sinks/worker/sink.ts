@@ -1,6 +1,6 @@
 /**
- * A sink as it is stored: a definition whose body has the header of `apply/sink-body.ts`, which apply
- * reads, and then JSON. Every change of it is a compare-and-set.
+ * The stored form of a sink: a definition whose body is the header from `apply/sink-body.ts`, which
+ * the state machine reads, followed by JSON. Every update is a compare-and-set.
  */
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
@@ -8,7 +8,7 @@ import { decodeSinkBody, encodeSinkBody, SINK_KIND, type SinkBody } from '../app
 import { type Cursor, isAhead, newRun, snapshotAt } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
 
-/** In place of a destination: its reader moves the cursor. */
+/** The destination name of a pull sink, whose cursor is moved by its reader. */
 export const PULL = 'pull';
 
 export interface Sink {
@@ -17,19 +17,22 @@ export interface Sink {
   readonly settings: SinkSettings;
   readonly owner: Owner;
   /**
-   * New with each snapshot and replay, and part of the ids of the changes after it. Why: a receiver may
-   * have got these changes before the `reset`, and would drop them as duplicates.
+   * A suffix for event ids, renewed with each snapshot and replay. Why: a receiver may have got
+   * these changes before the `reset`, and would drop them as duplicates.
    */
   readonly run?: string | undefined;
   /** The mode is `restored` because the store has lost writes and reused their revisions. */
   readonly isRolledBack?: true | undefined;
   /** Why the last delivery failed. */
   readonly problem?: Problem | undefined;
-  /** Unix time in milliseconds. */
+  /** When the sink was last resynced, as Unix time in milliseconds. */
   readonly resyncedAt?: number | undefined;
   /** When a pull sink was last read, as Unix time in milliseconds. It is exact to a minute. */
   readonly readAt?: number | undefined;
-  /** The log time at which a standby last asked for changes, exact to ten seconds. Only its sink has this. */
+  /**
+   * The log time at which a standby last asked for changes, exact to ten seconds. Set only on the
+   * sink of a standby.
+   */
   readonly contactAt?: number | undefined;
 }
 
@@ -37,13 +40,13 @@ export interface Sink {
 export interface SinkSettings extends FeedRange {
   readonly destination: string;
   readonly onGap: 'stop' | 'resync';
-  /** Empty: none. */
+  /** The principal that may read this pull sink, or empty if none is named. */
   readonly reader: string;
   readonly snapshot: boolean;
   readonly after: string;
 }
 
-/** Who has added or last resumed it, as the access rules know callers. */
+/** The caller who added or last resumed the sink, in the form that the access rules need. */
 export interface Owner {
   readonly principal: string;
   /** The claims that the owner's roles named at that time. */
@@ -69,17 +72,20 @@ export function decodeSink({ body }: FoundDefinition): Sink {
   return { ...(JSON.parse(decodeUtf8(rest)) as Omit<Sink, 'mode'>), mode };
 }
 
-/** Whether changes after its cursor are gone. `oldest`: the oldest revision that can be read. */
+/** Whether history has lost changes after the sink's cursor. `oldest` is the oldest readable revision. */
 export function hasGap({ cursor }: Pick<Sink, 'cursor'>, oldest: Revision): boolean {
   return cursor.revision < oldest;
 }
 
-/** A gateway of an earlier release keeps the mark when it resumes a sink, so the mode counts too. */
+/**
+ * A gateway of an earlier release leaves `isRolledBack` set when it resumes a sink, so the mode is
+ * checked too.
+ */
 export function isPausedByRollback({ mode, isRolledBack }: Sink): boolean {
   return mode === 'restored' && isRolledBack === true;
 }
 
-/** Begins with `reset` and the keys as of `revision`. */
+/** Restarts the sink with a `reset` event and a snapshot of the keys at `revision`. */
 export function fromSnapshot(sink: Sink, revision: Revision): Sink {
   const run = newRun();
   return { ...sink, run, cursor: snapshotAt(revision, run) };

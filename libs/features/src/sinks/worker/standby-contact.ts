@@ -1,4 +1,7 @@
-/** Whether a standby still asks for changes. The cursor of its sink cannot tell, because it stands still while nothing is written. */
+/**
+ * Detects whether a standby still asks for changes. The cursor of its sink cannot tell, because it
+ * stands still while nothing is written.
+ */
 import type { Sink } from './sink.ts';
 
 const RECORD_EVERY_MS = 10_000;
@@ -8,7 +11,10 @@ export function isContactDue({ contactAt = 0 }: Sink, logTimeMs: number): boolea
   return Math.abs(logTimeMs - contactAt) >= RECORD_EVERY_MS;
 }
 
-/** Undefined for any other sink, and for one that a gateway of 0.3.0 or earlier has stored. */
+/**
+ * Returns a warning if the standby is silent. Returns undefined for other sinks, and for sinks
+ * stored by a gateway of 0.3.0 or earlier.
+ */
 export function silentStandbyText(
   name: string,
   { mode, contactAt }: Sink,

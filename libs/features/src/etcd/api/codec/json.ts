@@ -89,7 +89,7 @@ function parse(text: string): unknown {
   }
 }
 
-/** A number would round the id of a lease. */
+/** Keeps the digits of a large integer, because a JavaScript number would round a lease id. */
 function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
   return typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source : value;
 }

@@ -24,7 +24,7 @@ export interface Layout {
 }
 
 const DEPTH_MAX = 64;
-/** Far more than a transaction may have. */
+/** Limit on nested messages in a request, far above what a valid transaction needs. */
 const MESSAGES_MAX = 16_384;
 
 const layouts = new Map<Schema, Layout>();

@@ -1,4 +1,7 @@
-/** A response with `PagedRows`, as the codecs send it: bytes that are encoded, and rows that are read in their turn. */
+/**
+ * A response with `PagedRows`, as the codecs send it: pieces that are already encoded, and rows
+ * that are read when it is their turn to be sent.
+ */
 import { KeyValue } from '../messages.ts';
 import type { LargeRow, MaybePaged, PagedRows } from '../paged-rows.ts';
 import type { Slot } from './layout.ts';

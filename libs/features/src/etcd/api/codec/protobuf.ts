@@ -41,7 +41,7 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
   });
 }
 
-/** The same bytes as `writeKeyValue` gives, as the field `number`. */
+/** Yields the same bytes as `writeKeyValue`, wrapped as field `number`. */
 async function* largeRowParts(
   number: number,
   { row, valueBytes, parts }: LargeRow,

@@ -65,7 +65,7 @@ function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnReque
   return { compare: [compare], success: [operation], failure: [] };
 }
 
-/** Sends each leader and each of its values. It ends by an exception, also when the stream ends. */
+/** Sends each leader and each of its values. Always ends by throwing, even when the stream ends. */
 async function observe(
   queue: Queue,
   first: Announced,

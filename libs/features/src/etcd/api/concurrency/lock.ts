@@ -12,7 +12,7 @@ export function serveLock(registry: EtcdRegistry, kv: KvService): void {
   registry.waiting('Lock', async ({ name, lease }, context, signal) => {
     const queue = new Queue(kv, registry.keyspace, name, context);
     const { header, kv: own } = await queue.acquire(lease, NO_BYTES, signal);
-    // `lease` is for the audit log. It is no field of the response, and is not sent.
+    // `lease` is for the audit log. It is not a field of the response, and is not sent.
     return own === undefined ? EXPIRED : { header, key: own.key, lease: own.lease };
   });
   registry.unary('Unlock', ({ key }, context) =>

@@ -1,6 +1,7 @@
 /**
- * The candidates for a lock or an election: keys `name/<lease in hex>`, of which the oldest one holds it.
- * etcd's client libraries use the same keys, so both exclude each other. Methods throw `FailureException`.
+ * The candidates for a lock or an election: keys `name/<lease in hex>`, of which the oldest is the
+ * holder. etcd's client libraries use the same keys, so their locks and ours exclude each other.
+ * Methods throw `FailureException`.
  *
  * Invariants
  *   1. `acquire` succeeds only after it has read, at one revision, its own key and no older one.
@@ -56,7 +57,8 @@ export class Queue {
     const { header, kvs } = await this.#kv.range(request, this.#context);
     const key = kvs?.[0]?.key;
     if (key === undefined) return { header, kv: undefined };
-    // A sort with values would hold those of all candidates.
+    // Read the value separately, because a sorted range with values would load those of all
+    // candidates.
     const read = { ...blank(m.RangeRequest), key, revision: revision || (header?.revision ?? 0) };
     return { header, kv: (await this.#kv.range(read, this.#context)).kvs?.[0] };
   }
@@ -126,7 +128,7 @@ export class Queue {
     return wide?.id ?? BigInt(lease);
   }
 
-  /** If this fails, as for a caller that has lost its access, the key stays until its lease ends. */
+  /** If this fails, as for a caller that has lost its access, the key stays until its lease expires. */
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
     const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
     const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];

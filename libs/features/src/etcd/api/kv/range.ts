@@ -79,7 +79,7 @@ async function pagedByKey(
       count += page.count;
       passed += passing.length;
       yield request.keys_only ? rows.map(withoutValue) : rows;
-      // The next page may have to wait for memory.
+      // Drop the rows now, because the next page may have to wait for memory.
       passing.length = rows.length = 0;
     }
   });

@@ -24,14 +24,14 @@ import { NO_BYTES } from './span.ts';
 /** A response above this size, or above this share of the limit for one answer, is sent in pages. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_SHARE = 1 / 16;
-/** The rows that are encoded at a time. */
+/** Size of the rows that are encoded in one batch. */
 const BATCH_BYTES = 256 * 1024;
 const READS_AT_ONCE_MAX = 32;
 /** The memory of a page of very small keys. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024;
 /** The largest message that etcd's clients take, less some room for headers. */
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
-/** What a key takes in memory besides its bytes. */
+/** Memory overhead of a row, beyond the bytes of its key and value. */
 const ROW_BYTES = 256;
 const U32_MAX = 2 ** 32 - 1;
 const RESPONSE_TOO_LARGE = failure(
@@ -91,7 +91,7 @@ export class Reads {
   #isClosed = false;
   #isSending = false;
 
-  /** `options` are those of the first read. */
+  /** `options` apply to the first read. */
   constructor(
     namespace: string,
     context: OperationContext,
@@ -129,7 +129,10 @@ export class Reads {
     return this.scanIfSmall(span, at, scan, Infinity) as Promise<Scanned>;
   }
 
-  /** As `scan`. If the request would hold more than `bytesMax`, it keeps nothing, and returns the point at which to read in pages. */
+  /**
+   * Like `scan`. If the request would hold more than `bytesMax`, it keeps nothing, and returns the
+   * point at which to read in pages.
+   */
   async scanIfSmall(
     span: Span,
     at: ReadPoint | undefined,
@@ -153,7 +156,10 @@ export class Reads {
     return joined(pages);
   }
 
-  /** Whether these rows can join the part of the response that is encoded at once. If so, they count for it. */
+  /**
+   * Whether these rows can join the part of the response that is encoded at once. If so, they count
+   * towards its size.
+   */
   admitWhole(rows: readonly Row[]): boolean {
     const chunkedBytes = this.#admittedChunkedBytes + chunkedBytesOf(rows);
     if (this.#memory.bytes + chunkedBytes > this.#smallBytesMax) return false;
@@ -258,7 +264,10 @@ export class Reads {
     return at;
   }
 
-  /** Why emptied: the generators that have passed the page on still refer to it while they wait. */
+  /**
+   * Empties the array, because the generators that have passed the page on still refer to it while
+   * they wait.
+   */
   #release({ rows, bytes }: Page): void {
     (rows as Row[]).length = 0;
     this.#memory.release(bytes);
@@ -358,7 +367,7 @@ export class Reads {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
       if (call.hasLeft()) throw new FailureException(TOO_LATE);
-      // A refusal would cut a response that has begun.
+      // Wait as long as possible while sending, because a timeout would truncate the response.
       return this.#isSending ? Limits.timeoutMsMax : timeoutMs;
     }
     const { ms } = this.#time;

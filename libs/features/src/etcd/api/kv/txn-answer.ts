@@ -1,5 +1,6 @@
 /**
- * The responses of a Txn that is decided. Keys that its outcome does not have are read from history.
+ * Builds the responses of a Txn whose branches are decided. Keys that its outcome does not have are
+ * read from history.
  *
  * A Txn changes a key at most once. So an operation sees a key as it is after the Txn if an earlier
  * operation has written it, and otherwise as it was before.

@@ -16,7 +16,7 @@ interface Rank<Item> {
   readonly item: Item;
   /** The sign of the comparison with the pivot. */
   readonly side: number;
-  /** The length of the prefix that it shares with the pivot. */
+  /** The length of the prefix that the value shares with the pivot. */
   readonly shared: number;
   /** The bytes after that prefix, as Latin-1. */
   readonly excerpt: string;

@@ -1,6 +1,6 @@
 /**
- * All that waits to be sent on one watch stream, in one queue. It reads what events lack (the previous entry, and values
- * that are stored in chunks), a batch at a time.
+ * The send queue of one watch stream. Also fetches the data that events lack (the previous entry,
+ * and values that are stored in chunks), a batch at a time.
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -37,7 +37,10 @@ export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | '
 export interface OutboxOwner<To extends Recipient> {
   /** Called when there is room again after `addEvents` returned false. */
   hasRoom(): void;
-  /** An event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send in its place. */
+  /**
+   * Called if an event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send
+   * in its place.
+   */
   failed(to: To, why: Failure, revision: number): StreamResponse | undefined;
   /** Called with an unexpected exception. */
   threw(error: unknown): void;
@@ -84,7 +87,7 @@ export class Outbox<To extends Recipient> {
   readonly #limits: OutboxLimits;
   readonly #memory: ResponseMemory;
   #items: Item<To>[] = [];
-  /** The events of the first item that earlier batches have taken. */
+  /** The number of events of the first item that earlier batches have taken. */
   #taken = 0;
   #bytes = 0;
   /** Events of a revision whose response is not complete yet. */
@@ -148,7 +151,7 @@ export class Outbox<To extends Recipient> {
     return !this.isFull;
   }
 
-  /** The output has room again. */
+  /** Call when the output has room again. */
   resume(): void {
     this.#source.memory.backlogs.drained(this.#output.connection);
     this.#room?.resolve();
@@ -169,7 +172,7 @@ export class Outbox<To extends Recipient> {
     this.#count('response' in item ? EVENT_BYTES : item.bytes);
     if (this.#isSending) return;
     this.#isSending = true;
-    // Why later: the revisions that arrive in this turn are one batch.
+    // Deferred, so that the revisions that arrive in this turn form one batch.
     Promise.resolve()
       .then(() => this.#sendAll())
       .catch((error: unknown) => this.#owner.threw(error));
@@ -192,7 +195,7 @@ export class Outbox<To extends Recipient> {
   async #sendBatch(): Promise<void> {
     const { batchEvents, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
-    // The reservation of any other batch may have to last for those after it.
+    // Unless this is the last batch, its memory reservation may also have to cover later batches.
     const isFinal = this.#items.length === 0;
     const bytes = isFinal
       ? worstBytesOf(batch, fragmentBytes)
@@ -373,7 +376,7 @@ function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): num
   return before === undefined ? own : own + key.length + EVENT_BYTES + valueBytes(before);
 }
 
-/** The most that a batch holds, unless it needs the memory for a large response. */
+/** Upper bound on the memory of a batch, unless it needs the memory for a large response. */
 function worstBytesOf(batch: readonly Item<Recipient>[], fragmentBytes: number): number {
   let bytes = 0;
   for (const item of batch) {

@@ -1,7 +1,8 @@
 /**
- * The memory of the responses that one watch stream is building. Each names its watch, so streams share none.
+ * The memory of the responses that one watch stream is building. Each response carries its watch's
+ * id, so streams cannot share responses.
  *
- * Invariant: a stream that has memory for a large response waits for no other.
+ * Invariant: a stream that has memory for a large response never waits for another reservation.
  */
 import type { Hold, WatchConnection, WatchMemory } from '@kvstore/service';
 
@@ -16,7 +17,7 @@ export class ResponseMemory {
     this.#connection = connection;
   }
 
-  /** Whether other watches wait for what this stream holds. */
+  /** Whether other watches wait for the memory that this stream holds. */
   get isWanted(): boolean {
     const { messages, largeMessages } = this.#memory;
     return (this.#large === undefined ? messages : largeMessages).hasWaiters;
@@ -36,7 +37,7 @@ export class ResponseMemory {
     this.#ordinary = undefined;
   }
 
-  /** Keeps only the memory of what is unsent, until the client has read it. */
+  /** Keeps only the memory of unsent data, until the client has read it. */
   release(): void {
     for (const hold of [this.#ordinary, this.#large]) {
       if (hold?.isGranted) {

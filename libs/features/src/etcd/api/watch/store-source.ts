@@ -1,4 +1,4 @@
-/** The store as the caller of a watch stream may read it. */
+/** The store as a watch stream sees it, with the permissions of the stream's caller. */
 import { boundsOf, followUp, type GetResult } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
@@ -10,10 +10,16 @@ import type { EtcdRegistry } from '../registry.ts';
 import { etcdSubjectOf } from '../subject.ts';
 import type { WatchSource } from './watch-source.ts';
 
-/** For `progress_notify`. It keeps the position of an idle watch well within the retained history. */
+/**
+ * The interval of `progress_notify`. It keeps the position of an idle watch well within the
+ * retained history.
+ */
 const PROGRESS_MS = 5_000;
 
-/** Reads of previous entries that are under way. Only a watch that may read the key is given its change. */
+/**
+ * In-flight reads of previous entries, shared between watches. This is safe, because only a watch
+ * that may read the key gets its change.
+ */
 const reading = new WeakMap<Change, Promise<GetResult>>();
 
 export function storeSource(
@@ -40,7 +46,7 @@ export function storeSource(
     async previous(change) {
       const shared = reading.get(change);
       const found = shared && (await shared);
-      // A failure may be about the other caller.
+      // Share only a successful read, because a failure may be specific to the other caller.
       if (found?.kind === 'found') return found;
       const { key, record } = change;
       const atRevision = (record.modRevision - 1) as Revision;

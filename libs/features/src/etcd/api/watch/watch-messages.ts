@@ -1,4 +1,4 @@
-/** What a client and the server say on one of etcd's watch streams, without an encoding. */
+/** The requests and responses of an etcd watch stream, independent of their encoding. */
 import type { KvEntry } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { WatchConnection } from '@kvstore/service';
@@ -9,7 +9,7 @@ export const NO_WATCH = -1n;
 
 export interface CreateRequest {
   readonly kind: 'create';
-  /** 0: the server assigns one. */
+  /** The watch id, or 0 to let the server assign one. */
   readonly id: bigint;
   readonly key: Uint8Array;
   /** Empty: only `key`. One zero byte: all keys from `key` on. */
@@ -28,14 +28,14 @@ export interface CreateRequest {
 export type StreamRequest =
   CreateRequest | { readonly kind: 'cancel'; readonly id: bigint } | { readonly kind: 'progress' };
 
-/** Its values are whole, also those that are stored in chunks. */
+/** An event with complete values, including those stored in chunks. */
 export interface WatchEvent {
   readonly key: Uint8Array;
   readonly record: StoredRecord;
   readonly previous: KvEntry | undefined;
 }
 
-/** With nothing but `id` and `revision`, it promises that all events up to that revision were sent. */
+/** A response with only `id` and `revision` promises that all events up to that revision were sent. */
 export interface StreamResponse {
   readonly id: bigint;
   readonly revision: number;
@@ -44,7 +44,7 @@ export interface StreamResponse {
   readonly isFragment?: true;
   readonly isCreated?: true;
   readonly isCanceled?: true;
-  /** A text of etcd, or a failure that the edge words as etcd does. */
+  /** One of etcd's error texts, or a failure that the edge translates into one. */
   readonly cancelReason?: string | Failure;
   /** The oldest revision from which a watch can start. */
   readonly compactRevision?: number;

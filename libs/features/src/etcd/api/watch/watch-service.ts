@@ -31,7 +31,7 @@ export function serveWatch(registry: EtcdRegistry): void {
         else if (cancel !== undefined) watches.receive({ kind: 'cancel', id: cancel.watch_id });
         else if (progress !== undefined) watches.receive({ kind: 'progress' });
       },
-      // Its watches continue.
+      // The stream's watches continue after the client has finished sending.
       halfClosed: () => undefined,
     };
   });

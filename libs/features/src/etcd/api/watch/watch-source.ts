@@ -1,4 +1,4 @@
-/** What a watch stream needs of the store. */
+/** The interface through which a watch stream reads the store. */
 import type { GetResult, KvEntry, Watch, WatchRange } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { WatchMemory, WatchOutput } from '@kvstore/service';

@@ -175,7 +175,7 @@ function opened(dice = new Dice(1), limits = LIMITS) {
   return { store, client, stream, drain, until };
 }
 
-/** Throws unless every response is what the log demands at its place. Returns the number of events. */
+/** Throws unless every response is what the log requires at that position. Returns the number of events. */
 function check(store: Store, requests: CreateRequest[], responses: StreamResponse[]): number {
   const watches = new Map<bigint, { request: CreateRequest; due: string[]; told: number }>();
   const shown = (key: Uint8Array, revision: number, value: unknown, before: unknown): string =>

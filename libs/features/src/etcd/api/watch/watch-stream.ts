@@ -1,6 +1,7 @@
 /**
- * One of etcd's watch streams: any number of watches, each a watch of the store, which share an `Outbox`. Creations and
- * cancellations are answered in the order of their requests, because clients match them by that.
+ * One of etcd's watch streams: any number of watches, each a watch of the store, which share an
+ * `Outbox`. Creations and cancellations are answered in the order of their requests, because
+ * clients match them by order.
  *
  * Invariants
  *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
@@ -26,10 +27,10 @@ import type { History, WatchSource } from './watch-source.ts';
 
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
   readonly isAssigned: boolean;
-  /** The client would resume it after this revision. */
+  /** The client would resume the watch after this revision. */
   resumeAfter: number;
   hasFailed: boolean;
-  /** Undefined once it has ended. */
+  /** Undefined once the watch has ended. */
   open: Watch | undefined;
 }
 
@@ -61,7 +62,7 @@ export class WatchStream {
   #room: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
 
-  /** `failureOf` is given the exception of a bug, which ends the stream. */
+  /** `failureOf` converts an unexpected exception to the failure that ends the stream. */
   constructor(
     source: WatchSource,
     output: StreamOutput,
@@ -101,12 +102,12 @@ export class WatchStream {
     );
   }
 
-  /** The output has room again. */
+  /** Call when the output has room again. */
   resume(): void {
     this.#outbox.resume();
   }
 
-  /** The client has gone. */
+  /** Call when the client has disconnected. */
   close(): void {
     this.#isClosed = true;
     this.#outbox.close();
@@ -150,7 +151,7 @@ export class WatchStream {
       open: undefined,
     };
     if (startRevision < oldest) return this.#cancelAsCompacted(watch, present, oldest);
-    // A watch of the future starts now, and skips what comes before its start.
+    // A watch from a future revision opens now, and skips the events before its start.
     const after = Math.min(startRevision - 1, present) as Revision;
     const why = await this.#open(watch, range, after, present);
     if (why === undefined) return;
@@ -268,7 +269,8 @@ export class WatchStream {
       let needed = Math.max(1, present);
       for (const { open, resumeAfter } of this.#watches.values()) {
         revision = Math.min(revision, open?.delivered ?? 0);
-        // Clients resume every watch from the progress: it must not take one back.
+        // Clients resume every watch from the progress revision, so it must not be below any
+        // watch's position.
         needed = Math.max(needed, resumeAfter);
       }
       if (revision >= needed && !this.#outbox.isFull) {
@@ -285,7 +287,10 @@ export class WatchStream {
     return history;
   }
 
-  /** An event could not be completed. What waits behind it is dropped, also a cancellation by the store. */
+  /**
+   * Handles an event that could not be completed. The watch's later responses are dropped,
+   * including a cancellation by the store.
+   */
   #failed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
     watch.hasFailed = true;
     return this.#canceledBy(watch, why, revision);

@@ -4,7 +4,8 @@
  * Invariants
  *   1. Each node is listed once, with a shortest path. The order is by depth, then by parent, then by edge, however the
  *      edges are paged.
- *   2. The result is the beginning of the complete one. `truncatedBy` is unset only if it is the complete one.
+ *   2. The result is a prefix of the complete result. `truncatedBy` is unset only if nothing is
+ *      missing.
  *   3. Memory holds the result and one page for each of `window` nodes. Each edge is read at most once.
  */
 
@@ -16,7 +17,7 @@ export interface NodeName {
 
 export interface EdgePage {
   readonly edges: Iterable<NodeName & { readonly key: () => string }>;
-  /** Reads the next page. Undefined: this is the last one. */
+  /** Reads the next page. Undefined on the last page. */
   readonly next: (() => Promise<EdgePage | 'timed-out'>) | undefined;
 }
 

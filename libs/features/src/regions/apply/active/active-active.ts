@@ -1,9 +1,10 @@
 /**
  * Applies the command `active-active`.
  *
- * Invariant: a step is refused unless it names the present one. A gateway reads that number before it asks the
- * peer, so parts are applied once, and in the order in which the peer has read them. A part that is cut short
- * skips a step, so the gateway cannot go on with what follows it, and asks again from the stored cursor.
+ * Invariant: a step is refused unless it carries the current step number. A gateway reads that
+ * number before it asks the peer, so parts are applied once, and in the order in which the peer has
+ * read them. A part that is cut short skips a step, so the gateway cannot continue with the
+ * following parts, and asks again from the stored cursor.
  */
 import {
   type ActiveAction,
@@ -115,7 +116,7 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     freed: 0,
     backlog: 0,
     cursor: { stamp: 0, key: NOTHING },
-    // Why the epoch: no late step of an earlier one fits.
+    // Start from the epoch, so that a late step of an earlier epoch never matches.
     step: epoch % 2 ** 52,
     holder: '',
     syncedAt: 0,

@@ -30,7 +30,7 @@ import type { MirrorTable } from '../mirror/mirror-table.ts';
 
 /** A stamp is log time × this, plus a counter. */
 const STAMPS_PER_MS = 1_024;
-/** So that stamps stay safe integers, whatever a clock says. */
+/** Caps the time so that stamps stay safe integers, whatever a clock says. */
 const TIME_MS_MAX = 2 ** 42;
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
 /** How many backlog entries one log entry frees. */
@@ -74,7 +74,7 @@ export class ActiveTable {
     return this.#states.size > 0 && [...this.#states.values()].some(hasGarbage);
   }
 
-  /** Later changes show in the same object. */
+  /** Returns the live state object, which reflects later changes. */
   find(namespace: string): ActiveState | undefined {
     return this.#states.get(namespace);
   }
@@ -94,7 +94,7 @@ export class ActiveTable {
     this.set({ ...(this.find(namespace) as ActiveState), ...changes });
   }
 
-  /** Gives up the backlog. */
+  /** Stops the namespace and discards its backlog. */
   stop({ namespace, clock, step }: ActiveState, phase: ActiveState['phase']): void {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });
   }
@@ -105,7 +105,7 @@ export class ActiveTable {
     this.#flush();
   }
 
-  /** A client has written or deleted the key, also a missing one. */
+  /** Records that a client has written or deleted the key, even if the key did not exist. */
   written(namespace: string, key: Uint8Array): void {
     if (!this.isRunning(namespace) || this.#isReceiving) return;
     const state = this.#states.get(namespace) as Mutable;
@@ -120,7 +120,7 @@ export class ActiveTable {
     if (state.backlog > state.backlogMax) this.stop(state, 'overflowed');
   }
 
-  /** What `write` changes comes from the peer, and is not sent back. */
+  /** Runs `write` for changes that come from the peer, so that they are not sent back. */
   receive<Result>(write: () => Result): Result {
     this.#isReceiving = true;
     const result = write();
@@ -154,7 +154,7 @@ export class ActiveTable {
     return entries;
   }
 
-  /** At the end of every entry of the log. */
+  /** Called at the end of every log entry. */
   endEntry(hasCommands: boolean): void {
     if (this.#states.size === 0) return;
     let work: number = hasCommands ? FREED_MAX.withCommands : FREED_MAX.without;

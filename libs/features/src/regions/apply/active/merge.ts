@@ -1,7 +1,7 @@
 /**
- * Applies a part from the peer. Its write of a key loses only against a higher stamp in the backlog: any other
- * write of this region was known to the peer before it read the part. As for a mirror, conditions, quotas and
- * schemas do not apply.
+ * Applies a part from the peer. The peer's write of a key loses only against a higher stamp in the
+ * backlog: any other write of this region was known to the peer before it read the part. As for a
+ * mirror, conditions, quotas and schemas do not apply.
  */
 import {
   type ActivePosition,
@@ -24,7 +24,7 @@ const ROLLED_BACK = 'the other region has writes that this one has lost';
 /** The part had more than a step of work, and only its first writes were applied. */
 export const CUT_SHORT = Symbol('cut short');
 
-/** Returns why it is refused. Then no key has changed. */
+/** Returns the reason if the part is refused. No key has changed in that case. */
 export function merge(
   keyspace: Keyspace,
   state: ActiveState,
@@ -69,7 +69,10 @@ export function merge(
   return omitted && CUT_SHORT;
 }
 
-/** Where the peer would have ended the part after so many writes. Those of the first copy have the stamp 0. */
+/**
+ * The position at which the peer would have ended the part after `writes` writes. Writes of the
+ * initial copy have stamp 0.
+ */
 function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
   const stamp = stamps[writes - 1] as number;
   return { stamp, key: stamp === 0 ? new Uint8Array(next.key) : undefined };

@@ -1,7 +1,8 @@
 /**
- * Random writes in two regions, whose pages are late, repeated, cut short or lost. The model keeps every write
- * forever, and the one with the highest stamp wins. The regions, which forget, must end with the same keys.
- * Each region has a second replica, which restarts, and drops the history below its watermark.
+ * Random writes in two regions, whose pages are late, repeated, cut short or lost. The model keeps
+ * every write forever, and the one with the highest stamp wins. The regions, which discard old
+ * writes, must end with the same keys. Each region has a second replica, which restarts, and drops
+ * the history below its watermark.
  */
 import { type Batch, type Command, keptPairs, putOperation } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
@@ -55,7 +56,7 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const [a, b] = [Replicated.of(true), Replicated.of(false)];
   const model = new Map<string, { readonly rank: bigint; readonly text: string }>();
-  /** By region and stamp. */
+  /** Every write, keyed by region and stamp. */
   const written = new Map<string, string>();
   const seeded = pick([a, b]);
   for (const key of KEYS.slice(0, random.below(5))) {
@@ -64,7 +65,7 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
   }
   for (const side of [a, b]) side.add();
 
-  /** These keys were written, in this order. */
+  /** Records that `side` has written `keys`, in this order. */
   const wrote = (side: Side, keys: readonly string[]): void => {
     for (const [n, key] of keys.entries()) {
       const stamp = side.state.clock - keys.length + 1 + n;

@@ -1,6 +1,6 @@
 /**
- * What a region sends its peer. Each part becomes one command there, unread by the gateway. So this is also the
- * format between two clusters.
+ * The parts that a region sends to its peer. Each becomes one command there, without being decoded
+ * by the gateway. So this is also the format between two clusters.
  *
  *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · position after it
  *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp

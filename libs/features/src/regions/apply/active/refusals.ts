@@ -1,4 +1,7 @@
-/** What cannot work where two regions write without asking each other: leases, additions, patches and unique indexes. */
+/**
+ * Refuses the features that cannot work when two regions write independently: leases, additions,
+ * patches and unique indexes.
+ */
 import {
   DefinitionKinds,
   type Keyspace,
@@ -9,7 +12,7 @@ import {
 } from '@kvstore/state-machine';
 import type { ActiveTable } from './active-table.ts';
 
-/** For a valid command. */
+/** `command` must already be validated. */
 export function refusedAsActive(
   keyspace: Keyspace,
   active: ActiveTable,

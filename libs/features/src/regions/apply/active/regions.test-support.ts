@@ -33,7 +33,7 @@ export class Side extends TestMachine {
     return this.read().states[0] as ActiveState;
   }
 
-  /** Pairs that are stored for active-active. */
+  /** The number of pairs that are stored for active-active. */
   get pairs(): number {
     return this.store.pairs().filter(({ key }) => key[0] === 0 && key[1] === System.active).length;
   }
@@ -68,7 +68,7 @@ export class Side extends TestMachine {
     return { commands, page };
   }
 
-  /** Returns the keys that have come. */
+  /** Returns the keys that were received. */
   pull(peer: Side): string[] {
     const keys: string[] = [];
     for (let more = true; more;) {

@@ -19,7 +19,10 @@ import {
 import { compareBytes } from '@kvstore/std';
 import { MirrorTable } from './mirror-table.ts';
 
-/** Further keys of a revision are looked up twice, because their records would not fit in memory. */
+/**
+ * Beyond this many, the keys of a revision are looked up twice, because their records would not fit
+ * in memory.
+ */
 const HELD_KEYS_MAX = 2_000;
 
 /** Remembers the upload that takes the chunks of the next large value. */
@@ -28,7 +31,7 @@ export interface UploadSlot {
   update(state: Pick<MirrorState, 'upload'>): void;
 }
 
-/** Returns why they are invalid. Then nothing is written. */
+/** Returns the reason if the changes are invalid. Nothing is written in that case. */
 export function applyChanges(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
@@ -36,7 +39,8 @@ export function applyChanges(
 ): string | undefined {
   const invalid = invalidChanges(keyspace, changes, slot);
   if (invalid !== undefined) return invalid;
-  // Why all before the first write: an expired key is removed with a revision of its own.
+  // Look up all keys before the first write, because an expired key is removed with a revision of
+  // its own.
   const held: KeyAtHand[] = [];
   for (const { namespace, key } of changes) {
     const at = keyspace.touch(namespace, key);
@@ -49,7 +53,7 @@ export function applyChanges(
   return undefined;
 }
 
-/** Adds a chunk to the next large value. Returns why it is invalid. */
+/** Adds a chunk to the next large value. Returns the reason if the chunk is invalid. */
 export function addChunk(
   keyspace: Keyspace,
   namespace: string,
@@ -131,8 +135,9 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
 }
 
 /**
- * Whether a new key that has expired on its way is written all the same. No read of the present sees it, and it expires with an event.
- * A demoted source reports no expiry, so the sinks that continue at its standby need this one.
+ * Whether a new key that has expired in transit is still written. No read of the present sees it,
+ * and it expires with an event. A demoted source reports no expiry, so the sinks that continue at
+ * its standby need this event.
  */
 function recordsExpiry(keyspace: Keyspace, { live }: KeyAtHand): boolean {
   const { featureLevel } = keyspace;

@@ -1,4 +1,7 @@
-/** Decides how many changes from another store are written in one revision. None is ever refused for its work. */
+/**
+ * Decides how many changes from another store are written in one revision. No change is ever
+ * refused for exceeding the work limit.
+ */
 import {
   changeWork,
   isNamespace,
@@ -30,7 +33,8 @@ export class ChangeRoom {
   #fits(change: MirroredChange): boolean {
     const [first] = this.changes;
     if (first === undefined || !this.#keyspace.work.isEnforced) return true;
-    // Why only now: most revisions have one change, whose work need not be known.
+    // The first change's work is computed only now, because most revisions have a single change and
+    // never need it.
     if (this.changes.length === 1) this.#left -= this.#workOf(first);
     this.#left -= this.#workOf(change);
     return this.#left >= 0;

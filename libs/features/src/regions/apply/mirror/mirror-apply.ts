@@ -4,11 +4,12 @@
  * Invariants
  *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
  *      moves in the same entry as the keys. A refused item ends the turn, because no later step fits.
- *   2. A revision of the source is written as one revision. If it is larger than a command, its first
- *      parts are staged until its end comes. Only one of more than 50 MiB, or above the work limit of
- *      this store, is written as several.
- *   3. What an entry has no work left for becomes the backlog, which later entries finish without a gateway.
- *      Commands of the mirror wait for that, so no promotion comes between the parts of a revision.
+ *   2. A revision of the source is written as one revision. If it is larger than a command, its
+ *      first parts are staged until its end comes. Only a revision of more than 50 MiB, or above
+ *      the work limit of this store, is written as several.
+ *   3. Items beyond an entry's work limit become the backlog, which later entries finish without a
+ *      gateway. Commands of the mirror wait for that, so no promotion comes between the parts of a
+ *      revision.
  */
 import {
   after,
@@ -49,7 +50,7 @@ const ORIGIN = {
 
 /** The item has to be applied again, in a later entry. */
 const UNFINISHED = Symbol('unfinished');
-/** Why a step does not go on. A string says why the item is invalid. */
+/** The reason why a step stops. A string describes an invalid item. */
 type Stop = string | typeof UNFINISHED | undefined;
 
 export function applyMirrorStep(
@@ -90,7 +91,7 @@ function refuseStep(keyspace: Keyspace, reason: string): Outcome {
 class Step {
   readonly #keyspace: Keyspace;
   #pending: MirroredChange[] = [];
-  /** Stored once, at the end. */
+  /** The cursor is stored once, at the end of the step. */
   #cursor: MirrorState['cursor'];
   #outcome: Outcome;
 
@@ -132,7 +133,7 @@ class Step {
       case 'put':
       case 'delete':
         return void this.#pending.push(item);
-      // From that level on, a revision may have several large values.
+      // From `TRANSACTION_UPLOADS_LEVEL` on, a revision may have several large values.
       case 'put-chunks':
         return void this.#pending.push(
           keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : withItsChunks(keyspace, item),
@@ -228,7 +229,8 @@ class Step {
     if (this.#pending.length === 0) return undefined;
     if (featureLevel < TRANSACTION_UPLOADS_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
       return 'a revision that is too large';
-    // Why not refused: the mirror would never get past it. Repeating its deletes is harmless.
+    // Write an oversized revision in parts, because refusing it would block the mirror forever.
+    // Repeating its deletes is harmless.
     if (stagedParts === StagedPartsMax.later) return this.#flush();
     mirror.stage(this.#pending);
     return undefined;

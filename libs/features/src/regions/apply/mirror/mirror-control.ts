@@ -126,7 +126,7 @@ export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
 
 function endTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
-  // Only a restore from files finds a backlog here: commands wait for its end.
+  // Only a restore from files finds a backlog here: commands wait until it is finished.
   mirror.takeBacklog();
   discardIncomplete(keyspace);
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });

@@ -52,7 +52,7 @@ export const NO_MIRROR: MirrorState = {
   upload: undefined,
 };
 
-/** The rest of an accepted step, for which its entry had no work left. Stored as two lists of items. */
+/** The rest of an accepted step, which exceeded the work limit of its entry. Stored as two lists of items. */
 export interface Backlog {
   /** Changes that follow the staged ones, and precede `items`. */
   readonly pending: readonly MirroredChange[];
@@ -86,7 +86,7 @@ export class MirrorTable {
     this.#store.put(MIRROR_KEY, writer.finish());
   }
 
-  /** From now on the store's changes do not continue those that its mirrors have. */
+  /** Starts a new lineage: the store's changes do not continue those that its mirrors have. */
   startsOver(): void {
     if (this.#system.featureLevel < MIRRORS_LEVEL) return;
     this.update({ lineage: this.#state.lineage + 1 });

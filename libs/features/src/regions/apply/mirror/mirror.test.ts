@@ -207,7 +207,7 @@ test('expiry is absolute, chunks become one value, and a quota refuses nothing',
   expect(store.get('a')).toMatchObject({ expiresAt: 3_000 });
   expect([store.text('b'), store.text('past')]).toEqual(['abcd', 'not-found']);
   expect(store.machine.staged.uploads).toBe(0);
-  // The key that had expired on its way is removed by the next entry.
+  // The key that had expired in transit is removed by the next entry.
   store.step();
   expect(store.machine.table(QuotaTable).all).toMatchObject([{ keys: 2 }]);
   expect(store.step(chunk('ab'), large('short'), commit(4))).toMatchObject(INVALID);

@@ -1,4 +1,7 @@
-/** Adds and removes active-active namespaces. Each function may be called again, and throws `FailureException`. */
+/**
+ * Adds and removes active-active namespaces. Each function is safe to retry, and throws
+ * `FailureException`.
+ */
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
@@ -10,7 +13,7 @@ import { change } from './change.ts';
 import { JOIN_AGAIN, whyStopped } from './document.ts';
 import { emptyAt } from './source.ts';
 
-/** Keys whose writes may wait for the peer. */
+/** The maximum number of keys with writes that the peer has not acknowledged. */
 const BACKLOG_MAX = 10_000_000;
 
 export async function addActive(

@@ -1,10 +1,13 @@
-/** Sends one action for an active-active namespace to the own cluster. */
+/** Sends one action for an active-active namespace to the local cluster. */
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { type ActiveAction, RejectCode } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { type MirrorClient, ORIGIN, refuse, TIMEOUT_MS } from '../mirror/store.ts';
 
-/** Resolves with the next step of the namespace. CONDITION_FAILED only if apply refuses the action itself. */
+/**
+ * Resolves with the next step number of the namespace. Fails with CONDITION_FAILED only if the
+ * state machine refuses the action itself.
+ */
 export async function change(
   client: MirrorClient,
   namespace: string,

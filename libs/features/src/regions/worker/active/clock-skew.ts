@@ -3,7 +3,10 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 
 const TOLERATED_MS = 1_000;
-/** After this time another gateway pulls, or the other region is away. */
+/**
+ * A measurement expires after this time: another gateway is pulling by then, or the other region is
+ * unreachable.
+ */
 const VALID_MS = 10_000;
 
 export class ClockSkew {
@@ -27,7 +30,10 @@ export class ClockSkew {
     return `The clock of the other region is ${amount}, so an earlier write can win a conflict. Synchronize the clocks of both regions.`;
   }
 
-  /** The peer has read its clock between `askedAt` and now. So a slow link is never taken for skew. */
+  /**
+   * The peer read its clock between `askedAt` and now. Only a time outside that interval counts, so
+   * latency is never mistaken for skew.
+   */
   measure(askedAt: number, peerTime: number): void {
     const wasWell = this.warning === undefined;
     this.set(Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0));

@@ -1,4 +1,7 @@
-/** An active-active namespace as the API shows it. It is derived from what is stored, so every gateway says the same. */
+/**
+ * An active-active namespace as the API shows it. It is derived from what is stored, so every
+ * gateway gives the same answer.
+ */
 import type { ActiveNamespace, Draft } from '@kvstore/api';
 import type { ActiveState } from '@kvstore/state-machine';
 
@@ -6,12 +9,18 @@ export const JOIN_AGAIN =
   'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
 export const ROLLED_BACK =
   'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
-/** A gateway that exchanges makes a step about once a second. */
+/**
+ * The exchange counts as stalled after this long without a step. A working gateway makes about one
+ * step per second.
+ */
 const SILENT_MS = 10_000;
 const WAITING =
   'No gateway exchanges it now. If this lasts, check that this region has a quorum, and that a gateway has mirror.peer in its configuration.';
 
-/** `warning`: what only this gateway knows. It is shown unless the state has a detail. */
+/**
+ * `warning` is a problem known only to this gateway. A detail from the stored state takes
+ * precedence over it.
+ */
 export function activeDocument(
   state: ActiveState,
   logTimeMs: number,
@@ -31,7 +40,7 @@ export function activeDocument(
   };
 }
 
-/** Undefined: it is not stopped. */
+/** Returns why the exchange is stopped, or undefined if it is not stopped. */
 export function whyStopped({ phase, backlogMax }: ActiveState): string | undefined {
   if (phase === 'restored') return 'this store was restored, or has followed another one';
   if (phase === 'rolled-back') return ROLLED_BACK;

@@ -1,6 +1,7 @@
 /**
- * A gateway's part in active-active: it pulls the peer's writes for each such namespace. The gateway that made the last
- * step goes on, and another one takes over after a silence. If two try at once, apply refuses one of them.
+ * A gateway's part in active-active: it pulls the peer's writes for each such namespace. The
+ * gateway that made the last step keeps pulling, and another takes over if it falls silent. If two
+ * try at once, the state machine refuses one of them.
  *
  * Invariant: a page is fetched after the step before it is applied, and the first step that fails ends the pull. So
  * pages are applied in the order in which the peer has read them, which acknowledgements rely on.
@@ -31,13 +32,16 @@ interface Seen {
   readonly state: ActiveState;
   /** Unix time at which this gateway first saw the namespace. */
   readonly firstAt: number;
-  /** When it first saw the step. */
+  /** When this gateway first saw the current step. */
   readonly stepMs: number;
 }
 
 const SILENT_MS = 5_000;
 const RETRY_MS = 500;
-/** The pause after a page that has emptied the peer's backlog. Each page costs more than what is in it. */
+/**
+ * The pause after a page that has emptied the peer's backlog. It batches writes, because each page
+ * has a fixed overhead.
+ */
 const GATHER_MS = 25;
 const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
@@ -66,14 +70,14 @@ export class Exchange {
     );
   }
 
-  /** As of the last `poll`. */
+  /** The active-active namespaces as of the last `poll`. */
   get documents(): readonly Draft<ActiveNamespace>[] {
     return this.#seen.map(({ state }) =>
       activeDocument(state, this.#parts.client.logTimeMs, this.skew.warning),
     );
   }
 
-  /** As they are now. Throws `FailureException`. */
+  /** Reads the current status of the active-active namespaces. Throws `FailureException`. */
   async readDocuments(): Promise<readonly Draft<ActiveNamespace>[]> {
     if (!this.#isSupported) return [];
     const { states } = await ask(this.#parts.client, ALL);
@@ -87,7 +91,7 @@ export class Exchange {
     return this.#seen.map(({ state }) => state.peer);
   }
 
-  /** The age of the namespace that lags most. 0: there is none. */
+  /** The age of the namespace that lags most, or 0 without active-active namespaces. */
   get ageMs(): number {
     const { logTimeMs } = this.#parts.client;
     const ages = this.#seen.map(({ state, firstAt }) => logTimeMs - (state.syncedAt || firstAt));
@@ -141,7 +145,7 @@ export class Exchange {
       this.#parts.log.event('info', `the active-active namespace ${namespace} is copied again`);
     if (before === undefined)
       return { state, firstAt: this.#parts.client.logTimeMs, stepMs: performance.now() };
-    // Another storage may be behind the last one.
+    // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
     if (state.step < before.state.step) return before;
     this.#conflicts.add(state.conflicts - before.state.conflicts);
     const stepMs = state.step === before.state.step ? before.stepMs : performance.now();
@@ -153,7 +157,10 @@ export class Exchange {
     while (end === 'cut-short') end = await this.#pullFromCursor(namespace);
   }
 
-  /** `cut-short`: apply has taken only the first writes of a part, because of their work. */
+  /**
+   * Returns `cut-short` if the state machine reached its work limit and applied only the first
+   * writes of a part.
+   */
   async #pullFromCursor(namespace: string): Promise<'cut-short' | void> {
     const { client, gateway: holder } = this.#parts;
     const state = await stateOf(client, namespace);

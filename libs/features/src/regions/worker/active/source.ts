@@ -1,4 +1,7 @@
-/** `ActiveRead`: what a region answers its peer. It records how far it has sent, and the caller checks permissions. */
+/**
+ * Serves `ActiveRead`, by which the peer pulls this region's writes, and records how far they were
+ * sent. The caller checks permissions.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
@@ -20,7 +23,7 @@ import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';
 
 type Page = Draft<ActiveReadResponse>;
 
-/** A page ends at the first part beyond either. A large value is never split between pages. */
+/** A page ends at the first part that exceeds either limit. A large value is never split between pages. */
 const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
 /** The polling interval while there is nothing to send. A delete of a missing key makes no change that could be awaited. */
 const POLL_MS = 100;
@@ -92,7 +95,10 @@ export async function readActivePage(
   }
 }
 
-/** A revision at which the namespace has no keys. Undefined: it has some. Throws `FailureException`. */
+/**
+ * Returns a revision at which the namespace is empty, or undefined if it has keys. Throws
+ * `FailureException`.
+ */
 export async function emptyAt(
   client: MirrorClient,
   namespace: string,
@@ -124,7 +130,7 @@ function parsePosition(text: string): ActivePosition {
   return { stamp: Number(stamp), key: key === undefined ? key : Buffer.from(key, 'base64url') };
 }
 
-/** Deletes that wait to be sent count, too: they would remove keys of the peer. */
+/** Unsent deletes count as keys too, because they would remove keys of the peer. */
 async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== asker)) {

@@ -7,7 +7,8 @@ export async function ask(
   timeoutMs: number,
   body?: Readonly<Record<string, object>>,
 ): Promise<object> {
-  // The first limit is for silence, and the second one for an answer that never ends.
+  // `timeoutMs` is the idle timeout. This signal also limits the total time, in case a response
+  // never ends.
   const signal = AbortSignal.timeout(2 * timeoutMs);
   const answer = await peer.call(body ? 'POST' : 'GET', path, body ?? {}, timeoutMs, signal);
   if ('kind' in answer && 'detail' in answer)

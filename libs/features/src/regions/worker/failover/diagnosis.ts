@@ -1,8 +1,11 @@
-/** What an operator is told about the peer, the witness and a gateway that does not serve. */
+/**
+ * Messages for the operator about problems with the peer, with the witness, and about why a gateway
+ * does not serve.
+ */
 import type { Answers, Region } from './facts.ts';
 import { isBound, isPromising } from './protocol.ts';
 
-/** Undefined: it is the other region of this pair, in a role that fits. */
+/** Returns undefined if the peer is the other region of this pair and has the expected role. */
 export function peerProblem(
   region: Region,
   peer: NonNullable<Answers['peer']>,
@@ -18,7 +21,7 @@ export function peerProblem(
   return isAlone ? 'it does not follow this region' : undefined;
 }
 
-/** Undefined: it can decide a failover. */
+/** Returns undefined if the witness is able to decide a failover. */
 export function witnessProblem(
   { state }: Region,
   lock: NonNullable<Answers['lock']>,

@@ -1,12 +1,12 @@
 /** What the two regions and the witness store, and what they learn from each other. */
 
-/** As the mirror of the region has it. `copying`: a standby whose first copy is not complete. */
+/** The role of a region, from its mirror state. `copying` is a standby whose first copy is not complete. */
 export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
 
 /**
- * It only moves forward.
- *   new          a standby, which promises; or a primary whose peer has not agreed yet
- *   taking-over  it promises no more, and waits for the promises of the old primary to expire
+ * The failover phase of a generation. It only moves forward.
+ *   new          a standby, which grants leases; or a primary whose peer has not agreed yet
+ *   taking-over  grants no more leases, and waits for those of the old primary to expire
  *   established  every older primary is fenced
  *   yielded      a newer primary exists or may exist, so this generation never serves again
  */
@@ -27,19 +27,25 @@ export interface FailoverState {
   /** The timings of the first primary. They limit the options of every gateway, which may differ. */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;
-  /** The standby can take no other lock than the bound one. */
+  /** True once the standby can take only the bound lock. */
   readonly isConfirmed?: boolean | undefined;
-  /** The turn of the region when it yielded. It is a primary in a later one only if an operator has promoted it since. */
+  /**
+   * The region's `turn` when it yielded. If it is a primary in a later turn, an operator has
+   * promoted it since.
+   */
   readonly yieldedTurn?: number | undefined;
-  /** The highest generation that it has seen since it yielded. */
+  /** The highest generation that the region has seen since it yielded. */
   readonly successor?: number | undefined;
 }
 
 export const BLANK: FailoverState = { phase: 'new' };
 
-/** The result of a linearizable read. */
+/** The role and failover state of a region, from a linearizable read. */
 export interface Region {
-  /** The id of its cluster, and of the one that it follows or has followed. Empty: none. */
+  /**
+   * The ids of the region's cluster and of the source that it follows or has followed (empty if
+   * there is none).
+   */
   readonly cluster: string;
   readonly source: string;
   /** A standby has a higher generation than its source, and keeps it when it is promoted. */
@@ -52,7 +58,7 @@ export interface Region {
   readonly version: number;
 }
 
-/** What a gateway answers to the other region, from a read that began after the question. */
+/** A gateway's reply to the other region, based on a read that began after the request arrived. */
 export interface Report extends Omit<Region, 'version' | 'turn'> {
   readonly isServing: boolean;
 }
@@ -60,23 +66,26 @@ export interface Report extends Omit<Region, 'version' | 'turn'> {
 /** The value of the key at the witness. */
 export interface Lock {
   readonly pair: string;
-  /** New each time that the key is created. So a witness that has lost it has another lock. */
+  /**
+   * Changes each time the key is created, so a lock that was lost and recreated counts as a
+   * different lock.
+   */
   readonly id: string;
   /** The generation of the holder. It never decreases. */
   readonly generation: number;
-  /** The holder increments it while it serves. */
+  /** A heartbeat counter, which the holder increments while it serves. */
   readonly beat: number;
 }
 
-/** Undefined: no answer in time. */
+/** The replies of the peer and the witness. A member is undefined if no reply arrived in time. */
 export interface Answers {
   readonly peer: Report | undefined;
   readonly lock: Lock | 'missing' | undefined;
 }
 
 export interface FailoverTimes {
-  /** How long a promise lasts, and how long a primary must be silent before it is replaced. */
+  /** How long a lease lasts, and how long a primary must be silent before it is replaced. */
   readonly promiseMs: number;
-  /** Longer than a promise, by more than the rates of two clocks differ. */
+  /** How long a takeover waits. It exceeds the lease by more than the drift between two clocks. */
   readonly waitMs: number;
 }

@@ -1,4 +1,7 @@
-/** Runs the protocol in a gateway: a round every second by default, and what it shows in the log, the status and the metrics. */
+/**
+ * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
+ * the log, the status and the metrics.
+ */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
@@ -53,14 +56,14 @@ export class Failover {
     this.#protocol = new Protocol(parts.times, parts.clock, () => randomBytes(8).toString('hex'));
   }
 
-  /** Undefined: this gateway holds a promise at this moment. */
+  /** The failure for refused requests, or undefined while this gateway holds a lease. */
   get refusal(): Failure | undefined {
     if (this.#protocol.isServing) return undefined;
     const detail = `Not served here, because ${this.#whyNotServing()}.`;
     return failure('NOT_PRIMARY', detail);
   }
 
-  /** One line, as of the last round. */
+  /** A one-line status as of the last round. */
   get summary(): string {
     const { isServing } = this.#protocol;
     const own = isServing ? 'serving as the primary' : `not serving: ${this.#whyNotServing()}`;
@@ -70,7 +73,7 @@ export class Failover {
     return [own, ...others].join('; ');
   }
 
-  /** The other region takes this as a promise, so it reads the state again. */
+  /** Reads the state again for each report, because the other region treats the reply as a lease. */
   async report(): Promise<FailoverReply | Failure> {
     const region = await this.#parts.home.read();
     if (isFailure(region)) return region;
@@ -152,7 +155,7 @@ export class Failover {
     }
   }
 
-  /** Returns whether it has succeeded. */
+  /** Logs the outcome of a role change, and returns whether the change succeeded. */
   #logChange(verb: 'promote' | 'demote' | 'reinstate', why: Failure | undefined): boolean {
     const { log } = this.#parts;
     if (why === undefined) log.event('warn', `failover: this region is ${verb}d`);

@@ -9,12 +9,16 @@ export const LINKS: readonly (readonly [Site, Site])[] = [
   [1, 'witness'],
 ];
 
-/** Returns false if the history needs an operator for more than a failback, so that no region may serve. */
+/**
+ * Returns false if recovery needs more operator action than a failback, in which case it is
+ * possible that no region serves.
+ */
 export function runFaults(world: World, dice: Dice): boolean {
   const all = faultsOf(world, dice);
-  // Each seed has some kinds only, so that these meet more often.
+  // Each seed uses only some kinds of fault, so that they coincide more often.
   const faults = [all.partition, ...Object.values(all).filter(() => dice.oneIn(2))];
-  // A demoted region that is cut off cannot learn of a second witness, so the manual forbids to promote it then.
+  // A demoted region that is cut off cannot learn of a second witness, so the manual forbids
+  // promoting it then.
   if (!faults.includes(all.moveWitness)) faults.push(() => reinstate(world));
   world.run(20_000);
   world.lateOneIn = dice.pick([0, 0, 10, 50]);
@@ -30,7 +34,7 @@ export function runFaults(world: World, dice: Dice): boolean {
   // A standby that was promoted before it was paired needs a standby of its own.
   if (world.stores.every(({ state }) => state.pair === undefined)) all.failBack();
   world.run(200_000);
-  // A standby has lost its disks after it had taken the lock.
+  // A lock is orphaned if a standby lost its disks after acquiring it.
   const newest = Math.max(...world.stores.map(({ generation }) => generation));
   const isOrphaned = world.locks.some((lock) => lock !== 'missing' && lock.generation > newest);
   return !isOrphaned && !faults.includes(all.loseDisks);
@@ -45,9 +49,12 @@ export function reinstate({ stores, gateways }: World): void {
   }
 }
 
-/** Histories that random faults rarely make. Each is for a world whose regions have accepted their lock. */
+/**
+ * Histories that random faults rarely produce. Each is for a world whose regions have accepted
+ * their lock.
+ */
 export const TRAPS = {
-  /** The last promise is as fresh as it can be when the takeover begins, and a gateway has a fault then. */
+  /** The last lease is as fresh as it can be when the takeover begins, and a gateway has a fault then. */
   'a takeover without silence'(world: World, dice: Dice): void {
     const { pause, suspend, jump, changeTimes } = faultsOf(world, dice);
     const fault = dice.pick([pause, suspend, jump, changeTimes]);
@@ -84,7 +91,7 @@ function faultsOf(world: World, dice: Dice) {
     for (const gateway of gateways) if (gateway.site === site) world.restart(gateway);
   };
   const follow = (old: Store, source: Store): void => {
-    // With new disks, or in place.
+    // The region follows either with new disks or in place.
     const next = dice.oneIn(2) ? new Store(0, 'copying') : old;
     const generation = Math.max(source.generation, next.generation) + 1;
     Object.assign(next, {
@@ -141,7 +148,7 @@ function faultsOf(world: World, dice: Dice) {
       world.after(dice.below(120_000), () => (store.isUp = true));
     },
     emptyWitness: () => void world.locks.fill('missing'),
-    /** To another one, while the first still runs. */
+    /** Moves gateways to another witness while the first is still running. */
     moveWitness: (): void => {
       const witness = dice.below(2);
       for (const gateway of gateways) if (!dice.oneIn(3)) gateway.witness = witness;

@@ -1,4 +1,4 @@
-/** What callers get when the promise ends before or during their request. */
+/** Tests what callers get when the failover lease expires before or during their request. */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
@@ -41,7 +41,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stopAll());
 
-/** Its promise lasts for so many checks. */
+/** A client whose lease is valid for the first `checks` checks. */
 function promisedFor(checks: number): FencedClient {
   return new FencedClient(client, () => (checks-- > 0 ? undefined : NOT_PRIMARY));
 }

@@ -1,9 +1,10 @@
 /**
- * The cluster as callers may use it while failover is on.
+ * The cluster client for user requests while failover is enabled.
  *
- * Invariant: a write is sent and acknowledged only within a promise, and so is a read of the present
- * state. A watch ends within a round after the promise. What is about this cluster itself is always
- * served, and so are reads that may be stale: `eventual` ones, those at a revision, and the change feed.
+ * Invariant: writes and reads of the current state are sent and acknowledged only while the gateway
+ * holds a lease. A watch is closed within one round after the lease expires. Requests about this
+ * cluster itself are always served, and so are reads that may be stale: `eventual` reads, reads at
+ * a revision, and the change feed.
  */
 import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
@@ -34,7 +35,7 @@ export class FencedClient implements KvClient {
   readonly #refusal: () => Failure | undefined;
   readonly #watches = new Set<(why: Failure) => void>();
 
-  /** `refusal` is undefined within a promise. */
+  /** `refusal` returns undefined while the gateway holds a lease. */
   constructor(client: KvClient, refusal: () => Failure | undefined) {
     this.#client = client;
     this.#refusal = refusal;
@@ -96,7 +97,7 @@ export class FencedClient implements KvClient {
       sink.end(why, delivered);
     };
     this.#watches.add(end);
-    // Why later: the caller has no watch yet that the end could be about.
+    // Deferred, so that the caller receives the watch before being notified of its end.
     if (refusal !== undefined) queueMicrotask(() => end(refusal));
     else {
       watch = this.#client.watch(request, {

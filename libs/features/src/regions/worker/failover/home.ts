@@ -1,6 +1,7 @@
 /**
- * The own region: its role, which the mirror keeps, and its failover state, which is a stored definition
- * in JSON. Each cluster, generation and key has its own, so a store that starts over begins with none.
+ * The local region: its role, which the mirror keeps, and its failover state, which is a stored
+ * definition in JSON. There is one state per cluster, generation and lock key, so a store that
+ * starts over has no state.
  */
 import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -28,7 +29,10 @@ export class Home {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Why the role last: a store that has yielded counts as fenced only if it is demoted after that. */
+  /**
+   * Reads the role after the state, because a store counts as fenced only if it is seen demoted
+   * after it has yielded.
+   */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
     if (isFailure(all)) return all;
@@ -51,7 +55,10 @@ export class Home {
     };
   }
 
-  /** The new version. Undefined: it was changed meanwhile, or the outcome is unknown. */
+  /**
+   * Returns the new version, or undefined if the state was changed concurrently or the outcome is
+   * unknown.
+   */
   async store(region: Region, state: FailoverState): Promise<number | undefined> {
     const body = encodeUtf8(JSON.stringify(state));
     const done = await this.#definitions.set(
@@ -74,7 +81,7 @@ export class Home {
     return isFailure(done) ? done : undefined;
   }
 
-  /** Why the state first: a generation without one belongs to no pair. */
+  /** Stores the state before advancing, because a generation without a state belongs to no pair. */
   async advance(
     region: Region,
     generation: number,

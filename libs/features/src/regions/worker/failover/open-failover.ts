@@ -1,4 +1,4 @@
-/** Makes the failover of a gateway from the configuration. */
+/** Creates a gateway's `Failover` from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -18,12 +18,12 @@ export interface GatewayParts extends Pick<
   readonly metrics: MetricRegistry;
 }
 
-/** The configuration has `failover.witness`. Connects to nothing. Throws `StartError`. */
+/** Requires `failover.witness` in the configuration. Opens no connection. Throws `StartError`. */
 export function openFailover(config: Config, { link, metrics, ...parts }: GatewayParts): Failover {
   const { client } = parts;
   const { failoverWitness: urls = [], failoverLock: key } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
-  // A tenth of a promise, but not too short for a connection to another continent.
+  // A tenth of the lease, but not too short for a connection to another continent.
   const timeoutMs = Math.floor(
     Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
   );

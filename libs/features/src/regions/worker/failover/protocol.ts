@@ -2,16 +2,16 @@
  * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` yields
  * requests, and its caller carries them out. Every gateway of both regions runs rounds; none leads.
  *
- * A promise is a linearizable read, at the peer or at the witness, which shows that no takeover has
- * begun. It counts from before the read. A takeover changes both places, and then waits for longer
- * than a promise lasts.
+ * A lease (`promise` in the code) comes from a linearizable read, at the peer or at the witness,
+ * which shows that no takeover has begun. The lease is timed from before that read. A takeover is
+ * recorded at both the peer and the witness, and then waits for longer than a lease lasts.
  *
  * Invariants
- *   1. `isServing` is true only within a promise, by both clocks. Why both: the monotonic clock may
+ *   1. `isServing` is true only within a lease, by both clocks. Why both: the monotonic clock may
  *      stand still while a machine is suspended, and the wall clock may jump.
  *   2. A region is established only when the older primary is demoted and has yielded, or when `waitMs` has
  *      passed on a monotonic clock since the lock was taken and the phase was stored.
- *   3. A primary accepts promises of a lock only while its standby can take no other lock.
+ *   3. A primary accepts leases from a lock only while its standby can take no other lock.
  *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a late
  *      answer undoes nothing.
  *   5. A region that is promoted after it has yielded moves to a generation above its successor, and takes over
@@ -20,9 +20,12 @@
 import type { Clock } from '@kvstore/std';
 import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from './facts.ts';
 
-/** Each may fail, and a change that has failed may still be applied later, once. */
+/**
+ * The IO that a round can request. Any request may fail, and a failed change may still be applied
+ * later, at most once.
+ */
 export interface Requests {
-  /** Linearizable. */
+  /** A linearizable read of the local region. */
   read(): Region | undefined;
   /** Asks the peer and the witness. Both reads are linearizable. */
   ask(): Answers;
@@ -32,7 +35,7 @@ export interface Requests {
   swap(from: Lock | 'missing', to: Lock): boolean;
   promote(region: Region): boolean;
   demote(region: Region): boolean;
-  /** Moves a primary to `generation`, which begins with `state` unless it has one. */
+  /** Moves a primary to `generation`. Stores `state` for that generation unless it already has a state. */
   advance(region: Region, generation: number, state: FailoverState): boolean;
 }
 
@@ -51,7 +54,7 @@ interface Moment {
 const BEATS_PER_PROMISE = 6;
 
 export class Protocol {
-  /** As the last round has found them, for status and metrics. */
+  /** The results of the last round, for status and metrics. */
   region: Region | undefined;
   answers: Answers = { peer: undefined, lock: undefined };
   readonly #times: FailoverTimes;
@@ -120,7 +123,8 @@ export class Protocol {
       typeof before === 'object' &&
       lock.id === before.id &&
       lock.beat === before.beat;
-    // Why also if the witness did not answer: it may be this region that was cut off.
+    // A missing reply from the witness also resets the timers, because this region may be the one
+    // that is cut off.
     if (!isSame) this.#silentSinceMs = this.#beatSeenMs = nowMs;
     if (peer?.isServing === true && peer.state.pair === state.pair) this.#silentSinceMs = nowMs;
     this.answers = answers;
@@ -135,7 +139,8 @@ export class Protocol {
     const isPeerNewer = isPartner(region, peer) && peer.generation > region.generation;
     const { binding } = isPeerNewer ? peer.state : state;
     if (role === 'primary' && turn > yieldedTurn) {
-      // Why not the next one: the other region gets that if it follows this one meanwhile.
+      // Skip `successor + 1`: the other region gets that generation if it starts to follow this one
+      // meanwhile.
       yield* request('advance', region, successor + 2, { phase: 'new', pair, times, binding });
       return;
     }
@@ -157,7 +162,8 @@ export class Protocol {
     if (!hasYielded(region, peer)) {
       if (typeof lock !== 'object' || !isBound(state, lock)) return;
       const isSilent = this.#clock.monotonicMs() - this.#silentSinceMs >= this.#times.promiseMs;
-      // A primary in this phase was promoted by an operator, and needs no silence.
+      // A primary in this phase was promoted by an operator, so it does not wait for the lock
+      // holder to fall silent.
       if (lock.generation < generation && (isSilent || role === 'primary')) {
         if (!(yield* request('swap', lock, { ...lock, generation }))) return;
       } else if (lock.generation !== generation) return;
@@ -173,7 +179,7 @@ export class Protocol {
     return nowMs - this.#wait.sinceMs;
   }
 
-  /** The first primary names the pair, once it has a standby that belongs to no other. */
+  /** The first primary names the pair, once it has a standby that belongs to no other pair. */
   #founded(region: Region, peer?: Report): FailoverState | undefined {
     const { role, state } = region;
     const isFirst = role === 'primary' && state.pair === undefined;
@@ -182,7 +188,7 @@ export class Protocol {
   }
 
   *#takeOver(region: Region, { peer }: Answers): Steps {
-    // Why a standby waits in any case: meanwhile it may copy the last writes.
+    // A standby always waits, because it may still copy the last writes in that time.
     const isFenced = region.role === 'primary' && hasYielded(region, peer);
     const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#waitedMs(region) < waitMs && !isFenced) return;
@@ -229,7 +235,10 @@ function* request<Kind extends keyof Requests>(
   return (yield { kind, with: given } as Request) as ReturnType<Requests[Kind]>;
 }
 
-/** Whether the peer will not serve before it has waited for a promise of this moment to expire. */
+/**
+ * Whether the peer's report grants a lease: the peer will not serve until a lease that starts now
+ * has expired.
+ */
 export function isPromising(region: Region, peer: Report | undefined): boolean {
   if (!isPartner(region, peer)) return false;
   const isWaiting = follows(peer, region) && peer.state.phase === 'new';
@@ -253,7 +262,10 @@ function follows({ role, source, generation }: Report, region: Region): boolean 
   return isMirror && source === region.cluster && generation > region.generation;
 }
 
-/** The apply of an older region refuses writes, so its promises need not expire. */
+/**
+ * Whether the peer is older and has yielded. Its state machine then refuses writes, so there is no
+ * need to wait for its leases to expire.
+ */
 function hasYielded(region: Region, peer: Report | undefined): boolean {
   if (!isPartner(region, peer) || peer.generation >= region.generation) return false;
   return peer.state.phase === 'yielded' && peer.role === 'demoted';
@@ -276,7 +288,10 @@ function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
   return peer.role === 'primary' || peer.state.phase !== 'new';
 }
 
-/** The state with the pair and the binding of its source. Undefined: there is nothing to copy. */
+/**
+ * Returns the state with the pair and binding copied from the source, or undefined if there is
+ * nothing to copy.
+ */
 function adopted({ source, generation, state }: Region, peer?: Report): FailoverState | undefined {
   if (peer?.cluster !== source || peer.generation >= generation) return undefined;
   const { pair, times, binding } = peer.state;

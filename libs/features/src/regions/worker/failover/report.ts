@@ -1,4 +1,4 @@
-/** A `Report` as the answer of `FailoverStatus`, which operators read too. */
+/** Converts a `Report` to and from the reply of `FailoverStatus`, which operators read too. */
 import type { ReplyOf } from '@kvstore/api';
 import type { Phase, Report, Role } from './facts.ts';
 

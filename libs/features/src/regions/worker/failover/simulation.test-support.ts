@@ -2,9 +2,9 @@
  * Two regions with two gateways each and a witness, in virtual time. The gateways run the real protocol,
  * and a client writes at each of them all the time. `run` throws if the regions overlap.
  *
- * The model: messages are delayed or lost, also after their sender has given up. Clocks differ in rate
- * by up to 10 %. A wall clock jumps, or a monotonic clock stands still during a pause, but not both
- * within one promise.
+ * The model: messages are delayed or lost, also after their sender has given up. Clocks differ in
+ * rate by up to 10 %. A wall clock jumps, or a monotonic clock stands still during a pause, but not
+ * both within one lease period.
  */
 import type { Clock } from '@kvstore/std';
 import type { Dice } from '@kvstore/testing';
@@ -51,14 +51,14 @@ export class Store {
 
 export class Gateway implements Clock {
   protocol!: Protocol;
-  /** Which of the witnesses it is configured with. */
+  /** The index of the witness that this gateway is configured with. */
   witness = 0;
   times = TIMES;
   pausedUntilMs = 0;
   wallOffsetMs = 0;
-  /** The time that its monotonic clock has missed. */
+  /** The time that the gateway's monotonic clock has missed. */
   suspendedMs = 0;
-  /** Until then, a second fault of its clocks would be outside the model. */
+  /** Before this time, a second clock fault would be outside the model. */
   clockFaultUntilMs = 0;
   readonly site: 0 | 1;
   readonly #rate: number;
@@ -84,15 +84,15 @@ export class World {
   readonly stores: [Store, Store];
   readonly locks: (Lock | 'missing')[] = ['missing', 'missing'];
   readonly gateways: readonly Gateway[];
-  /** `from>to`: requests in this direction, and their answers. */
+  /** The cut links. `from>to` cuts the requests in that direction, and their answers. */
   readonly cuts = new Set<string>();
-  /** One in so many messages is very late. 0: none. */
+  /** One in this many messages is very late. 0 disables such delays. */
   lateOneIn = 0;
-  /** By generation. */
+  /** The times of the first and last acknowledged write, by generation. */
   readonly acks = new Map<number, { readonly firstMs: number; lastMs: number }>();
   readonly #dice: Dice;
   readonly #Protocol: typeof Protocol;
-  /** By their time, the latest first. */
+  /** Pending events, sorted by time with the latest first. */
   readonly #events: { readonly atMs: number; readonly run: () => void }[] = [];
   #ids = 0;
 
@@ -142,7 +142,7 @@ export class World {
     this.#at(gateway, this.#dice.below(ROUND_MS), () => step(protocol.round()));
   }
 
-  /** Runs when the gateway is not paused. */
+  /** Schedules `run`, and postpones it while the gateway is paused. */
   #at(gateway: Gateway, delayMs: number, run: () => void): void {
     this.after(delayMs, () => {
       const leftMs = gateway.pausedUntilMs - this.nowMs;
@@ -169,7 +169,8 @@ export class World {
       isDone = true;
       done(result);
     };
-    // Why the delay: after a pause, an answer that waits may be read before the timer fires.
+    // The extra delay models that after a pause, a queued answer may be read before the timer
+    // fires.
     this.#at(from, TIMEOUT_MS, () => isDone || this.#at(from, this.#dice.below(2), finish));
     if (this.cuts.has(`${from.site}>${to}`)) return;
     this.after(this.#delayMs(), () =>
@@ -274,7 +275,10 @@ export class World {
     });
   }
 
-  /** `sinceMs`: a demoted region may still answer what it applied before. Any other answers nothing. */
+  /**
+   * Records an acknowledgement, and throws on an overlap. `sinceMs` lets a demoted region still
+   * acknowledge what it applied earlier. Any other replaced region must acknowledge nothing.
+   */
   #acknowledge(generation: number, sinceMs: number): void {
     for (const [newer, { firstMs }] of this.acks) {
       if (newer <= generation || sinceMs < firstMs) continue;

@@ -19,10 +19,11 @@ export class Witness {
     this.#key = key;
   }
 
-  /** Linearizable. Rejects if the witness does not answer, or the key holds something else. */
+  /** Reads the lock linearizably. Rejects if the witness does not answer, or the key holds something else. */
   async read(): Promise<Lock | 'missing'> {
     const key = this.#key;
-    // Why a transaction: a standby or an edge refuses it, and their copy must not count as the witness.
+    // Read in a transaction, which standbys and edges refuse: their copy of the key must not count
+    // as the witness.
     const answer = await ask(this.#store, '/transaction', this.#timeoutMs, {
       operations: [{ type: 'get', key }],
     });
@@ -31,11 +32,12 @@ export class Witness {
     const lock = parseLock(result.entry.value ?? '');
     if (lock === undefined)
       throw new Error(`the key ${key} is no lock: delete it, or change failover.lock`);
-    // Why the revision: a restore brings back an old value, which must count as another lock.
+    // The id includes the revision, because an old value that a restore brings back must count as a
+    // different lock.
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
   }
 
-  /** Why by value: a witness that is set up again uses the same revisions again. */
+  /** Compares by value, because a witness that is recreated reuses revisions. */
   async swap(from: Lock | 'missing', to: Lock): Promise<boolean> {
     const key = this.#key;
     const compare =

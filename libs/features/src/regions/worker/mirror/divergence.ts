@@ -1,8 +1,10 @@
 /**
- * Where the history of a standby diverges from that of a source that has lost writes. The source reuses the later
- * revisions, so the standby's cursor no longer says which of its writes are copied.
+ * Records where the history of a standby diverges from that of a source that has lost writes. The
+ * source reuses the later revisions, so the standby's cursor no longer says which of its writes are
+ * copied.
  *
- * It is a local definition in JSON, which outlasts a promotion. Both functions throw `FailureException`.
+ * The record is a local definition in JSON, and survives a promotion. Both functions throw
+ * `FailureException`.
  */
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -20,7 +22,7 @@ interface Stored {
 
 const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
 
-/** The revision of the source up to which a standby, or a former one, is known to have its writes. */
+/** The revision up to which a current or former standby is known to have the writes of its source. */
 export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
   const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
   const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);

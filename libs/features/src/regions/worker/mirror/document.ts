@@ -1,4 +1,7 @@
-/** The role of a store as the API shows it. It is derived from what is stored, so every gateway says the same. */
+/**
+ * The role of a store as the API shows it. It is derived from what is stored, so every gateway
+ * gives the same answer.
+ */
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
 import { REVISIONS_APART } from '../../apply/generations.ts';
@@ -30,7 +33,10 @@ export function withWarnings(document: Status, warnings: readonly string[]): Sta
   return { ...document, detail: [document.detail ?? '', ...warnings].join(' ').trim() };
 }
 
-/** Time since the source was last seen to have nothing newer. Undefined: it never was, or this is no mirror. */
+/**
+ * Time since the mirror was last known to be caught up. Undefined if it never was, or if this store
+ * is not a mirror.
+ */
 export function ageMsOf(state: MirrorState, logTimeMs: number): number | undefined {
   const { syncedAt } = state;
   return isMirror(state) && syncedAt > 0 ? Math.max(logTimeMs - syncedAt, 0) : undefined;

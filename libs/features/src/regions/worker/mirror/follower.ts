@@ -1,7 +1,7 @@
 /**
- * What a gateway does for the role of its store, once a second. For a mirror it claims the copying, and
- * the store decides between gateways that claim at once. For any other role it runs the `PeerMonitor`.
- * Only the main thread of a node copies.
+ * Does the work that the store's role requires of a gateway, once a second. In a mirror the gateway
+ * claims the job of copying, and the store decides between concurrent claims. In any other role it
+ * runs the `PeerMonitor`. Only the main thread of a node copies.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -33,16 +33,19 @@ export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
   readonly thread?: GatewayThread | undefined;
 }
 
-/** Only the thread that copies finds these out. */
+/** Status that only the copying thread knows. */
 interface CopyReport {
   readonly problem: string;
   readonly skewMs: number;
 }
 
 const POLL_MS = 500;
-/** A holder writes every two seconds. A claim that may still be valid is tried only after this silence. */
+/**
+ * The claim's holder writes every two seconds. A claim that may still be valid is contested only
+ * after this long without a write.
+ */
 const SILENT_MS = 3_000;
-/** It does not wake an idle leader. */
+/** An eventual read does not wake an idle leader. */
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Follower {
@@ -61,7 +64,7 @@ export class Follower {
   #turn: Turn | undefined;
   #work: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
-  /** Why this gateway cannot copy, where that cannot be stored. */
+  /** The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. */
   #problem = '';
   #hasPolled = false;
   /** The result of `commonRevisionOf`, which is read once after a forced promotion. */
@@ -119,12 +122,12 @@ export class Follower {
     gauge('failing', '1 while it cannot copy.', ({ problem }) => Number(problem !== ''));
   }
 
-  /** As last read from a storage, less than a second ago. */
+  /** The mirror state as last read from a storage, less than a second ago. */
   get state(): MirrorState | undefined {
     return this.#state;
   }
 
-  /** As of the last poll. */
+  /** The mirror status for the API, as of the last poll. */
   get document(): Draft<Mirror> | undefined {
     const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
@@ -137,7 +140,7 @@ export class Follower {
     );
   }
 
-  /** The role and the active-active namespaces as they are now. It needs a quorum. */
+  /** Reads the current role and active-active namespaces. Needs a quorum. */
   readDocuments(): Promise<Pick<ReplyOf<'Status'>, 'mirror' | 'active'> | Failure> {
     const { client } = this.#parts;
     return caught(async () => {
@@ -157,7 +160,10 @@ export class Follower {
     });
   }
 
-  /** The ids of the store that this one copies or has copied, and of its active-active peer. Undefined: not read yet. */
+  /**
+   * The ids of the store that this one copies or has copied, and of its active-active peer.
+   * Undefined before the first poll.
+   */
   get relatedStores(): readonly string[] | undefined {
     if (this.#state === undefined || !this.#hasPolled) return undefined;
     return [...new Set([this.#state.source, ...this.active.peers])].filter((id) => id !== '');
@@ -167,13 +173,16 @@ export class Follower {
     return this.#state && ageMsOf(this.#state, this.#parts.client.logTimeMs);
   }
 
-  /** An edge without its first copy would answer that keys do not exist. */
+  /** An edge is not ready before its first copy, because it would report existing keys as missing. */
   get notReady(): string | undefined {
     if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
     return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
   }
 
-  /** Why the keys of this region cannot be relied on. Undefined: they can, or the role is not read yet. */
+  /**
+   * Why the keys of this region cannot be relied on. Undefined if they are reliable, or if the role
+   * has not been read yet.
+   */
   get notUsable(): string | undefined {
     return this.#state && this.whyUnusable(this.#state);
   }
@@ -192,12 +201,15 @@ export class Follower {
       : undefined;
   }
 
-  /** Says that both regions are primaries, or that one was set up again. */
+  /** The alarm text if both regions are primaries, or if one was set up again. */
   get alarm(): string | undefined {
     return this.#state && this.monitor.alarm(this.#state);
   }
 
-  /** Whether it is demoted, and knows how far a successor has copied it. Throws `FailureException`. */
+  /**
+   * Whether this store is demoted, and knows how far a successor has copied it. Throws
+   * `FailureException`.
+   */
   async isReplaced(): Promise<boolean> {
     if (this.#state?.role !== 'demoted') return false;
     const { role, cursor } = await ask(this.#parts.client, { kind: 'mirror' });
@@ -209,7 +221,10 @@ export class Follower {
     return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
   }
 
-  /** For how long the store has had its role. The wall clock counts only for a change before this gateway started. */
+  /**
+   * How long the store has had its role. The wall clock counts only for a change before this
+   * gateway started.
+   */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
     return this.#changedMs === undefined
@@ -217,7 +232,7 @@ export class Follower {
       : performance.now() - this.#changedMs;
   }
 
-  /** Adds what only this gateway knows. */
+  /** Adds the alarm or problem that only this gateway knows to the state. */
   withProblem(state: MirrorState): MirrorState {
     const problem = this.monitor.alarm(state) ?? this.#problem;
     return problem === '' ? state : { ...state, problem };
@@ -252,7 +267,8 @@ export class Follower {
       const state = await mirrorState(client, POLL_MS, EVENTUAL);
       if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
         this.#see(state);
-        // Why the process goes on: reads do not depend on it, and the next turn begins at the stored cursor.
+        // An error is only logged: reads do not depend on copying, and the next turn resumes at the
+        // stored cursor.
         this.#work ??= (this.#copier ? this.#observe(state, this.#copier) : this.#act(state))
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
@@ -328,7 +344,7 @@ export class Follower {
       this.#report(`This store refuses what its source sends: ${why.detail}.`);
   }
 
-  /** Undefined: it is the edge that the configuration describes. */
+  /** Returns undefined once the store is the edge that the configuration describes. */
   async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
     const { client, link } = this.#parts;
     const { namespace = '', prefix = '' } = link.edge ?? {};

@@ -1,6 +1,7 @@
 /**
- * What a store last learned of the other one while it was no primary. It is a local definition in JSON, and counts
- * until the store follows another source, or is set up again. The asynchronous functions throw `FailureException`.
+ * Records what a store last learned about its peer while it was not a primary itself. The record is
+ * a local definition in JSON, valid until the store follows another source or is set up again. The
+ * asynchronous functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -29,7 +30,8 @@ export async function knownPeer(
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
-  // A restore raises the lineage of a promoted standby, and its cursor at the source stays.
+  // A restore raises the lineage of a promoted standby, but does not change its cursor at the
+  // source.
   const isOfSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && isOfSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
@@ -46,7 +48,10 @@ export async function rememberPeer(
   orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
 }
 
-/** The pages of an earlier release have no turn, so its successor stores that of its demotion. */
+/**
+ * A source of an earlier release sends no turn in its pages, so its successor stores the turn in
+ * which the source was demoted.
+ */
 export async function rememberDemotion(
   client: MirrorClient,
   state: MirrorState,

@@ -1,4 +1,4 @@
-/** What the configuration says about the other store. */
+/** Builds the link to the other store from the configuration. */
 import { createSecureContext } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { errorCode, StartError } from '@kvstore/lifecycle';
@@ -9,14 +9,17 @@ import type { Range } from '../source/page-reader.ts';
 
 export interface MirrorLink {
   readonly peer: Peer;
-  /** Undefined: the two stores are regions, either of which may be the standby. */
+  /**
+   * The range that an edge copies. Undefined if the two stores are regions, either of which may be
+   * the standby.
+   */
   readonly edge: Range | undefined;
   readonly hasCredentials: boolean;
 }
 
 /** The options that say how to log in at another store. */
 export interface Login {
-  /** Their mapping in the configuration, for messages. */
+  /** The configuration section of these options, for error messages. */
   readonly section: string;
   readonly tokenFile: string | undefined;
   readonly user?: string | undefined;
@@ -26,7 +29,7 @@ export interface Login {
   readonly keyFile: string | undefined;
 }
 
-/** The configuration has `follow` or `mirror.peer`. Connects to nothing. Throws `StartError`. */
+/** Requires `follow` or `mirror.peer` in the configuration. Opens no connection. Throws `StartError`. */
 export function openLink(config: Config, log: ReloadLog): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
   const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
@@ -46,7 +49,7 @@ export function openLink(config: Config, log: ReloadLog): MirrorLink {
   };
 }
 
-/** `option` has the addresses. Connects to nothing. Throws `StartError`. */
+/** `option` names the option that `urls` came from. Opens no connection. Throws `StartError`. */
 export function openPeer(
   option: string,
   urls: readonly string[],

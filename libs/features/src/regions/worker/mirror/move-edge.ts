@@ -6,7 +6,10 @@ import type { MirrorLink } from './link.ts';
 import { follow } from './roles.ts';
 import { type MirrorClient, TIMEOUT_MS } from './store.ts';
 
-/** Returns whether it follows that region now. It serves the keys that it has while it copies. */
+/**
+ * Returns whether the edge now follows the new region. It keeps serving its existing keys while it
+ * copies.
+ */
 export async function moveEdge(
   client: MirrorClient,
   link: MirrorLink,

@@ -2,7 +2,7 @@
 import { type MirrorItem, writeMirrorItem } from '@kvstore/state-machine';
 import { ByteWriter } from '@kvstore/std';
 
-/** One item always fits. The number keeps other entries from waiting long. */
+/** A single item always fits. The item limit keeps a part from delaying other log entries for long. */
 const PART_MAX = { bytes: 224 * 1024, items: 2_000 } as const;
 
 export class Parts {
@@ -42,7 +42,7 @@ export function partsOf(items: Iterable<MirrorItem>): readonly Uint8Array[] {
   return parts.finish();
 }
 
-/** Without key and attributes, for which a command has room to spare. */
+/** The size of an item in bytes, excluding key and attributes, for which a command has room to spare. */
 function payloadOf(item: MirrorItem): number {
   if (item.kind === 'put') return item.content.value.length;
   if (item.kind === 'chunk') return item.bytes.length;

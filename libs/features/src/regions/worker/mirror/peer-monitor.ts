@@ -1,6 +1,7 @@
 /**
- * Asks the other region for its role. The monitor demotes a primary that was replaced, and an empty store in the place of
- * a lost region. It raises an alarm while neither region follows the other.
+ * Asks the other region for its role. The monitor demotes a primary that was replaced, and an empty
+ * store that was set up to replace a lost region. It raises an alarm while neither region follows
+ * the other.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';
@@ -26,7 +27,7 @@ interface Parts {
   readonly hasWitness?: boolean;
 }
 
-/** `unknown`: one of the regions has not listed its sinks. */
+/** Which region was set up again. `unknown` if one of the regions has not listed its sinks. */
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
@@ -41,7 +42,7 @@ const NOT_VETTED = failure(
 const ASK_PEER_MS = 2_000;
 /** Longer than the time from one status request to the end of the next. */
 const CONFIRMED_MS = 3 * ASK_PEER_MS;
-/** Shorter than the peer waits for the status. */
+/** Shorter than the timeout of the peer's status request. */
 const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
@@ -54,7 +55,7 @@ export class PeerMonitor {
   #failures = 0;
   #isPeerUpgraded = false;
   #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;
-  /** An alarm holds only in the own turn in which it was raised. */
+  /** An alarm is valid only during the turn of this store in which it was raised. */
   #alarm: { readonly turn: number; readonly text: string } | undefined;
   #vetting: Promise<Failure | undefined> | undefined;
 
@@ -69,27 +70,34 @@ export class PeerMonitor {
     return this.#alarm?.turn === turn ? this.#alarm.text : undefined;
   }
 
-  /** Resolves when a new store has asked its peer, and has demoted itself if it has to. A peer that is away counts. */
+  /**
+   * Resolves when a new store has asked its peer, and has demoted itself if it has to. An
+   * unreachable peer counts as asked.
+   */
   beforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
     this.#vetting ??= caught(() => this.#vet()).finally(() => (this.#vetting = undefined));
     return Promise.race([this.#vetting, delay(timeoutMs, NOT_VETTED, { ref: false })]);
   }
 
-  /** It has asked the peer lately, in this turn, and has not learned that it was replaced. A peer that is away counts. */
+  /**
+   * Whether this store has asked the peer recently, in this turn, without learning that it was
+   * replaced. An unreachable peer counts as asked.
+   */
   isConfirmed({ turn }: MirrorState): boolean {
     const last = this.#confirmed;
     return last?.turn === turn && performance.now() - last.askedMs < CONFIRMED_MS;
   }
 
-  /** For a primary or a demoted store. */
+  /** Asks the peer if a check is due. Called for a primary or a demoted store. */
   async poll(state: MirrorState): Promise<void> {
     const isUrgent = state.role === 'primary' && !this.isConfirmed(state);
     if (isUrgent || performance.now() - this.#askedMs >= ASK_PEER_MS) await this.#checkOnce(state);
   }
 
   /**
-   * A primary of an earlier release yields as soon as its former standby shows itself as a primary. So that standby
-   * first finds out whether it has to yield itself. Returns whether it has asked. Throws `FailureException`.
+   * A primary of an earlier release yields as soon as its former standby shows itself as a primary.
+   * So that standby first finds out whether it has to yield itself. Returns whether the peer was
+   * asked. Throws `FailureException`.
    */
   async beforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
@@ -104,7 +112,7 @@ export class PeerMonitor {
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
       if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
-      // The failure may be that of the demotion, and says nothing about the caller's write.
+      // The failure may come from the demotion, and says nothing about the caller's write.
       if ((await this.#checkOnce(state)) !== undefined) break;
     }
     return NOT_VETTED;
@@ -129,7 +137,8 @@ export class PeerMonitor {
       const replaced = await this.#replacedRegion(other, state);
       if (replaced === 'own' && (await this.#stepsAside(state))) return;
       const isRival = isSecondPrimary(other, state, clusterOf(client));
-      // A demoted store must not remember a stranger, which would then yield to its forced promotion.
+      // A demoted store must not remember an unrelated peer, which would then yield to this store's
+      // forced promotion.
       const mayYield = isRival && (replaced === undefined || state.role === 'primary');
       if (mayYield && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
       if (replaced !== 'unknown' || isRival)
@@ -147,11 +156,11 @@ export class PeerMonitor {
     return typeof found === 'object' ? 'unknown' : found;
   }
 
-  /** Demotes a new store. One with a witness is fenced anyway, and one with keys has users who rely on it. */
+  /** Demotes a new store, unless it has a witness (it is fenced anyway) or keys (users rely on it). */
   async #stepsAside(state: MirrorState): Promise<boolean> {
     const { client, hasWitness = false } = this.#parts;
     if (hasWitness || state.turn > 0) return false;
-    // Why again: the role may have changed while the peer was asked.
+    // Check again: the role may have changed while the peer was asked.
     if (!(await isNewStore(client, await ask(client, { kind: 'mirror' })))) return false;
     this.#setAlarm(REPLACED.own, orThrow(await demote(client, TIMEOUT_MS)));
     return true;
@@ -164,7 +173,7 @@ export class PeerMonitor {
       const isRival = isSecondPrimary(other, state, clusterOf(this.#parts.client));
       return isRival || isReplaced ? TWO_PRIMARIES : undefined;
     }
-    // The standby of a lost primary reports the new one itself.
+    // No alarm is needed here: the standby of the lost primary reports this new store.
     if (replaced === 'own' && state.role === 'primary') return undefined;
     return isReplaced ? REPLACED[replaced] : undefined;
   }
@@ -202,11 +211,12 @@ export class PeerMonitor {
     const { cluster = '', lineage = 0, turn = 0 } = other;
     const isPrimary = state.role === 'primary';
     this.#confirmed = undefined;
-    // A former standby has had its keys from the other region until its promotion.
+    // A former standby got its keys from the other region until its promotion, so that region has
+    // those revisions.
     const inherited =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
     const copied = (await copiedBy(client, other)) ?? inherited;
-    // Why again: the role may have changed while the peer was asked.
+    // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
     if (isPrimary || (state.cursor === 0 && copied > 0))
       orThrow(await demote(client, TIMEOUT_MS, copied));

@@ -8,7 +8,7 @@ import { ErrorCodes, type Failure, failure } from '@kvstore/contract';
 import { HttpClient, textAnswer, type TlsFiles } from '@kvstore/outbound';
 
 export interface Credentials extends TlsFiles {
-  /** The value of the header field. */
+  /** The value of the `Authorization` header. */
   readonly authorization: string | undefined;
 }
 
@@ -17,7 +17,7 @@ interface Connection {
   readonly authorization: string | undefined;
 }
 
-/** A full page in base64, with the largest settings that are likely. */
+/** Enough for a full page in base64, with the largest settings that are likely. */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 const DETAIL_LENGTH_MAX = 600;
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
@@ -41,8 +41,8 @@ export class Peer {
   }
 
   /**
-   * `path` is below `/api/v1`. `silenceMs` limits the time without a byte, so a slow link still works.
-   * The answer is parsed, and not checked.
+   * `path` is relative to `/api/v1`. `silenceMs` is an idle timeout, so a slow link still works.
+   * The response is parsed but not validated.
    */
   async call<Answer extends object>(
     method: 'GET' | 'POST',
@@ -67,7 +67,7 @@ export class Peer {
       why = failureOf(origin, this.#section, status, document);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
-      // Why replaced: the message of Node.js advises one of its own flags.
+      // Replace the message of Node.js, which recommends a Node.js flag instead of our option.
       const cause = UNTRUSTED.test(code ?? '')
         ? `its certificate is not trusted (${code}). Name its authority in ${this.#section}.ca_file`
         : message || code;
@@ -80,7 +80,7 @@ export class Peer {
     return why;
   }
 
-  /** One for each address, with connections of its own. The caller closes them. */
+  /** Returns one `Peer` per address, each with its own connections. The caller closes them. */
   split(): Peer[] {
     return this.#urls.map((url) => new Peer([url], this.#credentials, this.#section));
   }
@@ -90,7 +90,7 @@ export class Peer {
     this.#connection = undefined;
   }
 
-  /** Other calls that are under way keep their sockets. */
+  /** Drops the connection. Calls in flight keep their sockets. */
   #retire(): void {
     this.#connection?.client.drain();
     this.#connection = undefined;

@@ -1,5 +1,6 @@
 /**
- * Where the next page of a mirror begins. The source keeps no state, so any of its gateways continues.
+ * Where the next page of a mirror begins. The source keeps no state, so any of its gateways can
+ * serve the next page.
  *
  *   <revision>.<taken>.<chunk>.<place>
  */
@@ -14,11 +15,14 @@ export interface Position {
   readonly taken: number;
   /** The number of chunks of the next value that have been read. */
   readonly chunk: number;
-  /** Of a full copy: `<namespace>/<next key in base64url>`, or `END`. Otherwise empty. */
+  /**
+   * The progress of a full copy: `<namespace>/<next key in base64url>`, or `END`. Empty outside a
+   * full copy.
+   */
   readonly place: string;
 }
 
-/** All keys have been read. The mirror still has to delete those that have not come. */
+/** All keys have been read. The mirror still has to delete its keys that were not in the copy. */
 export const END = '~';
 /** Asks for a new full copy. */
 export const START = '';
@@ -38,7 +42,7 @@ export function parsePosition(text: string): Position {
   return { revision: Number(revision) as Revision, ...numbers, place };
 }
 
-/** Where a new turn begins. */
+/** The position at which a new turn resumes copying. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
   if (copy?.place === '') return START;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });

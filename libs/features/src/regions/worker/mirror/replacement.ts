@@ -11,7 +11,7 @@ import { holdsByName } from '../source/hold.ts';
 import type { Status } from './status.ts';
 import { ask, type MirrorClient } from './store.ts';
 
-/** Says which of the two regions stands in the place of the other's partner, if one does. */
+/** Returns which region, if any, is a new store that has replaced the other region's original partner. */
 export async function replacedRegion(
   client: MirrorClient,
   state: MirrorState,

@@ -1,4 +1,4 @@
-/** Changes the role of a store. Each function may be called again after a failure, and answers with a value. */
+/** Changes the role of a store. Each function is safe to retry, and returns failures as values. */
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
@@ -23,12 +23,12 @@ type Client = Pick<KvClient, 'query' | 'write'>;
 type Changed = Promise<MirrorState | Failure>;
 
 export interface FollowOptions {
-  /** Its keys may be replaced, even if the source does not have their writes. */
+  /** Allows this store's keys to be replaced, even if the source lacks their writes. */
   readonly discards: boolean;
   /** This gateway asks for credentials even if the store has no users. */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
-  /** Only if the peer is the primary in place of the store with this `historyId`. */
+  /** Follow only if the peer is the primary that has replaced the store with this `historyId`. */
   readonly ifReplaces?: string;
   readonly signal?: AbortSignal;
 }
@@ -38,12 +38,15 @@ export const INCOMPLETE = failure(
   'Nothing was changed: its copy of the keys is incomplete. To take what is there, promote with --force --incomplete.',
 );
 
-/** Definitions such as unique indexes come when a standby first catches up, which is after its copy of the keys. */
+/**
+ * A standby is incomplete until it first catches up: definitions such as unique indexes arrive only
+ * then, after the keys.
+ */
 export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
 }
 
-/** A standby has a higher generation than its source. */
+/** Returns the generation of a revision. A standby has a higher generation than its source. */
 export function generationOf(at: number): number {
   return Math.floor(at / REVISIONS_APART);
 }
@@ -57,12 +60,15 @@ export async function mirrorState(
   return isFailure(answer) ? answer : answer.result;
 }
 
-/** From then on the store takes no writes. `copied`: its successor has the revisions up to this one. */
+/** Makes the store refuse writes. `copied` is the last revision that its successor has. */
 export function demote(client: Client, timeoutMs: number, copied = 0): Changed {
   return control(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
 }
 
-/** It does not ask the source. Unless that takes no writes any more, there are two primaries. */
+/**
+ * Promotes without contacting the source. If the source still accepts writes, the result is two
+ * primaries.
+ */
 export async function promote(client: Client, how: Promotion, timeoutMs: number): Changed {
   const state = await mirrorState(client, timeoutMs);
   if (isFailure(state)) return state;
@@ -72,7 +78,8 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): Changed {
-  // Why one more: an export from the start of the generation has to fail, because it would lack the older keys.
+  // Why + 1: an export from the start of the generation has to fail, because it would lack the
+  // older keys.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -146,7 +153,7 @@ export async function control(client: Client, action: MirrorAction, timeoutMs: n
   return failure(isPassing ? 'UNAVAILABLE' : 'CONDITION_FAILED', `Nothing was changed: ${detail}.`);
 }
 
-/** A standby replaces them with those of its source. */
+/** Throws if the store has shared definitions, because a standby replaces them with those of its source. */
 async function expectNoDefinitions(client: MirrorClient): Promise<void> {
   const [first, ...others] = await sharedDefinitions(client);
   if (first === undefined) return;

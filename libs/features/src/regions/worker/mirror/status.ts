@@ -1,4 +1,7 @@
-/** The role of a store as REST answers it. Unset fields are absent, and so are those that its release lacks. */
+/**
+ * The role of a store as the REST API returns it. Fields are absent if they are unset, or unknown
+ * to that store's release.
+ */
 import type { Mirror } from '@kvstore/api';
 
 export type Status = { readonly [Field in keyof Mirror]?: Mirror[Field] | undefined };

@@ -1,4 +1,4 @@
-/** The calls of mirrors to their own cluster. They throw `FailureException`. */
+/** The calls that a mirror makes to its own cluster. They throw `FailureException`. */
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '../../../apply.ts';
@@ -8,7 +8,7 @@ export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel' | '
   FeedSource;
 
 export const TIMEOUT_MS = 5_000;
-/** These commands concern all namespaces, but every write names one. */
+/** These commands concern all namespaces, but every write has to name a namespace. */
 export const ORIGIN = {
   namespace: 'default',
   principal: 'mirror',
@@ -41,7 +41,7 @@ export function refuse(detail: string): never {
   throw new FailureException(failure('CONDITION_FAILED', detail));
 }
 
-/** Turns a `FailureException` into its value. */
+/** Runs `work`, and returns a thrown `FailureException` as a `Failure` value. */
 export async function caught<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
   try {
     return await work();

@@ -1,8 +1,10 @@
 /**
- * Which of two primaries has to yield. Both regions decide by the same two status documents.
+ * Decides which of two primaries has to yield. Both regions decide by the same two status
+ * documents.
  *
  * Invariants
- *   1. A primary yields only to a promotion that knew of it, and never to one that it knew of. So at most one yields.
+ *   1. A primary yields only to a region that knew of it when promoted, and never to a region that
+ *      it knew of at its own promotion. So at most one yields.
  *   2. A region of an earlier release yields to any former standby of its own, so that standby yields only if it has
  *      seen that region demoted, and does so before it shows its role (`PeerMonitor.beforeStatus`).
  */
@@ -26,8 +28,8 @@ function knewOf(one: Status, other: Status): boolean {
     if (!isReinstated(other)) return true;
     return isOfEarlierRelease(one) && (one.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // In a planned switch `one` has handed over, even if it never saw the result.
-  // Of an earlier release only the turn of a demotion is known.
+  // In a planned switch `one` has handed over, even if it never saw the result. For a store of an
+  // earlier release, only the turn of its demotion is known.
   const wasDemoted = other.lost_from === undefined || isOfEarlierRelease(one);
   const hasHandedOver = isSuccessor(other, one) && wasDemoted;
   const isLater = (one.turn ?? 0) > (knownTurn(other, one) ?? Infinity);
@@ -40,7 +42,10 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
   return isOfOther ? known?.turn : undefined;
 }
 
-/** It was demoted and promoted again, so a standby may have left it before that. */
+/**
+ * Whether the store was demoted and then promoted again. A standby may have stopped following it
+ * before that.
+ */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
 }

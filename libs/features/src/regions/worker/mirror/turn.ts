@@ -1,14 +1,15 @@
 /**
- * One gateway's turn at the mirror, from its claim until a step fails. It fetches the next page while
- * it applies the last one. There is no recovery but a new turn, which begins at the stored cursor.
+ * One gateway's turn at copying the source, from its claim until a step fails. It fetches the next
+ * page while it applies the previous one. The only recovery is a new turn, which begins at the
+ * stored cursor.
  *
  * Invariants
  *   1. Steps are numbered as they are sent, and apply refuses any but the next one. So a step that is lost,
  *      late or of unknown outcome ends the turn, and nothing is applied twice or out of order.
  *   2. Two pages at most are in memory.
  *   3. The fingerprint of a page is stored before the page is applied, so it covers the cursor at any promotion.
- *   4. Nothing is stored of a page that arrives after a promotion. The stored turn of the source says what that
- *      promotion knew, and decides which of two primaries yields (`succession.ts`).
+ *   4. A page that arrives after a promotion is discarded. The stored turn of the source says what
+ *      that promotion knew, and decides which of two primaries yields (`succession.ts`).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -46,7 +47,7 @@ export interface TurnParts {
   readonly log: EventLog;
   /** Called after each page. */
   readonly onApplied: () => void;
-  /** Called after the source has failed. True: the store follows another one now. */
+  /** Called after the source has failed. Resolves to true if the store now follows another source. */
   readonly moveOn: () => Promise<boolean>;
 }
 
@@ -58,7 +59,10 @@ const SILENCE_MS = 5_000;
 const RETRY_MS = 1_000;
 const RENEW_MS = 2_000;
 const ACKNOWLEDGE_MS = 1_000;
-/** The pause before the next page of a mirror that has caught up. Each page costs more than what is in it. */
+/**
+ * The pause before the next page of a mirror that has caught up. It batches changes, because each
+ * page has a fixed overhead.
+ */
 const GATHER_MS = 25;
 
 export class Turn {
@@ -71,14 +75,14 @@ export class Turn {
   /** The source's access revision and settings digest, as last applied in this turn. */
   #access = 0;
   #digest = '';
-  /** All up to this revision of the source is applied. */
+  /** All changes up to this revision of the source have been applied. */
   #applied: number;
   #acknowledgedMs = -Infinity;
   #fingerprint = '';
-  /** As last stored. */
+  /** The record about the source that was last stored. */
   #known: KnownPeer | undefined;
 
-  /** `state`: right after the claim. */
+  /** `state` is the mirror state right after the claim. */
   constructor(parts: TurnParts, state: MirrorState) {
     const { sourceRevision, syncedAt, drained, problem } = state;
     this.#parts = parts;
@@ -87,7 +91,7 @@ export class Turn {
     this.#applied = state.cursor;
   }
 
-  /** Resolves after `stop`, or with the reason why it cannot go on. Rejects only on a bug. */
+  /** Resolves after `stop`, or with the reason why the turn cannot continue. Rejects only on a bug. */
   async run(): Promise<Failure | undefined> {
     const renewal = setInterval(() => void this.#write(NOTHING).catch(() => this.stop()), RENEW_MS);
     try {
@@ -166,7 +170,8 @@ export class Turn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
     const { signal } = this.#stop;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    // Why also without a digest: a standby must not count as complete before its definitions have come.
+    // Also due while there is no digest, because a standby must not count as complete before its
+    // definitions have arrived.
     const isDue = this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
     const fields = {
@@ -275,7 +280,7 @@ export class Turn {
   async #send(items: Uint8Array): Promise<void> {
     if (this.#inFlight.length === STEPS_IN_FLIGHT) await this.#inFlight.shift();
     const written = this.#write(items);
-    // Why: it may reject before it is awaited.
+    // Avoids an unhandled rejection if the write fails before it is awaited.
     written.catch(() => undefined);
     this.#inFlight.push(written);
   }

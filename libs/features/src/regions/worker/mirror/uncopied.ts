@@ -1,4 +1,7 @@
-/** What a former primary has, and the other region lacks. All functions throw `FailureException`. */
+/**
+ * Finds the writes and settings of a former primary that the other region lacks. All functions
+ * throw `FailureException`.
+ */
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -12,10 +15,10 @@ import type { Status } from './status.ts';
 import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from './store.ts';
 import { isSuccessor } from './succession.ts';
 
-/** The name of a setting in a message, and a text that is equal if the setting is. */
+/** A setting's display name, and its content as text for comparison. */
 export type Setting = readonly [name: string, content: string];
 
-/** The other region has the revisions of this store up to this one. Undefined: that is not known. */
+/** Returns the last revision of this store that the other region has, or undefined if that is unknown. */
 export async function copiedBy(client: MirrorClient, other: Status): Promise<number | undefined> {
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
@@ -29,8 +32,9 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
 }
 
 /**
- * A sentence for each user, role and definition that differs between the regions. They have no revisions, so it
- * cannot tell which region has changed one. `readRules` lists what a document of access rules has.
+ * Returns a sentence for each user, role and definition that differs between the regions. These
+ * have no revisions, so it is unknown which region changed them. `readRules` lists the settings in
+ * a document of access rules.
  */
 export async function differingSettings(
   client: MirrorClient,

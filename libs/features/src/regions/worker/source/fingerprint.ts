@@ -1,7 +1,8 @@
 /**
- * A fingerprint is `<revision>.<last revision up to it that changed a key>.<log time of that one>`. The two differ after
- * a step of an index build. A store that starts from an older copy of its disk uses revisions a second time, and at later
- * times. So it can tell that a mirror has another history, however much was written since.
+ * A fingerprint is `<revision>.<last revision up to it that changed a key>.<log time of that
+ * change>`. The two revisions differ after a step of an index build. A store that starts from an
+ * older copy of its disk reuses revisions, but with later log times. So it can detect that a mirror
+ * has a different history, however much was written since.
  */
 import { isFailure, orThrow } from '@kvstore/contract';
 import { type StoredRecord, writtenAt } from '@kvstore/state-machine';
@@ -16,7 +17,7 @@ const FIRST_CHANGE = {
   bytesMax: 0,
 } as const;
 
-/** Undefined: history has no change up to the revision. Throws `FailureException`. */
+/** Returns undefined if history has no change up to the revision. Throws `FailureException`. */
 export async function fingerprintAt(
   client: MirrorClient,
   revision: Revision,

@@ -1,6 +1,6 @@
 /**
- * A source holds history for a standby by a pull sink, so its lag has the metrics and alerts of sinks.
- * All functions throw `FailureException`.
+ * A source retains history for a standby with a pull sink, called a hold, so the standby's lag is
+ * covered by the metrics and alerts of sinks. All functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
@@ -64,7 +64,7 @@ export async function hold(
   });
 }
 
-/** Every standby has acknowledged the revisions up to this one. Undefined: there is no standby. */
+/** Returns the last revision that every standby has acknowledged, or undefined if there is no standby. */
 export async function heldCursor(client: MirrorClient): Promise<number | undefined> {
   const holds = [...(await holdsByName(client)).values()];
   const cursors = holds.flatMap(({ mode, cursor }) => (mode === 'restored' ? [] : cursor.revision));

@@ -2,8 +2,9 @@
  * Reads the keys of a full copy, or the changes after it, into the items of one page. A page may end
  * within a revision or a large value.
  *
- * Invariant: successive pages have every change of the range once, in order. If history lacks one, the
- * read fails with REVISION_COMPACTED. Keys of leases are left out, or come as deletions.
+ * Invariant: successive pages have every change of the range once, in order. If history lacks one,
+ * the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or sent as
+ * deletions.
  */
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
@@ -14,7 +15,7 @@ import { ask, type MirrorClient, NOTHING } from '../mirror/store.ts';
 import { inlineBytesOf, type PageRoom } from './page-room.ts';
 
 export interface Range {
-  /** Empty: all, and then the prefix is empty, too. */
+  /** Empty for all namespaces, in which case the prefix is empty too. */
   readonly namespace: string;
   readonly prefix: string;
 }
@@ -27,7 +28,7 @@ const PAGE_MS = 1_000;
 /** How long a read waits for a change if there is none. The mirror's age depends on it. */
 const WAIT_MS = 500;
 const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
-/** Longer than any key. Those of etcd's API may have any byte. */
+/** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class PageReader {
@@ -37,9 +38,9 @@ export class PageReader {
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
   readonly #endMs = performance.now() + PAGE_MS;
-  /** The last revision whose end the mirror has been sent. */
+  /** The last revision that was reported to the mirror as complete. */
   #committed = 0;
-  /** Changes may have been sent since then. */
+  /** Whether changes may have been sent since `#committed`. */
   #isOpen = true;
 
   constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
@@ -55,14 +56,17 @@ export class PageReader {
     return { revision, taken: 0, chunk: 0, place: placeOf(this.#namespace, NOTHING) };
   }
 
-  /** Reads until the page is full, the copy ends, or `present` is reached. Returns where the next one begins. */
+  /**
+   * Reads until the page is full, the copy ends, or `present` is reached. Returns where the next
+   * page begins.
+   */
   async read(from: Position, present: Revision): Promise<Position> {
     let at = from;
     this.#committed = from.revision;
     const isCopy = from.place !== '';
     const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
     if (at.place === END) return at;
-    // A mirror that has caught up waits for a change without any memory.
+    // A mirror that has caught up waits for a change without reserving memory.
     if (!isDone()) await this.#room.waitFor(2 * STEP_BYTES);
     do at = await (isCopy ? this.#keys(at) : this.#changes(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
@@ -86,7 +90,8 @@ export class PageReader {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       const before = (revision - 1) as Revision;
-      // Why also for a change outside the range: the page may end within its revision.
+      // This also applies to a change outside the range, because the page may end within that
+      // change's revision.
       if (taken === 0 && (this.#isOpen || this.#has(change))) this.#commit(before);
       const next = this.#has(change) ? await this.#add(change, chunk) : undefined;
       if (next !== undefined) return { revision: before, taken, chunk: next, place: '' };
@@ -104,13 +109,13 @@ export class PageReader {
     [this.#committed, this.#isOpen] = [revision, false];
   }
 
-  /** Undefined: there are none yet. */
+  /** Returns undefined if there are no new changes yet. */
   async #nextChanges({ revision, taken }: Position): Promise<ChangesResult | undefined> {
     const at = { revision: (revision + 1) as Revision, taken };
     const next = await this.#client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') return next.result;
     if (next.kind === 'none') return undefined;
-    // Only this answer says why.
+    // Repeat the read as a query, because only its reply gives the reason for the failure.
     const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
     return ask(this.#client, { kind: 'changes', ...all, at });
   }
@@ -122,7 +127,7 @@ export class PageReader {
   }
 
   async #keys(from: Position): Promise<Position> {
-    // Why no log time: a key that has expired comes with its expiry.
+    // Read without a log time, so that expired keys are copied too, along with their expiry.
     const at = { revision: from.revision, logTime: undefined };
     const reached = (place: string, chunk = 0): Position => {
       this.parts.add({ kind: 'copied', place });
@@ -163,7 +168,7 @@ export class PageReader {
     return reached(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 
-  /** If the page is full within a large value, it returns the number of the next chunk. */
+  /** Adds a change. If the page fills up within a large value, returns the index of the next chunk. */
   async #add({ namespace, key, record }: Change, firstChunk: number): Promise<number | undefined> {
     this.#isOpen = true;
     if (record.kind === 'tombstone' || record.lease !== undefined) {

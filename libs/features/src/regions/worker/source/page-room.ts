@@ -1,14 +1,15 @@
 /**
- * The memory of one page for another region. A page ends early when the budget for answers has no more. It is never
- * refused as too large, because the other region has to get whatever this one has accepted.
+ * Reserves memory for one page that is sent to another region. A page ends early when the memory
+ * budget for answers runs out. It is never refused as too large, because the other region must
+ * receive whatever this one has accepted.
  */
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
 import type { StoredRecord } from '@kvstore/state-machine';
 
-/** The parts of a page, and their text in base64. */
+/** Memory per byte of a page: its parts, plus their base64 text. */
 const COPIES = 2.5;
-/** The attributes of a change besides its tags. */
+/** The estimated size of a change's attributes, excluding tags. */
 const CHANGE_BYTES = 64;
 
 /** A page that holds the reply of a read does not queue behind more answers than this. */
@@ -36,7 +37,7 @@ export class PageRoom {
     if (missing > 0) orThrow(await this.#memory.reserve(missing, this.#timeoutMs));
   }
 
-  /** As `waitFor`, for a caller that holds the reply of a read meanwhile. */
+  /** Like `waitFor`, for a caller that holds the reply of a read meanwhile. */
   async waitHolding(pageBytes: number): Promise<void> {
     if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);
     const detail =

@@ -1,5 +1,6 @@
 /**
- * `MirrorRead`: what a source answers its mirror. The caller checks permissions.
+ * Serves `MirrorRead`, by which a mirror pulls pages from its source. The caller checks
+ * permissions.
  *
  * Invariants
  *   1. A page is returned only if the store was the expected source both before and after it was read.
@@ -87,11 +88,13 @@ export async function readPage(
   const more = isStale || next.place !== '' || next.revision < present;
   const hasSettings = isStandby && !more && (isDemoted || held !== undefined);
   const definitions = hasSettings ? await sharedDefinitions(client) : [];
-  // A standby builds an index without checks, so it gets only those that the keys are known to fit.
+  // A standby builds an index without checks, so it gets only the indexes that the keys are known
+  // to satisfy.
   const inForce = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
   const settings = hasSettings && (await settingsOf(client, request, inForce));
-  // Why the level: the mirror sends it back, and a gateway of an earlier release would refuse that.
+  // Gated by feature level: the mirror sends the fingerprint back, and a gateway of an earlier
+  // release would refuse it.
   const needsFingerprint =
     client.featureLevel >= REGION_CHECKS_LEVEL &&
     !request.fingerprint.startsWith(`${next.revision}.`);
@@ -125,7 +128,10 @@ async function greeting(
   return { ...settings, ...rules, predecessor, parts: [], next: '', more: false, drained: 0 };
 }
 
-/** Says how the request shows that this store has lost writes. Undefined: it does not. */
+/**
+ * Describes how the request proves that this store has lost writes. Returns undefined if there is
+ * no such proof.
+ */
 async function proofOfRollback(
   client: MirrorClient,
   { fingerprint }: Request,

@@ -1,6 +1,6 @@
 /**
- * What a source does when a standby proves that it has lost writes. It has then used revisions and the ids of
- * events twice, so the receivers of its sinks may ignore its changes.
+ * Handles a standby's proof that this source has lost writes. The source has then reused revisions
+ * and event ids, so the receivers of its sinks may ignore its changes.
  *
  * Invariants
  *   1. The proof is recorded only after every sink is paused, so the standby's next request completes a failed attempt.
@@ -30,7 +30,8 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // The disk may be older than the standby. A restored hold acknowledges no revision.
+    // The disk may predate the standby, and so have no hold for it. A `restored` hold acknowledges
+    // no revision.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }

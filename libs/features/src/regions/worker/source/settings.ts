@@ -1,4 +1,4 @@
-/** The rule for history and the definitions, as a standby gets them. */
+/** The history retention rule and the definitions, in the form that is sent to a standby. */
 import type { FoundDefinition, MirrorItem } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
 import { DEFINITION_KINDS } from '../../../apply.ts';

@@ -1,4 +1,4 @@
-/** What a source knows about why its standbys cannot copy. */
+/** Warnings from a source about standbys that cannot copy it. */
 import { isFailure } from '@kvstore/contract';
 import { type FoundDefinition, MIRRORS_LEVEL } from '@kvstore/state-machine';
 import { DEFINITION_KINDS } from '../../../apply.ts';
@@ -18,7 +18,10 @@ export async function standbyWarnings(client: MirrorClient, lineage: number): Pr
   );
 }
 
-/** Warns of each standby that this definition stops. It has no warnings if the standbys cannot be read. */
+/**
+ * Returns a warning for each standby that this definition stops from copying, or none if the
+ * standbys cannot be read.
+ */
 export async function warningsOfDefinition(
   client: MirrorClient,
   definition: FoundDefinition,

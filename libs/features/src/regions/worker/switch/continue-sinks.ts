@@ -1,4 +1,7 @@
-/** After a planned switch, the sinks that have delivered everything in the old region go on in the new one. */
+/**
+ * After a planned switch, the sinks that have delivered everything in the old region resume in the
+ * new one.
+ */
 import type { Sink } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -34,7 +37,10 @@ export async function continueSinks(
   }
 }
 
-/** The last revision up to `last` that was written by this log time. Those of keys that expire later are after it. */
+/**
+ * The last revision up to `last` that was written by this log time. The revisions of later key
+ * expiries come after it.
+ */
 async function revisionAt(client: MirrorClient, time: number, last: Revision): Promise<Revision> {
   let { oldest: low } = await ask(client, { kind: 'retention' });
   let high = last;
@@ -47,7 +53,10 @@ async function revisionAt(client: MirrorClient, time: number, last: Revision): P
   return low;
 }
 
-/** A demoted store reports no expiry, so this one has to report those that fell into the switch. */
+/**
+ * A demoted store reports no expiries, so the new primary has to report those that happened during
+ * the switch.
+ */
 async function beforeFirstExpiry(
   client: MirrorClient,
   after: Revision,

@@ -1,6 +1,7 @@
 /**
- * What a planned switch waits for besides keys: index builds and the backlogs of sinks. The primary is asked by its
- * public API, so it may be of an earlier release. The asynchronous functions throw `FailureException`.
+ * Lists what a planned switch waits for besides keys: index builds and the backlogs of sinks. The
+ * primary is queried through its public API, so it may be of an earlier release. The asynchronous
+ * functions throw `FailureException`.
  */
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
@@ -23,7 +24,7 @@ export async function unfinishedIndexes(client: MirrorClient, peer: Peer): Promi
   });
 }
 
-/** As `<namespace>/<name>`. */
+/** Lists this store's indexes in the given phase, as `<namespace>/<name>`. */
 export async function ownIndexes(
   client: MirrorClient,
   phase: 'building' | 'ready',
@@ -44,7 +45,7 @@ export async function sinksAt(peer: Peer): Promise<Sink[]> {
   return sinks.filter((sink) => !isHoldName(sink.name) && !needsResync(sink));
 }
 
-/** The revision of the store when it listed these. */
+/** The revision of the store when it listed these sinks. */
 export function revisionOf(sinks: readonly Sink[]): number {
   return Math.max(0, ...sinks.map(({ cursor, lag }) => cursor + lag));
 }

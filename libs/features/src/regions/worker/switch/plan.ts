@@ -20,7 +20,7 @@ interface ForceOptions {
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
 const LEASES = 'Leases, their keys and locks are not copied.';
 
-/** `destinations`: those that this gateway has for sinks. */
+/** `destinations` are the sink destinations configured on this gateway. */
 export async function planSwitch(
   client: MirrorClient,
   peer: Peer,
@@ -41,7 +41,7 @@ export async function planSwitch(
     : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES] };
 }
 
-/** Like a forced promotion, it does not ask the other region. */
+/** The dry run of a forced promotion. Like the real one, it does not contact the other region. */
 export async function planForced(
   client: MirrorClient,
   state: MirrorState,

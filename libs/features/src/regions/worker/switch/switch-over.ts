@@ -73,7 +73,7 @@ export async function switchableSource(
   return source;
 }
 
-/** Waits while the primary still takes writes. Returns why the switch cannot begin. */
+/** Waits while the primary still takes writes. Returns the reason if the switch cannot begin. */
 async function prepare(
   client: MirrorClient,
   peer: Peer,
@@ -121,9 +121,9 @@ async function takeOver(
   }, endMs);
   if (left !== '') refuse(left);
   const promoted = orThrow(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
-  // If this fails, the `PeerMonitor` does it.
+  // If this fails, the `PeerMonitor` records the demotion later.
   await caught(() => rememberDemotion(client, promoted, demoted));
-  // In JSON a time is a text.
+  // The time arrives as a string in JSON.
   const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
   return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };
 }

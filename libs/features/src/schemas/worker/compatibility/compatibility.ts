@@ -1,7 +1,8 @@
 /**
- * Whether one schema accepts all values of another. A value is written under one schema, the writer, and read under
- * the other. Each constraint of the reader has to follow from those of the writer, for each branch of the writer's
- * unions. What cannot be shown counts as a loss.
+ * Decides whether one schema accepts all values of another. A value is written under one schema,
+ * the writer, and read under the other. Each constraint of the reader has to follow from those of
+ * the writer, for each branch of the writer's unions. A constraint that cannot be proved counts as
+ * a loss: the reader may refuse a value.
  *
  * Invariant: a change that passes loses no value, with one exception, which is reported. An optional property may be
  * added to an object that allowed any: values are assumed not to have used its name.
@@ -22,12 +23,12 @@ import {
 import { ASSERTIONS, concerns, narrowing, numbersOf } from './narrowing.ts';
 import { isSame } from './sameness.ts';
 
-/** Why the reader may refuse a value of the writer. Undefined: it refuses none. */
+/** Why the reader may refuse a value of the writer. Undefined if it refuses none. */
 type Loss = string | undefined;
 
-/** Unions within unions multiply the comparisons. */
+/** Bounds the work, because nested unions multiply the comparisons. */
 const STEPS_MAX = 100_000;
-/** How deep in an object the member may be that tells two branches apart. */
+/** The maximum nesting depth of a member that distinguishes two branches. */
 const DISCRIMINATOR_DEPTH_MAX = 2;
 
 const DIRECTIONS = {
@@ -41,7 +42,10 @@ const DIRECTIONS = {
   },
 } as const;
 
-/** `loss` says why `next` may not follow `previous`. `assumed` has a warning for each use of the exception. */
+/**
+ * `loss` says why `next` may not replace `previous`. `assumed` has a warning for each added
+ * optional property that values are assumed not to have.
+ */
 export function compare(
   previous: NormalForm,
   next: NormalForm,
@@ -68,7 +72,7 @@ class Comparison {
   readonly #readerName: string;
   /** Pairs that have passed or are being compared. A recursive schema meets them again. */
   readonly #pairs = new Set<string>();
-  /** The same, in the order in which they began. */
+  /** The entries of `#pairs`, in the order in which their comparisons began. */
   readonly #trail: string[] = [];
   #steps = 0;
 
@@ -78,7 +82,7 @@ class Comparison {
     this.#readerName = readerName;
   }
 
-  /** For the values that match all of `writers`. */
+  /** Returns why `reader` may refuse a value that matches all of `writers`. */
   loss(writers: readonly Subschema[], reader: Subschema, at: string): Loss {
     const allOf = [...new Set(writers)];
     const pair = JSON.stringify([allOf, reader]);
@@ -127,7 +131,10 @@ class Comparison {
     }
   }
 
-  /** One branch has to take all values, or all those of each type or choice. For `oneOf` no other branch may take any. */
+  /**
+   * A single branch must accept all values, or all values of each type or enum choice. For `oneOf`,
+   * no other branch may accept any of them.
+   */
   #ofUnion(writer: Constraints, union: Constraint, at: string): Loss {
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
@@ -226,7 +233,7 @@ class Comparison {
     );
   }
 
-  /** Runs a comparison whose loss is not final. After a loss, what it took for granted is forgotten. */
+  /** Runs a tentative comparison. If it finds a loss, the assumptions that it made are rolled back. */
   #attempt(comparison: () => Loss): Loss {
     const [pairs, assumed] = [this.#trail.length, this.assumed.length];
     const loss = comparison();
@@ -287,7 +294,7 @@ function patternsOf({ patternProperties = {} }: Keywords): readonly string[] {
   return Object.keys(patternProperties).sort();
 }
 
-/** Whether it has exactly these. */
+/** Whether the group has exactly these property patterns. */
 function hasPatterns(group: Keywords, patterns: readonly string[]): boolean {
   return JSON.stringify(patternsOf(group)) === JSON.stringify(patterns);
 }

@@ -29,7 +29,7 @@ const GROUPS = new Map([
   ['minContains', 'contains'],
   ['maxContains', 'contains'],
 ]);
-/** They do not overlap: `number` stands for those that are not integers. */
+/** The types are disjoint: `number` stands for numbers that are not integers. */
 const TYPES = ['null', 'boolean', 'number', 'integer', 'string', 'array', 'object'];
 
 export function constraintsOf(schema: Subschema, definitions: Definitions): Constraints {
@@ -38,7 +38,7 @@ export function constraintsOf(schema: Subschema, definitions: Definitions): Cons
   for (const [keyword, value] of Object.entries(schema)) {
     if (keyword === '$ref' || keyword === 'allOf') continue;
     const kind = GROUPS.get(keyword) ?? keyword;
-    // What is unevaluated depends on all keywords beside it.
+    // An `unevaluated*` keyword depends on all its sibling keywords.
     groups.set(
       kind,
       kind.startsWith('unevaluated') ? schema : { ...groups.get(kind), [keyword]: value },
@@ -82,7 +82,7 @@ export function requiredOf(constraints: Constraints): readonly string[] {
   return ofKind(constraints, 'required').flatMap(({ required = [] }) => required);
 }
 
-/** Divides the values that match by their choices, or else by their types. */
+/** Splits the constraints into one case per enum choice, or else one per type. */
 export function casesOf(constraints: Constraints): readonly Constraints[] {
   const replacing = (kind: string, only: Json): Constraints => [
     ...constraints.filter((each) => each.kind !== kind),
@@ -96,7 +96,10 @@ export function casesOf(constraints: Constraints): readonly Constraints[] {
   );
 }
 
-/** Makes an `enum` of an `anyOf` of literals. Why: two enums are compared in linear time, and two unions in quadratic. */
+/**
+ * Converts an `anyOf` of literals to an `enum`. Why: two enums are compared in linear time, and two
+ * unions in quadratic.
+ */
 function foldLiterals(constraint: Constraint, definitions: Definitions): Constraint {
   if (constraint.kind !== 'anyOf') return constraint;
   const literals: Json[] = [];

@@ -35,7 +35,7 @@ const OF_NUMBERS = [
   'multipleOf',
   'format',
 ];
-/** The kinds of constraints that let all values of other types pass. */
+/** The kinds of constraints that apply to each type. Values of other types always pass them. */
 const KINDS_BY_TYPE = new Map([
   ['number', OF_NUMBERS],
   ['integer', OF_NUMBERS],
@@ -133,7 +133,7 @@ function ceil(size: Size): bigint {
   return -floor(-size);
 }
 
-/** What the bounds of its type measure. */
+/** The quantity that bounds are compared with: a number's value, or else the length or size. */
 function sizeOf(value: Json): Size {
   if (typeof value === 'number' || isExactNumber(value)) return comparable(value);
   return typeof value === 'string' ? Array.from(value).length : Object.keys(value ?? {}).length;

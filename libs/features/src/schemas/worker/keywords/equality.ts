@@ -24,7 +24,7 @@ export function duplicateIn(value: Json): Fault | undefined {
   return undefined;
 }
 
-/** Equal for equal values, whatever the order of their members. */
+/** Returns the same text for equal values, whatever the order of their members. */
 export function canonical(json: Json | undefined): string {
   if (Array.isArray(json)) return `[${json.map(canonical).join()}]`;
   if (!isObject(json)) return JSON.stringify(json);

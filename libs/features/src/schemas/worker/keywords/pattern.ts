@@ -2,7 +2,7 @@
  * Patterns are regular expressions of JavaScript in Unicode mode. That mode refuses some spellings that are common
  * elsewhere. Those with one clear meaning are translated.
  *
- * Why not drop the mode for them: `\p{L}` and `\A` would then match the letters p and A.
+ * Turning Unicode mode off is not an option: `\p{L}` and `\A` would then match the letters p and A.
  */
 
 const LEADING_FLAGS = /^\(\?([ims]+)\)/;

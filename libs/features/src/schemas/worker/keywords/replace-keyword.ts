@@ -1,12 +1,12 @@
-/** Puts a function of ours in the place of one of ajv's keywords. */
+/** Replaces one of ajv's keywords with our own implementation. */
 import type { Ajv, ErrorObject, FuncKeywordDefinition, ValidateFunction } from 'ajv';
 import type { Json } from '../json.ts';
 import { unrounded } from '../large-integers.ts';
 import type { Keywords } from '../normalize/normal-form.ts';
 
-/** Its `instancePath` is relative to the value that was checked. */
+/** A validation error, whose `instancePath` is relative to the value that was checked. */
 export type Fault = Partial<ErrorObject>;
-/** Undefined: the value matches. */
+/** Returns undefined if the value matches. */
 export type Check = (value: Json) => Fault | undefined;
 /** The position of a value in its document. */
 export type Place = NonNullable<Parameters<ValidateFunction>[1]>;

@@ -1,6 +1,7 @@
 /**
- * `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11). ajv loses track of what `if`,
- * `contains` and nested `items` have evaluated. This finds it out afterwards, by visiting the subschemas that match.
+ * `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11). ajv loses
+ * track of what `if`, `contains` and nested `items` have evaluated. This module works it out
+ * afterwards, by visiting the subschemas that match.
  *
  * Invariant: it evaluates a definition at most once for each object or array, so nested values do not double the work.
  */
@@ -21,7 +22,7 @@ export class Unevaluated {
   readonly #definitions: Definitions;
   readonly #checkDefinition: CheckDefinition;
   readonly #patterns = new Map<string, RegExp>();
-  /** By a part of the value, then by definition. */
+  /** Cached results, keyed by the object or array and then by definition name. */
   readonly #results = new WeakMap<object, Map<string, Fault | undefined>>();
 
   constructor(definitions: Definitions, checkDefinition: CheckDefinition) {
@@ -84,7 +85,7 @@ export class Unevaluated {
     return [schema, ...inner.flatMap((each) => this.#applied(each, value))];
   }
 
-  /** `normalize` has made a reference of each subschema that is checked here. */
+  /** `normalize` has turned each subschema that is checked here into a reference. */
   #check(reference: Subschema, value: Json): Fault | undefined {
     const name = (reference as Keywords).$ref as string;
     if (typeof value !== 'object' || value === null) return this.#checkDefinition(name, value);

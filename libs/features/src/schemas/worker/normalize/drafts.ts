@@ -33,7 +33,7 @@ export function checkSyntax(schema: Json): void {
   if (typeof schema === 'boolean') return;
   if (!isObject(schema)) throw new UnusableSchema('it must be an object, true or false');
   const draft = draftOf(schema);
-  // Why a new instance: a time limit that ends within ajv would leave a shared one broken.
+  // Use a new instance, because a timeout inside ajv would leave a shared instance broken.
   const ajv = new AJV_OF_DRAFT[draft]({ logger: false, validateSchema: false });
   if (!('$schema' in schema)) allowTuples(ajv);
   if (ajv.validate(URIS[draft], schema)) return;

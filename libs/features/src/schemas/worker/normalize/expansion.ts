@@ -1,6 +1,7 @@
 /**
- * Bounds the subschemas that one value is checked against. A schema may refer to itself for a part of the value, as a
- * tree does. For the same value it would never end.
+ * Limits the number of subschemas that one value is checked against. A schema may refer to itself
+ * for a part of the value, as a tree does. A self-reference for the same value would recurse
+ * forever.
  */
 import { shortPointer } from '../json.ts';
 import {
@@ -16,12 +17,12 @@ import {
 
 const EXPANDED_MAX = 10_000;
 
-/** `pointers` has the place of each definition that the user refers to. Throws `UnusableSchema`. */
+/** `pointers` has the JSON pointer of each definition that the user refers to. Throws `UnusableSchema`. */
 export function checkExpansion(
   definitions: Definitions,
   pointers: ReadonlyMap<string, string>,
 ): void {
-  /** Undefined while its own subschemas are being counted. */
+  /** The expanded size of each schema. Undefined while its subschemas are still being counted. */
   const sizes = new Map<Keywords, number | undefined>();
   const pending = Array.from(pointers, ([name, pointer]) => ({
     schema: definitions.get(name) as Subschema,

@@ -107,7 +107,7 @@ export function subschemasOf(schema: Keywords, keywords: readonly string[]): rea
   });
 }
 
-/** What the `$ref` of a schema points to. Without one, that is `true`. */
+/** Returns the target of a schema's `$ref`, or `true` if it has no `$ref`. */
 export function referredBy({ $ref }: Keywords, definitions: Definitions): Subschema {
   return $ref === undefined ? true : (definitions.get($ref) as Subschema);
 }

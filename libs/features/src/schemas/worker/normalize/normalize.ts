@@ -1,7 +1,7 @@
 /**
- * Translates a schema into the normal form, which accepts the same values. All references are resolved here, so ajv
- * sees none but plain ones: a subschema that is reached in several dynamic scopes becomes a definition for each.
- * Definitions that nothing refers to are left out.
+ * Translates a schema into the normal form, which accepts the same values. All references are
+ * resolved here, so ajv sees only plain references: a subschema that is reached in several dynamic
+ * scopes becomes a definition for each. Definitions that nothing refers to are left out.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
 import { rounded } from '../large-integers.ts';
@@ -20,15 +20,21 @@ import { respell } from './respell.ts';
 import { treatmentOf } from './vocabulary.ts';
 
 export interface Normalized extends NormalForm {
-  /** What is not enforced, and the pointers to where it is. */
+  /** Maps each construct that is not enforced to the JSON pointers at which it occurs. */
   readonly ignored: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Why a new schema like this one is refused. A stored one is enforced without that keyword. */
+  /**
+   * The reason to refuse this schema if it is new. A stored schema is enforced without the
+   * offending keyword.
+   */
   readonly refusal: string | undefined;
-  /** Whether it has references that dialect 1 lacks, or reads differently. */
+  /** Whether the schema has references that dialect 1 lacks, or reads differently. */
   readonly hasNewReferences: boolean;
 }
 
-/** More than a schema can spell out. Only dynamic scopes and overlapping references multiply them. */
+/**
+ * More subschemas than the text of a schema can contain. Only dynamic scopes and overlapping
+ * references can reach this limit.
+ */
 const SUBSCHEMAS_MAX = 50_000;
 const WITH_SUBSCHEMAS = new Set([
   ...APPLICATORS,
@@ -37,7 +43,10 @@ const WITH_SUBSCHEMAS = new Set([
   'dependentRequired',
 ]);
 const COUNT = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
-/** `keywords/unevaluated.ts` evaluates the subschemas of these by themselves, so they have to be definitions. */
+/**
+ * `keywords/unevaluated.ts` evaluates the subschemas of these keywords separately, so they have to
+ * be definitions.
+ */
 const EVALUATED_ALONE = new Set([
   'anyOf',
   'oneOf',
@@ -61,7 +70,7 @@ class Normalizer implements Normalized {
   readonly #dialect: Dialect;
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
-  /** What is referred to, by its pointer and its scope. */
+  /** The targets of references, keyed by pointer and dynamic scope. */
   readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
   #subschemas = 0;
 
@@ -138,7 +147,7 @@ class Normalizer implements Normalized {
     return isObject(value) ? Object.fromEntries(entries) : entries.map(([, each]) => each);
   }
 
-  /** Takes note of the other keywords. */
+  /** Returns the keywords to enforce, and records those that are ignored or refused. */
   #enforcedKeywords(
     { pointer, resource: { draft } }: Located,
     schema: JsonObject,

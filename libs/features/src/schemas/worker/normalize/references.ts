@@ -30,7 +30,7 @@ const WITH_SUBSCHEMAS = [...APPLICATORS, 'additionalItems', 'dependencies', '$de
 export class References {
   readonly root: Located;
   readonly #located = new Map<JsonObject, Located>();
-  /** Why a list: TypeBox repeats a type with its `$id` wherever it is used. */
+  /** A URI maps to a list, because TypeBox repeats a type with its `$id` wherever it is used. */
   readonly #byUri = new Map<string, Located[]>();
 
   constructor(schema: Json) {
@@ -69,7 +69,10 @@ export class References {
     return found;
   }
 
-  /** Of several with one URI, the resource that contains the reference counts. Otherwise they must be equal. */
+  /**
+   * If several subschemas share the URI, the one in the reference's own resource wins. Otherwise
+   * they must be equal.
+   */
   #find(uri: string, from: Located): Located | undefined {
     const all = this.#byUri.get(uri) ?? [];
     const own = all.filter(({ resource }) => resource === from.resource);

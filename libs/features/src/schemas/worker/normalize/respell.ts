@@ -42,10 +42,11 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
     delete schema['items'];
     add(withoutUndefined({ prefixItems: items, items: additionalItems }));
   }
-  // Why a definition: beside `prefixItems` or within a loop, ajv lets an empty array pass `contains`.
+  // `contains` moves into a definition, because next to `prefixItems` or within a loop, ajv lets an
+  // empty array pass `contains`.
   if (contains !== undefined)
     addToAllOf(define(withoutUndefined({ contains, minContains, maxContains })));
-  // Why a pattern: ajv skips this name.
+  // ajv skips the name `__proto__`, so it is matched with a pattern.
   for (const [byName, pattern] of [
     [properties, '^(?:__proto__)$'],
     [patternProperties, '(?:__proto__)'],

@@ -1,4 +1,7 @@
-/** Decides what becomes of a keyword: it is enforced, it only describes, it is ignored with a warning, or it is refused. */
+/**
+ * Decides what becomes of a keyword: it is enforced, it is only an annotation, it is ignored with a
+ * warning, or it is refused.
+ */
 import { editDistance } from '@kvstore/std';
 import { type JsonObject, quoted } from '../json.ts';
 import { FORMATS } from '../keywords/formats.ts';
@@ -99,7 +102,7 @@ function treatmentOfUnknown(keyword: string): Treatment {
   };
 }
 
-/** The longer a keyword, the more edits count as a typo: `id` is not one of `if`, and `note` not one of `not`. */
+/** The longer a keyword, the more edits count as a typo: `id` is not a typo of `if`, nor `note` of `not`. */
 function isTypo(given: string, known: string): boolean {
   const editsMax = Math.min(2, Math.floor(known.length / 4));
   if (given.startsWith('x-') || Math.abs(given.length - known.length) > editsMax) return false;

@@ -1,4 +1,4 @@
-/** What the tests of brokers share: events, connections that are closed after a test, and certificates. */
+/** Shared fixtures for broker tests: events, connections that are closed after a test, and certificates. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -51,7 +51,7 @@ export function connectionsOf(type: string) {
   };
 }
 
-/** The files of a server at 127.0.0.1, and the fields of its client. */
+/** Creates the certificate files of a server at 127.0.0.1, and the TLS options of its client. */
 export function certificatesIn(folder: string) {
   const authority = Authority.open(join(folder, 'tls'), 'test');
   const server = authority.keep('server', { name: 'server', hosts: ['127.0.0.1'] });

@@ -1,4 +1,7 @@
-/** Makes the destinations of `sinks.destinations`. A type is loaded only if an entry has it. */
+/**
+ * Creates the destinations listed in `sinks.destinations`. The code for a type is loaded only if an
+ * entry uses it.
+ */
 import { existsSync } from 'node:fs';
 import { type Config, Fields } from '@kvstore/config';
 import type { ReloadLog } from '@kvstore/outbound';
@@ -11,7 +14,7 @@ const TYPES = {
   webhook: async () => (await import('./webhook.ts')).webhook,
 } satisfies Record<string, () => Promise<DestinationType>>;
 
-/** By name. Throws `StartError`. */
+/** Returns the destinations by name. Throws `StartError`. */
 export async function configuredDestinations(
   list: NonNullable<Config['sinkDestinations']>,
   env: NodeJS.ProcessEnv,

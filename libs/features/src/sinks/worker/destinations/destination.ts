@@ -6,7 +6,7 @@
  *   1. `deliver` resolves only when the receiver has acknowledged every event of the batch.
  *   2. The receiver never gets an event without the earlier events of the same key in its batch, even
  *      if `deliver` fails halfway. A retry may repeat events.
- *   3. No message of an error has a credential: `kvstore sink list` shows it.
+ *   3. Error messages never contain credentials, because `kvstore sink list` shows them.
  */
 import type { Fields } from '@kvstore/config';
 import type { ReloadLog } from '@kvstore/outbound';
@@ -25,7 +25,7 @@ export interface SinkEvent {
 }
 
 export interface Destination {
-  /** For messages. It has no secret. */
+  /** The receiver's address for messages, without secrets. */
   readonly place: string;
   /** Events leave this machine in plain text. */
   readonly isPlain?: boolean;
@@ -47,7 +47,7 @@ export interface Connection {
 
 /** One `type` of `sinks.destinations`. */
 export interface DestinationType {
-  /** Its fields besides `name` and `type`. */
+  /** The configuration fields besides `name` and `type`. */
   readonly fields: readonly string[];
   /**
    * Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`.

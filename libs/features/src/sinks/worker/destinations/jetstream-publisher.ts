@@ -2,18 +2,20 @@
  * Publishes events to a stream of NATS JetStream, which it creates if there is none. Each namespace has
  * a subject, and `Nats-Msg-Id` lets the server drop what a retry repeats.
  *
- * The server compares only that header, across the whole stream. Another destination has the same ids for
- * its events, and so has a store on a copy of this one's disk.
+ * The server compares only that header, across the whole stream. Another destination uses the same
+ * event ids, and so does a store started from a copy of this store's disk.
  *
- * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored one has
- * its subject and body. Either that one is read back, or the header has a digest of both.
+ * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
+ * one has its subject and body. Either the stored message is read back, or the header has a digest
+ * of both.
  *
- * The server accepts or refuses each message by itself. So an event is published only when the earlier
- * event of its key is acknowledged; events of different keys are in flight together. Rejected: chaining
- * them by `Nats-Expected-Last-Msg-Id`, which fails as soon as two sinks share a stream.
+ * The server accepts or refuses each message by itself. So an event is published only when the
+ * earlier event of its key is acknowledged; events of different keys are in flight together.
+ * Rejected alternative: chaining them by `Nats-Expected-Last-Msg-Id`, which fails as soon as two
+ * sinks share a stream.
  *
- * Messages are written to the socket as one string, and share one subscription. Why not by the library: it
- * makes headers, buffers, a promise and a timer for each.
+ * Messages are written to the socket as one string, and share one subscription. The library is
+ * bypassed because it allocates headers, buffers, a promise and a timer for each message.
  */
 import { hash } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -32,11 +34,11 @@ import { abortable } from './servers.ts';
 
 export interface Stream {
   readonly name: string;
-  /** The subjects of events are below it. */
+  /** The prefix of all event subjects. */
   readonly subject: string;
-  /** For a stream that is created. */
+  /** Used if the stream has to be created. */
   readonly config: Partial<StreamConfig>;
-  /** `event`: `Nats-Msg-Id` gets a digest only after the id alone was a duplicate. */
+  /** With `event`, a digest is added to `Nats-Msg-Id` only after the plain id was reported as a duplicate. */
   readonly messageId: 'event' | 'digest';
 }
 
@@ -81,11 +83,11 @@ export class StreamPublisher implements Connection {
   readonly #unsent: Message[] = [];
   /** The `seq` of each duplicate among the messages in flight, by its position. */
   readonly #duplicates = new Map<number, number>();
-  /** Whether the user may read the stream. Undefined: it has not tried yet. */
+  /** Whether the user may read the stream. Undefined before the first attempt. */
   #mayRead: boolean | undefined;
   #unacknowledged = 0;
   #waiting: PromiseWithResolvers<void> | undefined;
-  /** Final: later acknowledgements could be taken for those of other messages. */
+  /** A failure is permanent, because late acknowledgements could be mistaken for those of other messages. */
   #failure: Error | undefined;
 
   static async open(
@@ -176,11 +178,11 @@ export class StreamPublisher implements Connection {
     await this.#publish(messages.map(withDigest));
   }
 
-  /** The messages that the stream cannot be shown to have. */
+  /** Returns the reported duplicates that cannot be confirmed to be in the stream. */
   async #missingOf(duplicates: Duplicate[]): Promise<readonly Message[]> {
     const missing: Message[] = [];
     while (duplicates.length > 0) {
-      // Why one first: the server logs each request that it denies.
+      // Probe with a single read first, because the server logs each request that it denies.
       const some = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
       const isStored = await Promise.all(some.map((each) => this.#isStored(each)));
       missing.push(...some.filter((_, at) => !isStored[at]).map(({ message }) => message));
@@ -228,7 +230,10 @@ export class StreamPublisher implements Connection {
     if (--this.#unacknowledged === 0) this.#waiting?.resolve();
   }
 
-  /** A server reports a missing permission apart from the message, and never acknowledges that. */
+  /**
+   * The server reports a missing permission as a connection error, and never acknowledges the
+   * affected message.
+   */
   async #monitor(): Promise<void> {
     for await (const status of this.#parts.nats.status()) {
       if (status.type === 'error' && !isDeniedRead(status.error)) this.#fail(status.error);
@@ -257,7 +262,7 @@ function parseAck(reply: Msg): Ack | undefined {
   try {
     return reply.json<Ack | undefined>();
   } catch {
-    // Nothing listens at the subject, or something that is no stream.
+    // The subject has no listener, or the listener is not a stream.
     return undefined;
   }
 }

@@ -1,4 +1,4 @@
-/** With a real nats-server. */
+/** Tests the JetStream destination against a real nats-server. */
 import { jetstreamManager, type JetStreamManager, DiscardPolicy } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from 'nats';
 import { NatsServer } from '@kvstore/testing';
@@ -30,7 +30,7 @@ afterAll(async () => {
   folder.remove();
 });
 
-/** The last word of the subject, and the event. */
+/** Returns each stored message as the last token of its subject and its event. */
 async function stored(): Promise<readonly (readonly [string, string])[]> {
   const { last_seq: last } = (await manager.streams.info('KV_EVENTS')).state;
   const all = Array.from({ length: last }, (_, n) =>
@@ -150,7 +150,7 @@ describe('a duplicate counts as delivered only if it is the same message', () =>
 test('a server that does not answer is skipped', async () => {
   await withSilentServer(async (port) => {
     const url = `nats://127.0.0.1:${port},${server.url}`;
-    // Why several: the library tries the servers in a random order.
+    // Opens several connections, because the library tries the servers in a random order.
     const connections = await Promise.all(Array.from({ length: 8 }, () => open({ url })));
     for (const connection of connections) await connection.deliver([eventOf('a')], NEVER);
   });

@@ -112,7 +112,7 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
   const path = fields.path('credentials_file');
   try {
     const authenticator = credsAuthenticator(readFileSync(path));
-    // It parses the file only when it is called.
+    // The authenticator parses the file lazily, so call it once to validate the file.
     authenticator('');
     return { authenticator };
   } catch (error) {

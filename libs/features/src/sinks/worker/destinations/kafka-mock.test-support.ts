@@ -1,6 +1,7 @@
 /**
- * The mock cluster of librdkafka, which `kcat` has, behind a proxy. The mock keeps records in memory,
- * and knows neither TLS nor SASL nor limits. The proxy adds TLS, SASL/PLAIN, refusals and outages.
+ * The mock cluster of librdkafka, which is built into `kcat`, behind a proxy. The mock keeps
+ * records in memory, and knows neither TLS nor SASL nor limits. The proxy adds TLS, SASL/PLAIN,
+ * refusals and outages.
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,9 +29,9 @@ const Api = { produce: 0, saslHandshake: 17, versions: 18, saslAuthenticate: 36 
 const SASL_AUTHENTICATION_FAILED = 58;
 
 export class KafkaMock {
-  /** Connections are cut, and new ones too. */
+  /** While true, existing and new connections are dropped. */
   #isDown = false;
-  /** Sees each request to produce. It may return an error code, which the request is answered with. */
+  /** Called for each Produce request. May return an error code to answer the request with. */
   onProduce: (request: { readonly acks: number; readonly bytes: number }) => number = () => 0;
   /** The port that the metadata names, if a further proxy is in front. */
   advertisedPort: number | undefined;
@@ -80,19 +81,22 @@ export class KafkaMock {
     return (await promisify(execFile)('kcat', all, { maxBuffer: 1 << 30 })).stdout;
   }
 
-  /** Those of a partition are in their order. The mock keeps the last 5 MB of each. */
+  /**
+   * Returns the records of a topic, in order within each partition. The mock keeps the last 5 MB
+   * per partition.
+   */
   async records(topic: string): Promise<readonly KafkaRecord[]> {
     const quick = ['-X', 'fetch.wait.max.ms=10', '-X', 'check.crcs=true'];
     const lines = await this.kcat('-C', '-t', topic, '-o', 'beginning', '-e', '-q', '-J', ...quick);
     return lines.split('\n').flatMap((line) => (line ? (JSON.parse(line) as KafkaRecord) : []));
   }
 
-  /** Until `close`. */
+  /** Passes each record of the topic to `onRecord` until `close`. */
   follow(topic: string, onRecord: (record: KafkaRecord) => void): void {
     const words = ['-b', `127.0.0.1:${this.#mockPort}`, '-C', '-t', topic, '-o', 'beginning'];
     const kcat = spawn('kcat', [...words, '-q', '-J'], { stdio: ['ignore', 'pipe', 'ignore'] });
     this.#processes.push(kcat);
-    // The last line is cut when it is killed.
+    // The last line may be truncated when kcat is killed.
     createInterface(kcat.stdout).on('line', (line) => {
       if (!kcat.killed) onRecord(JSON.parse(line) as KafkaRecord);
     });

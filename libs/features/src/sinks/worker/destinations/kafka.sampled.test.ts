@@ -1,4 +1,7 @@
-/** With the mock cluster of librdkafka. What was produced is read back by `kcat`. */
+/**
+ * Tests the Kafka destination against the mock cluster of librdkafka. What was produced is read
+ * back by `kcat`.
+ */
 import { readFileSync } from 'node:fs';
 import { longTest } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../../../../test/support/temporary-directory.ts';
@@ -14,7 +17,7 @@ import { hasKcat, KafkaMock } from './kafka-mock.test-support.ts';
 
 const MESSAGE_TOO_LARGE = 10;
 const NOT_ENOUGH_REPLICAS = 19;
-/** Of a topic that the mock creates. */
+/** The number of partitions in a topic that the mock creates. */
 const PARTITIONS = 4;
 
 const open = connectionsOf('kafka');

@@ -3,8 +3,9 @@
  * is `<namespace>/<key>`, and chooses its partition as in the Java client.
  *
  * A broker appends the records of one request to a partition as a whole or not at all. One request
- * at a time, and no retry by the library, therefore keep the order of a key. Why no idempotent producer:
- * a retry comes from a new one, or from another gateway, so consumers have to compare ids in any case.
+ * at a time, and no retry by the library, therefore keep the order of a key. An idempotent producer
+ * would not help: a retry comes from a new producer, or from another gateway, so consumers have to
+ * compare ids in any case.
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
@@ -98,8 +99,9 @@ export const kafka: DestinationType = {
 };
 
 /**
- * Asks each for the metadata of the topic, and closes all but the first that answers. Why one producer for each bootstrap
- * broker: the library stays with the first broker that accepts a connection, even if that never answers.
+ * Asks each producer for the metadata of the topic, and closes all but the first that answers.
+ * There is one producer per bootstrap broker, because the library stays with the first broker that
+ * accepts a connection, even if that never answers.
  */
 async function firstToAnswer(
   candidates: readonly KafkaProducer[],
@@ -116,7 +118,10 @@ async function firstToAnswer(
   }
 }
 
-/** An error code of a broker, such as for a wrong password, says more than that another broker is down. */
+/**
+ * Prefers an error with a broker's error code, such as for a wrong password, to one that only says
+ * a broker is down.
+ */
 function throwMostTelling({ errors }: AggregateError): never {
   const hasCode = (error: unknown): boolean => causesOf(error).some(({ apiId }) => apiId);
   throwFailure(errors.find(hasCode) ?? errors[0]);
@@ -127,8 +132,9 @@ function discard(producer: KafkaProducer): void {
 }
 
 /**
- * Judges each host once. Brokers name further ones in their metadata. Why not at each connection: without TLS the library
- * takes no `lookup`, and it has no hook before it connects.
+ * Checks once per host that it is allowed, including hosts that brokers name in their metadata. A
+ * check per connection is impossible: without TLS the library takes no `lookup`, and it has no hook
+ * before it connects.
  */
 function hostJudge(): (brokers: readonly { readonly host: string }[]) => Promise<void> {
   const allowed = new Set<string>();
@@ -153,12 +159,13 @@ function* partsOf(events: readonly SinkEvent[], bytesMax: number): Generator<rea
   yield events.slice(first);
 }
 
-/** A `reset` goes to each of the `partitions`, so that it comes before the keys of all. */
+/** A `reset` goes to each of the `partitions`, so that it comes before the keys in every partition. */
 function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, partitions: number) {
   const name = Buffer.from(`${namespace}/${key}`);
   const value = Buffer.from(json);
   if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
-  // Why not its prefix as the key: in a compacted topic it would replace the record of that key.
+  // The bare prefix cannot be the record key: in a compacted topic it would replace the record of
+  // the key with that name.
   const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
   return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
 }

@@ -1,4 +1,4 @@
-/** A destination is only made here, never opened, so nothing connects. */
+/** A destination is only constructed here, never opened, so nothing connects. */
 import { destinationOf } from './brokers.test-support.ts';
 
 test.each([

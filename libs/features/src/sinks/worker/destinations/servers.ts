@@ -1,4 +1,4 @@
-/** The addresses of a broker's servers, and calls to it that end with a signal. */
+/** Parses the addresses of a broker's servers, and makes calls to it abortable. */
 import type { Fields } from '@kvstore/config';
 import { refusedHost } from '@kvstore/outbound';
 import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
@@ -6,7 +6,7 @@ import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
 export interface Servers {
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
   readonly hasTls: boolean;
-  /** As `Destination` has them. */
+  /** See the members of the same name in `Destination`. */
   readonly place: string;
   readonly isPlain: boolean;
 }
@@ -39,7 +39,7 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
   };
 }
 
-/** For a library that takes no signal. `work` goes on in the background. */
+/** Rejects when `signal` aborts, for libraries that take no signal. `work` continues in the background. */
 export function abortable<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error);

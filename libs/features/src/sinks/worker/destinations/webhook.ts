@@ -1,6 +1,7 @@
 /**
- * POSTs batches of CloudEvents, signed as Standard Webhooks has it. Any status of 2xx acknowledges a
- * batch. Redirects are not followed: they could lead anywhere, past the check of the address.
+ * POSTs batches of CloudEvents, signed according to Standard Webhooks. Any status of 2xx
+ * acknowledges a batch. Redirects are not followed: they could lead anywhere, bypassing the address
+ * check.
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { OutgoingHttpHeaders } from 'node:http';
@@ -61,7 +62,8 @@ export const webhook: DestinationType = {
 };
 
 function signedHeaders(key: Buffer, body: Buffer): OutgoingHttpHeaders {
-  // Why of the body: receivers drop a request whose id they know, and a retry may have more events.
+  // The id is a hash of the body, because receivers drop a request with a known id, and a retry may
+  // carry more events.
   const id = createHash('sha256').update(body).digest('base64url');
   const seconds = Math.floor(Date.now() / 1_000);
   const mac = createHmac('sha256', key).update(`${id}.${seconds}.`).update(body);
