@@ -2,10 +2,13 @@
 
 export const NO_BYTES = new Uint8Array(0);
 
-/** Why no prototype: a name of a client's is a key here. */
+/** No prototype, because the keys of such maps come from clients. */
 export const NO_TEXTS = Object.freeze(Object.create(null) as Record<string, string>);
 
-/** Whether a map of a message has entries. Mostly it is the default, whose names need no look. */
+/**
+ * Whether a map of a message has entries. Most maps are the shared default, whose keys need not be
+ * listed.
+ */
 export function hasNames(map: Readonly<Record<string, string>>): boolean {
   return map !== NO_TEXTS && Object.keys(map).length > 0;
 }

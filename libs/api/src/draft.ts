@@ -1,4 +1,7 @@
-/** A message as it is written: what is left out, undefined or null is unset. JSON shows null, and leaves out the rest. */
+/**
+ * A message to be encoded. Missing, undefined and null fields are unset. JSON shows null fields,
+ * and omits the other unset ones.
+ */
 export type Draft<M> = M extends string | number | boolean | Uint8Array
   ? M
   : M extends readonly (infer Item)[]

@@ -28,7 +28,7 @@ import type { ProtoWriter } from './protobuf/proto-writer.ts';
 export type EntryKey =
   string | { readonly bytes: Uint8Array; readonly from: number; readonly to: number };
 
-/** What an entry shows if only keys are listed. */
+/** The fields of an entry if only keys are listed. */
 export interface EntryVersion {
   readonly version: number;
   readonly modRevision: number;
@@ -45,9 +45,9 @@ export interface EntryRecord extends EntryVersion {
   readonly value: Uint8Array;
   readonly contentEncoding?: string | undefined;
   readonly lease?: number | undefined;
-  /** Of a value in chunks. That of any other is computed. */
+  /** Stored for a chunked value. The checksum of any other value is computed. */
   readonly checksum?: number | undefined;
-  /** The value is large, and is left out. */
+  /** Set if the value is large, and therefore omitted. */
   readonly chunks?: { readonly bytes: number } | undefined;
 }
 
@@ -83,7 +83,7 @@ const jsonTypes = new KnownNames((name) => `,"content_type":${JSON.stringify(nam
 const protoNamespaces = new KnownNames((name) => name);
 const protoTypes = new KnownNames((name) => name);
 
-/** A whole object. */
+/** Writes an entry as a complete JSON object. */
 export function writeEntryJson(
   to: JsonWriter,
   namespace: string,
@@ -126,7 +126,7 @@ function putJsonEnd(
   return putLiteral(view, at, END);
 }
 
-/** A whole object. */
+/** Writes a keys-only entry as a complete JSON object. */
 export function writeKeyJson(to: JsonWriter, key: EntryKey, of: EntryVersion): void {
   beginJson(to, key).literal(VERSION).int(of.version);
   to.literal(MOD_REVISION).int(of.modRevision).literal(END);
@@ -139,7 +139,7 @@ function beginJson(to: JsonWriter, key: EntryKey): JsonWriter {
   return to.text(textOfBytes(key.bytes.subarray(key.from, key.to), 'utf8'));
 }
 
-/** The fields of the message, without its length. */
+/** Writes the fields of the message, without a length prefix. */
 export function writeEntryFields(
   to: ProtoWriter,
   namespace: string,
@@ -187,13 +187,13 @@ function putUintField(view: DataView, at: number, field: number, value: number):
   return value === 0 ? at : putVarint(view, putTag(view, at, field, VARINT), value);
 }
 
-/** Of a field below 16. */
+/** Writes a one-byte tag, so the field number must be below 16. */
 function putTag(view: DataView, at: number, field: number, type: number): number {
   view.setUint8(at, (field << 3) | type);
   return at + 1;
 }
 
-/** The fields of the message, without its length. */
+/** Writes the fields of a keys-only entry, without a length prefix. */
 export function writeKeyFields(to: ProtoWriter, key: EntryKey, of: EntryVersion): void {
   keyField(to, key).uint(6, of.version).uint(8, of.modRevision);
 }

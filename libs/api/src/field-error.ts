@@ -1,4 +1,7 @@
 import { DecodeError } from '@kvstore/std';
 
-/** A message that can be read and is none that the method takes. Its text, a sentence, is for the client. */
+/**
+ * Thrown for a message that can be parsed, but is not valid for the method. The error text is a
+ * sentence for the client.
+ */
 export class FieldError extends DecodeError {}

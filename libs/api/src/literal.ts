@@ -1,15 +1,16 @@
 /**
  * Text that the writers of JSON and protobuf copy eight bytes at a time, instead of encoding it again.
  *
- * Why floats are safe: only a NaN may change its bits on the way, and no eight bytes of UTF-8 are one.
+ * Copying as floats is safe: only a NaN may change its bits, and no eight bytes of UTF-8 form a
+ * NaN.
  */
 export interface Literal {
   readonly words: Float64Array;
-  /** In UTF-8. */
+  /** The length in UTF-8 bytes. */
   readonly length: number;
 }
 
-/** `putLiteral` may overwrite so many bytes after the text. */
+/** `putLiteral` may overwrite this many bytes after the text. */
 export const LITERAL_SLACK_BYTES = 7;
 
 const NAMES_MAX = 256;
@@ -28,7 +29,7 @@ export function literal(text: string): Literal {
   return { words, length: bytes.length };
 }
 
-/** Returns where the text ends. */
+/** Returns the end offset. */
 export function putLiteral(view: DataView, at: number, { words, length }: Literal): number {
   for (let done = 0; done < length; done += 8) {
     view.setFloat64(at + done, words[done >> 3] as number, true);
@@ -36,7 +37,7 @@ export function putLiteral(view: DataView, at: number, { words, length }: Litera
   return at + length;
 }
 
-/** Eight hexadecimal digits. Returns where they end. */
+/** Writes eight hexadecimal digits, and returns the end offset. */
 export function putHex(view: DataView, at: number, value: number): number {
   const high = (HEX[value >>> 24] as number) | ((HEX[(value >> 16) & 0xff] as number) << 16);
   const low = (HEX[(value >> 8) & 0xff] as number) | ((HEX[value & 0xff] as number) << 16);
@@ -46,8 +47,8 @@ export function putHex(view: DataView, at: number, value: number): number {
 }
 
 /**
- * The literals of names of which the same few come repeatedly, such as namespaces and content types. Those of the first short
- * ones are kept, and the last one.
+ * Caches the literals of frequently repeated names, such as namespaces and content types. Keeps the
+ * first short names that it sees, and the most recent name.
  */
 export class KnownNames {
   readonly #known = new Map<string, Literal>();

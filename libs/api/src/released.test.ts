@@ -1,6 +1,7 @@
 /**
- * Clients of a release go on working: every method, route, field and enum value in `testdata/released.txt` is still there,
- * with its number, name and type. After a release, `RELEASED=1` adds what it brought.
+ * Released clients must keep working: every method, route, field and enum value in
+ * `testdata/released.txt` is still there, with its number, name and type. After a release,
+ * `RELEASED=1` adds its new declarations.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,11 @@
-/** How messages and operations are described: what `gen/operations.ts` consists of, and what the codecs read. */
+/**
+ * The types that describe messages and operations. `gen/operations.ts` holds the descriptions, and
+ * the codecs read them.
+ */
 
 /**
- * `time`: google.protobuf.Timestamp, milliseconds since 1970 here. A `double` is finite, because JSON has no others. All
- * other numbers are integers up to 2^53-1.
+ * `time`: google.protobuf.Timestamp, milliseconds since 1970 here. A `double` is finite, because
+ * JSON has no NaN or infinity. All other numbers are integers up to 2^53-1.
  */
 export type ScalarKind =
   'text' | 'bytes' | 'bool' | 'uint32' | 'uint64' | 'int64' | 'double' | 'time';
@@ -19,8 +22,8 @@ export interface FieldSchema {
   readonly number: number;
   readonly type: ScalarKind | EnumSchema | MessageSchema;
   /**
-   * `one`: at its default when it was not sent; `required`: that too, but JSON must have it; `optional`: undefined when
-   * it was not sent; `map`: of texts by text.
+   * `one`: has its default value if absent; `required`: like `one`, but mandatory in JSON;
+   * `optional`: undefined if absent; `map`: maps strings to strings.
    */
   readonly rule: 'one' | 'required' | 'optional' | 'list' | 'map';
 }
@@ -34,9 +37,12 @@ export interface MessageSchema<M = unknown> {
   readonly byNumber: ReadonlyMap<number, FieldSchema>;
   readonly byName: ReadonlyMap<string, FieldSchema>;
   readonly hasBytes: boolean;
-  /** Generated for what requests have many of: a literal is much faster than a loop over `fields`. */
+  /**
+   * Generated factory for messages that occur many times in a request: a literal is much faster
+   * than a loop over `fields`.
+   */
   readonly create: (() => object) | undefined;
-  /** Never there: it ties the schema to its type. */
+  /** Phantom field that ties the schema to its type. Never set at run time. */
   readonly message?: M;
 }
 
@@ -44,35 +50,41 @@ export interface Route {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE' | 'PATCH';
   /** As in google.api.http: `{node}` is one segment, `{key=**}` the rest of the path. */
   readonly path: string;
-  /** The field that is the body; `*`: an object of all that the path does not have; empty: no body. */
+  /**
+   * The request field sent as the HTTP body. `*` means all fields that are not in the path; empty
+   * means no body.
+   */
   readonly body: string;
-  /** The field that is the answer; empty: the whole reply. */
+  /** The reply field sent as the HTTP body. Empty means the whole reply. */
   readonly answer: string;
 }
 
 export interface Operation<Request = unknown, Reply = unknown> {
   readonly name: string;
-  /** Of gRPC. */
+  /** The gRPC method path. */
   readonly path: string;
   readonly routes: readonly Route[];
   readonly request: MessageSchema<Request>;
   readonly reply: MessageSchema<Reply>;
 }
 
-/** What the comments of the declaration say. */
+/** Documentation taken from the comments of the API declaration. */
 export interface DeclarationTexts {
-  /** By what they stand at: `List`, `ListRequest`, `ListRequest.limit`, `Consistency.LEASE`. */
+  /**
+   * Comments, keyed by the element that they document: `List`, `ListRequest`, `ListRequest.limit`,
+   * `Consistency.LEASE`.
+   */
   readonly comments: Readonly<Record<string, string>>;
-  /** Requests by the name of the method, as JSON has them: each works as it stands, after those before it. */
+  /** Example JSON requests, keyed by method name. They work unchanged when run in order. */
   readonly examples: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
 }
 
 /** A proto file, for reflection. */
 export interface FileDescriptor {
-  /** As others import it. */
+  /** The file's import path. */
   readonly name: string;
   readonly dependencies: readonly string[];
-  /** Full names of what it declares, services first. */
+  /** Full names of the file's declarations, services first. */
   readonly symbols: readonly string[];
   /** google.protobuf.FileDescriptorProto. */
   readonly base64: string;

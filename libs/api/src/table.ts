@@ -11,13 +11,13 @@ type MessageOf<S> = S extends MessageSchema<infer M> ? M : never;
 /** The request of a method, defaults filled in. */
 export type RequestOf<Name extends OperationName> = MessageOf<Operations[Name]['request']>;
 type ReplyMessageOf<Name extends OperationName> = MessageOf<Operations[Name]['reply']>;
-/** What a handler answers with. */
+/** The reply that a handler returns. */
 export type ReplyOf<Name extends OperationName> = Draft<ReplyMessageOf<Name>>;
 
 type Streams = typeof streams;
 export type StreamName = keyof Streams;
 export type StreamRequestOf<Name extends StreamName> = MessageOf<Streams[Name]['request']>;
-/** One answer of many. */
+/** One reply of a streaming method. */
 export type StreamReplyOf<Name extends StreamName> = Draft<MessageOf<Streams[Name]['reply']>>;
 
 export function streamOf<Name extends StreamName>(name: Name): Streams[Name] {

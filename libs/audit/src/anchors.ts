@@ -22,10 +22,13 @@ export interface StoredAnchors {
   readonly anchors: readonly Anchor[];
 }
 
-/** Its methods reject if the store does not answer. */
+/** All methods reject if the store does not answer. */
 export interface AnchorStore {
   list(): Promise<readonly StoredAnchors[]>;
-  /** Rejects unless the document has `version`; 0: there is none. `anchors` undefined deletes it. */
+  /**
+   * Rejects unless the document has `version` (0 if it must not exist). Deletes the document if
+   * `anchors` is undefined.
+   */
   set(gateway: string, version: number, anchors: readonly Anchor[] | undefined): Promise<void>;
 }
 

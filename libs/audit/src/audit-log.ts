@@ -49,13 +49,13 @@ export class AuditLog {
     for (const delivery of this.#deliveries) observe(metrics, delivery);
   }
 
-  /** The destinations on other machines that get records in plain text. */
+  /** The remote destinations that receive records unencrypted. */
   get plainPlaces(): readonly string[] {
     const all = this.#options.destinations.map(({ destination }) => destination);
     return all.filter(({ isPlain }) => isPlain).map(({ place }) => place);
   }
 
-  /** What does not work now, in one line. */
+  /** All current failures in one line, or undefined if there are none. */
   get failing(): string | undefined {
     const failures = [...this.#deliveries.map(({ failing }) => failing), this.#anchorFailure];
     return failures.filter(Boolean).join('; ') || undefined;
@@ -66,12 +66,15 @@ export class AuditLog {
     this.#anchorIn(ANCHOR_RETRY_MS);
   }
 
-  /** Lets go of files that were renamed. A record is enough for that: each write checks the path first. */
+  /**
+   * Releases files that were renamed. Writing a record is enough, because each write checks the
+   * path first.
+   */
   reopen(): void {
     if (!this.#isClosed) this.record({ event: 'audit', operation: 'reopen' });
   }
 
-  /** Never waits. `isImportant`: it may use the reserve of a full queue. */
+  /** Never waits. With `isImportant`, the entry may use the reserve of a full queue. */
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
     this.add(encodeEntry(entry), isImportant);
   }
@@ -86,7 +89,7 @@ export class AuditLog {
     for (const delivery of this.#deliveries) delivery.countDropped(count);
   }
 
-  /** Resolves with whether any destination has accepted it in time. */
+  /** Resolves with whether any destination has accepted the entry in time. */
   recordNow(entry: AuditEntry): Promise<boolean> {
     return this.addNow(encodeEntry(entry));
   }

@@ -1,4 +1,4 @@
-/** The thread of a `Chainer`. It answers each task with its records. */
+/** The worker thread of a `Chainer`. Replies to each task with the chained records. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ChainerData, ChainTask } from './chainer.ts';
 import { AuditKey, chainRecords } from './record.ts';

@@ -13,11 +13,11 @@ export interface ChainerData {
 
 export interface ChainTask {
   readonly after: Head;
-  /** One on each line. Why not a list: one string is copied much faster. */
+  /** One entry per line, because one string is copied between threads much faster than a list. */
   readonly entries: string;
 }
 
-/** A store that is not busy never starts the thread. */
+/** Smaller batches are chained inline, so a lightly loaded store never starts the worker thread. */
 const THREAD_ENTRIES_MIN = 128;
 
 export class Chainer {

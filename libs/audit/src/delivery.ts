@@ -16,7 +16,7 @@ import type { Configured } from './destinations/configured.ts';
 import type { Destination } from './destinations/destination.ts';
 import { type AuditKey, type ChainName, encodeEntry, NO_RECORD } from './record.ts';
 
-/** Entries wait this long for others, unless a request waits for them. */
+/** Batching delay for entries. Skipped if a request is waiting for them. */
 const GATHER_MS = 25;
 const BATCH_MAX = { entries: 8_192, bytes: 512 * 1024 } as const;
 /** Room beyond the limit of the queue, so that a flood of other records cannot displace administrative changes. */
@@ -26,7 +26,7 @@ export class Delivery {
   readonly name: ChainName;
   /** Entries that were dropped since the start. */
   dropped = 0;
-  /** Why the last write failed. Undefined: it did not. */
+  /** The error of the last write, or undefined if it succeeded. */
   #writeFailure: string | undefined;
   #isFailureLogged = false;
   readonly #destination: Destination;
@@ -38,7 +38,7 @@ export class Delivery {
   #queueBytes = 0;
   /** Entries that have left the queue. */
   #sent = 0;
-  /** Each is called when so many entries are sent. */
+  /** Maps each callback to the count of sent entries at which it is called. */
   readonly #waiters = new Map<() => void, number>();
   #head = NO_RECORD;
   #droppedOnRecord = 0;
@@ -59,7 +59,7 @@ export class Delivery {
     });
   }
 
-  /** Why records do not arrive. Undefined: they do. */
+  /** The reason why delivery is failing, or undefined while it works. */
   get failing(): string | undefined {
     const reason = this.#writeFailure ?? this.#destination.refusal;
     return reason && `audit records do not reach ${this.#place}: ${reason}`;
@@ -87,7 +87,10 @@ export class Delivery {
     this.#logDropped();
   }
 
-  /** Sends now. Resolves when all that was added is accepted and synced. Rejects if `signal` aborts before it is accepted. */
+  /**
+   * Sends the queue now. Resolves when all added entries are accepted and synced. Rejects if
+   * `signal` aborts before they are accepted.
+   */
   async flush(signal: AbortSignal): Promise<void> {
     if (this.#queue.length > 0) {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -99,14 +102,14 @@ export class Delivery {
     await this.#destination.sync?.();
   }
 
-  /** Of the last record that a crash cannot take back. Undefined: there is none. */
+  /** Returns the anchor of the last durable record, or undefined if there is none. */
   async anchor(): Promise<Anchor | undefined> {
     const head = this.#head;
     await this.#destination.sync?.();
     return head.seq === 0 ? undefined : { ...this.name, started: this.#startedMs, ...head };
   }
 
-  /** What is still in the queue is lost, and logged as that. */
+  /** Entries still in the queue are lost, and the loss is logged. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
@@ -165,7 +168,7 @@ export class Delivery {
       if (count === countMax || bytes >= BATCH_MAX.bytes) break;
     }
     const entries = this.#queue.slice(0, count);
-    // Why: it proves that nothing was removed from the beginning of the file.
+    // Why: the `open` record proves that nothing was removed from the beginning of the file.
     if (opened !== undefined)
       entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...opened }));
     const { lines, head } = await this.#chainer.chain(this.#head, entries);

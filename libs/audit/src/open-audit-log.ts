@@ -15,7 +15,7 @@ export type AuditConfig = Pick<
 
 interface Parts extends Pick<AuditLogOptions, 'gateway' | 'store' | 'metrics' | 'log'> {
   readonly isAlone: boolean;
-  /** The key is derived from it unless `audit.key_file` is set. */
+  /** The audit key is derived from this secret unless `audit.key_file` is set. */
   readonly clusterSecret: Uint8Array;
 }
 
@@ -39,7 +39,8 @@ export async function openAuditLog(config: AuditConfig, parts: Parts): Promise<A
   }
   const places = destinations.map(({ destination }) => destination.place);
   parts.log.event('info', `audit records go to ${places.join(', ')}`);
-  // Why as a line of text: so `kvstore audit verify` reads it from its file.
+  // Treat the secret as a line of text, because that is how `kvstore audit verify` reads it from
+  // its file.
   const secret = Buffer.from(parts.clusterSecret)
     .toString()
     .replace(/\r?\n$/, '');

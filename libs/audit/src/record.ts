@@ -9,9 +9,9 @@ import type { Config } from '@kvstore/config';
 
 export type AuditEvent = Config['auditEvents'][number];
 
-/** What happened. Fields that are undefined are left out. */
+/** An event to record. Fields that are undefined are left out. */
 export interface AuditEntry {
-  /** `audit`: about the audit log itself. */
+  /** `audit` marks events about the audit log itself. */
   readonly event: AuditEvent | 'audit';
   readonly operation: string;
 }
@@ -26,12 +26,12 @@ export interface Head {
 export interface ChainName {
   readonly gateway: string;
   readonly destination: string;
-  /** Begins with the id of its key. */
+  /** The chain's id, which begins with the id of the audit key. */
   readonly chain: string;
 }
 
 export interface Chained {
-  /** Each ends with a line feed. */
+  /** Each line ends with a line feed. */
   readonly lines: Uint8Array<ArrayBuffer>;
   readonly head: Head;
 }
@@ -65,12 +65,15 @@ export class AuditKey {
     this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
   }
 
-  /** For the same key in another thread. */
+  /** Lets another thread construct the same key. */
   get secret(): string {
     return this.#secret;
   }
 
-  /** `text` has one byte in each character. Why not `createHmac`: its object costs more than the hashing. */
+  /**
+   * Each character of `text` is one byte. Avoids `createHmac`, because creating its object costs
+   * more than the hashing.
+   */
   mac(text: string): string {
     const end = BLOCK_BYTES + text.length;
     if (end > this.#inner.length) this.#inner = Buffer.concat([this.#inner], 2 * end);
@@ -121,7 +124,7 @@ export function chainRecords(
   return { lines: new TextEncoder().encode(lines.join('')), head: { seq, mac } };
 }
 
-/** Why ASCII: no text of a client can then act on a terminal, or be changed by a syslog server. */
+/** Escapes to ASCII, so that client text cannot control a terminal or be altered by a syslog server. */
 function asciiJson(value: object, replacer?: (name: string, value: unknown) => unknown): string {
   const json = JSON.stringify(value, replacer);
   if (!NOT_ASCII.test(json)) return json;

@@ -1,6 +1,6 @@
 /**
- * Carries the entries of further gateway threads to the main one in batches, so that a gateway has
- * one chain and one file for each destination. A thread encodes its own entries.
+ * Carries the entries of a gateway's worker threads to the main thread in batches, so that a
+ * gateway has one chain and one file for each destination. A thread encodes its own entries.
  *
  * Invariants
  *   1. The entries of one thread keep their order.
@@ -25,7 +25,7 @@ const BATCH = 'audit batch';
 const AWAITED = 'awaited audit entry';
 const GATHER_MS = 10;
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
-/** Room beyond that bound for administrative changes. */
+/** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
 
 /** Call it on the main thread. */

@@ -9,7 +9,7 @@ import { verifyFiles } from './verify.ts';
 
 const folder = temporaryDirectory();
 const store = new MemoryAnchors();
-/** Of three runs of a gateway, the oldest first. */
+/** The audit files of three gateway runs, oldest first. */
 let files: readonly string[][];
 
 beforeAll(async () => {

@@ -1,18 +1,20 @@
 /**
  * Checks audit files, given in any order, against their key and the anchors of the store.
  *
- * Records in a row of one chain are a run. Each record is checked as it is read; then the runs of each
- * chain must join, and reach its anchor. Memory is needed for each run, not for each record.
+ * A run is a sequence of consecutive records of one chain. Each record is checked as it is read;
+ * then the runs of each chain must join, and reach its anchor. Memory is needed for each run, not
+ * for each record.
  *
- * Two removals are no fault: of the oldest files as a whole, as rotation does it, and of the newest
- * records after the last anchor. The verdict says where each chain begins, and up to where it is anchored.
+ * Two kinds of removal are not reported as faults: removing the oldest whole files, as rotation
+ * does, and removing records after the last anchor. The verdict says where each chain begins, and
+ * up to where it is anchored.
  */
 import type { Anchor } from './anchors.ts';
 import { type AuditKey, type ChainName, KEY_ID_LENGTH, RECORD_START } from './record.ts';
 
 export interface AuditFile {
   readonly name: string;
-  /** One byte in each character, without the line feed. */
+  /** The file's lines without line feeds, decoded as one character per byte. */
   readonly lines: AsyncIterable<string> | Iterable<string>;
 }
 
@@ -30,9 +32,9 @@ export interface ChainSummary extends ChainName {
 export interface Verdict {
   readonly records: number;
   readonly chains: readonly ChainSummary[];
-  /** None: nothing was changed. At most `FINDINGS_MAX`. */
+  /** Evidence of tampering, at most `FINDINGS_MAX` items. Empty if nothing was changed. */
   readonly faults: readonly string[];
-  /** What a crash, a retry or rotation explains. At most `FINDINGS_MAX`. */
+  /** Irregularities that a crash, a retry or rotation explains. At most `FINDINGS_MAX`. */
   readonly notes: readonly string[];
 }
 
@@ -43,9 +45,9 @@ interface Signed extends ChainName {
   readonly seq: number;
   readonly prev: string;
   readonly mac: string;
-  /** Of `open`: the size of the file before it. */
+  /** Set on `open` records: the size of the file before this record. */
   readonly offset?: number;
-  /** Of `open`: what another program did to the file before it. */
+  /** Set on `open` records if another program deleted or truncated the previous file. */
   readonly previous?: string;
   readonly count?: number;
 }
@@ -55,14 +57,20 @@ interface Run {
   readonly place: string;
   readonly first: Signed;
   last: Signed;
-  /** The number of the record before it in its file, if that is not a lower one. */
+  /**
+   * The sequence number of the record preceding this run in the file. Set only if the numbers do
+   * not increase there.
+   */
   readonly stepsBackFrom: number | undefined;
 }
 
 const FINDINGS_MAX = 1_000;
 const RECORD_END = /,"chain":"([\da-f-]+)","seq":\d+,"prev":"[\da-f]*"(,"mac":"([\da-f]+)"\})$/;
 
-/** The files must have records of `gateways`. By default these are all with an anchor for a destination that the files are of. */
+/**
+ * The files must contain records of all `gateways`. The default is every gateway with an anchor for
+ * a destination that occurs in the files.
+ */
 export async function verifyFiles(
   files: readonly AuditFile[],
   keys: readonly AuditKey[],
@@ -123,7 +131,7 @@ class Verifier {
     return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
   }
 
-  /** Undefined: a fault. */
+  /** Returns undefined for a faulty line. */
   #parse(line: string, place: string): Signed | 'incomplete' | undefined {
     // A syslog server writes a header of its own in front.
     const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
@@ -153,7 +161,7 @@ class Verifier {
     else this.#fault(`${place}: the record was changed`);
   }
 
-  /** A gateway begins with a record that has the size of the file, whenever it opens one. */
+  /** Whenever a gateway opens a file, it first writes a record with the file's size. */
   #checkPosition(record: Signed, before: Signed | undefined, offset: number, place: string): void {
     if (record.offset === undefined) {
       if (record.chain === before?.chain) return;
@@ -191,7 +199,10 @@ class Verifier {
     this.#runs.push(next);
   }
 
-  /** Records that a server got again may begin before its present file does. They go on to where they left off. */
+  /**
+   * Records resent to a server may start before the server's current file does, but must then catch
+   * up with the previous record.
+   */
   #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isOfFile(first) && last.seq >= stepsBackFrom)) return;
     this.#fault(

@@ -21,7 +21,7 @@ export type BackupErrorCode =
   | 'DAMAGED'
   /** An object is encrypted, and the key is missing or wrong. */
   | 'WRONG_KEY'
-  /** It was written by a later version. */
+  /** An object was written by a later version. */
   | 'NEWER_FORMAT'
   /** No storage can provide a snapshot now. May be transient. */
   | 'NO_SOURCE'
@@ -57,7 +57,7 @@ export class BackupError extends Error {
     this.remedy = remedy;
   }
 
-  /** Whether it may succeed later without a change. */
+  /** Whether the operation may succeed later without a change. */
   get retryable(): boolean {
     return (
       this.code === 'TARGET_UNREACHABLE' || this.code === 'NO_SOURCE' || this.code === 'TARGET_FULL'

@@ -1,4 +1,4 @@
-/** From the options `backup.storage.*` and `backup.copy_to.*` to the targets of the backups and their keys. */
+/** Builds the backup targets and their keys from the options `backup.storage.*` and `backup.copy_to.*`. */
 import { resolve } from 'node:path';
 import { BackupError } from './backup-error.ts';
 import { BACKUP_KEY_BYTES, BackupKey } from './objects/backup-key.ts';
@@ -6,7 +6,7 @@ import type { TargetSettings } from './target/open-target.ts';
 
 export interface Destination {
   readonly target: TargetSettings;
-  /** The first one encrypts. None: nothing is encrypted. */
+  /** The first key encrypts. If the list is empty, nothing is encrypted. */
   readonly keys: readonly BackupKey[];
 }
 
@@ -23,8 +23,8 @@ type Option =
 type DestinationOptions = Readonly<Record<`backup${Option}`, string | undefined>>;
 
 /**
- * Undefined: none is configured. `isEncrypted`: backups of an encrypted store are to be written there. Throws
- * `BackupError` INVALID_SETTINGS.
+ * Returns undefined if no destination is configured. `isEncrypted` says whether the store to back
+ * up is encrypted. Throws `BackupError` INVALID_SETTINGS.
  */
 export function destinationOf(
   config: DestinationOptions,
@@ -37,7 +37,7 @@ export function destinationOf(
 type CopyOption =
   'Folder' | 'Bucket' | 'Prefix' | 'Endpoint' | 'Region' | 'AccessKeyId' | 'SecretAccessKey';
 
-/** Undefined: backups are not copied. Throws `BackupError` INVALID_SETTINGS. */
+/** Returns undefined if backups are not copied. Throws `BackupError` INVALID_SETTINGS. */
 export function copyTargetOf(
   config: Readonly<Record<`backupCopy${CopyOption}`, string | undefined>>,
 ): TargetSettings | undefined {

@@ -1,4 +1,4 @@
-/** Every decoder of this lib, from bytes that kvstore did not write to the target. */
+/** Feeds corrupt and foreign bytes to every decoder of this lib. */
 import { join } from 'node:path';
 import { hostileBytes } from '@kvstore/testing';
 import { BackupError } from './backup-error.ts';
@@ -23,7 +23,7 @@ hostileBytes('object header', {
 const key = new BackupKey(new Uint8Array(32).fill(1));
 const path = 'cluster/backups/record.json';
 
-// Why a part of a record: each of its bytes is damaged in many ways.
+// Uses only part of a record, because each byte is damaged in many ways.
 hostileBytes('checked json', {
   samples: [undefined, key].map((each) => encodeCheckedJson(path, { revision: 7 }, each)),
   decode: (bytes) => decodeCheckedJson(path, bytes, [key]),

@@ -11,11 +11,11 @@ import { checkZone } from './time-zone.ts';
 export class Schedule {
   readonly #cron: Cron;
 
-  /** `line` has five fields, or is one like `@daily`. Throws `BackupError` INVALID_SCHEDULE. */
+  /** `line` has five fields, or is a shorthand like `@daily`. Throws `BackupError` INVALID_SCHEDULE. */
   constructor(line: string, timeZone: string) {
     checkZone(timeZone);
     this.#cron = cronOf(line, timeZone);
-    // Why checked now: February 30 parses, but no backup would ever be made.
+    // Reject impossible dates early: February 30 parses, but no backup would ever be made.
     if (this.#cron.nextRun() === null) throw invalid(line, 'no day fits it');
   }
 
@@ -26,7 +26,7 @@ export class Schedule {
 }
 
 function cronOf(line: string, timezone: string): Cron {
-  // Why: croner reads these as one date, and as the time of the start.
+  // Why: croner would read an ISO timestamp as a single date, and `?` as the startup time.
   if (/\dT\d|[?]/.test(line)) throw invalid(line, 'it needs five fields');
   try {
     return new Cron(line, { timezone, mode: '5-part', paused: true });

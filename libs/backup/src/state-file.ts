@@ -1,10 +1,10 @@
-/** Small JSON files in the data directory of the service. They are hints: backups go on without them. */
+/** Small JSON files in the data directory of the service. They are hints: backups work without them. */
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { replaceFile } from '@kvstore/files';
 import type { z } from 'zod';
 
-/** Undefined: there is none, or it is damaged. */
+/** Returns undefined if the file is missing or damaged. */
 export async function readStateFile<Note>(
   path: string,
   schema: z.ZodType<Note>,
@@ -21,6 +21,6 @@ export async function writeStateFile(path: string, note: object): Promise<void> 
     await mkdir(dirname(path), { recursive: true });
     await replaceFile(path, JSON.stringify(note));
   } catch {
-    // Why ignored: a full or failing data disk is when backups are needed most.
+    // Errors are ignored, because backups are needed most when the data disk is full or failing.
   }
 }

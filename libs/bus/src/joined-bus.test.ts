@@ -1,4 +1,7 @@
-/** The bus of a process with two threads, alone and with others over NATS. Both threads are this one. */
+/**
+ * The bus of a process with two threads, alone and with others over NATS. Both sides run in the
+ * test's thread.
+ */
 import { type Bus, BusError, Limits, payloadBytes } from '@kvstore/contract';
 import { busConformance, eventually, NatsServer } from '@kvstore/testing';
 import { JoinedBus } from './joined-bus.ts';
@@ -11,7 +14,7 @@ import { PortServer } from './port/port-server.ts';
 const X = Buffer.from('x');
 const MIB = 1024 * 1024;
 
-/** Of the threads that end with their process, and here do not. */
+/** Buses that the tests must close. In production they end with their process. */
 let sides: MemoryBus[] = [];
 afterEach(async () => {
   await Promise.all(sides.map((side) => side.close()));
@@ -32,9 +35,12 @@ function twoThreads(far: Bus, isShared = (_: string): boolean => true) {
   };
 }
 
-/** Resolves when what `bus` has subscribed is in effect: a request that nothing answers has been there and back. */
+/**
+ * Resolves when the subscriptions of `bus` are active, which is shown by the round trip of a
+ * request without a responder.
+ */
 function settled(bus: Bus): Promise<void> {
-  // Why again: the connection behind may just be made anew.
+  // Retries, because the underlying connection may be reconnecting.
   return eventually('a request finds nothing', async () => {
     const error = await bus.request('nowhere', X, 10_000).catch((failure: BusError) => failure);
     return error instanceof BusError && error.code === 'NO_RESPONDERS';

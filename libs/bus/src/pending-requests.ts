@@ -1,7 +1,8 @@
 /**
  * The requests of one bus that wait for an answer. Each is settled once; late answers are ignored.
  *
- * All share one timer, which an answer leaves running: setting and clearing one costs more than a local request.
+ * All requests share one timer, which an answer does not cancel: setting and clearing a timer costs
+ * more than a local request.
  */
 import { randomInt } from 'node:crypto';
 import { BusError, type BusErrorCode } from '@kvstore/contract';
@@ -14,8 +15,8 @@ interface Caller<Answer> {
 
 interface Pending<Answer> {
   /**
-   * Cleared when the request is settled. The tables that a long-lived `Map` has outgrown keep their
-   * entries until the next full collection, and would keep the answers with them.
+   * Cleared when the request is settled. After a long-lived `Map` is resized, its old hash table
+   * keeps its entries until the next full garbage collection, and would keep the answers alive.
    */
   caller: Caller<Answer> | undefined;
   readonly timeoutMs: number;
@@ -27,7 +28,7 @@ const ID_MAX = 0xffff_ffff;
 
 export class PendingRequests<Answer = Uint8Array> {
   readonly #pending = new Map<number, Pending<Answer>>();
-  /** Why not 0: an answer to an earlier process of this name may still come. */
+  /** Ids start at a random value, because answers to an earlier process of the same name may still arrive. */
   #last = randomInt(ID_MAX);
   /** Keeps the process alive only while a request waits. */
   #timer: NodeJS.Timeout | undefined;

@@ -1,7 +1,7 @@
 /**
  * The boundary of a process whose services exchange unsigned frames (`frame.ts` of `contract`).
  *
- * Invariant: every message, request and answer passes `sign` before it reaches the bus behind.
+ * Invariant: every message, request and answer passes `sign` before it reaches the underlying bus.
  */
 import {
   type Bus,

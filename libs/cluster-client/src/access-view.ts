@@ -1,17 +1,17 @@
 /**
- * What this process knows of the store's access rules. Commands name the revision that allowed them,
- * and apply refuses those under older rules. Answers to reads name the revision under which they were
- * read, and are passed on when those rules are known here. So what comes after a change of the rules
- * is always judged by the new ones.
+ * This process's view of the store's access rules. Each command carries the revision of the rules
+ * that allowed it, and the state machine rejects it if they are outdated. Each read reply carries
+ * the revision of the rules in force, and is held until this process knows them. So requests after
+ * a rule change are always checked against the new rules.
  */
 export interface AccessView {
-  /** Of the newest rules that are known here. 0: none are. */
+  /** Revision of the newest rules that this process knows, or 0 if it knows none. */
   readonly revision: number;
-  /** The store has rules of this revision. Resolves when they are known here, and never rejects. */
+  /** Waits until this process knows the store's rules of this revision. Never rejects. */
   reach(revision: number): Promise<void>;
 }
 
-/** For services of the cluster, which may do everything. They need not know what the rules say. */
+/** The view for the cluster's own services, which may do everything and so need not load the rules. */
 export class TrustedAccess implements AccessView {
   revision = 0;
 

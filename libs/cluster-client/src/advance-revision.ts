@@ -4,7 +4,7 @@ import { RejectCode, type RetainedOutcome } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import type { KvClient } from './kv-client.ts';
 
-/** The command concerns all namespaces, but every write names one. */
+/** The namespace is a placeholder: the command concerns all namespaces, but every write must name one. */
 const WRITE = { namespace: 'default', principal: '', idempotencyKey: undefined } as const;
 
 export async function advanceRevision(

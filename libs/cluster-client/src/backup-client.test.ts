@@ -43,7 +43,7 @@ function start(isAlone = false, isBackupStandby = false): ClusterClient {
   });
 }
 
-/** Begins to answer; returns what ends it. */
+/** Starts a fake backup service, and returns a function that stops it. */
 function serve(): () => void {
   const sender = { role: 'backup', name: 'backup-1', incarnation: 1 } as const;
   const frames = new FrameCodec({ ...identity, sender });

@@ -1,8 +1,9 @@
 /**
- * Asks the backup service, and finds out whether there is one at all. Without it, clients are told at once
- * that retrying their request is useless.
+ * Sends requests to the backup service, and detects whether the cluster has one. If not, requests
+ * fail at once as not retryable.
  *
- * Invariant: that is never said of a service that only starts, or whose answer got lost.
+ * Invariant: a service that is still starting, or whose reply was lost, is never reported as
+ * absent.
  */
 import {
   type AddressedBackupRequest,
@@ -31,15 +32,15 @@ export interface BackupClientOptions {
   readonly routing: { readonly clusterTag: number | undefined };
   /** Name of the service. */
   readonly backup: string;
-  /** A process that is a whole store has its backup service from the start, or never. */
+  /** True for a single-process store, which has its backup service from the start or not at all. */
   readonly isAlone: boolean;
   /** This process starts the service if no other one does. */
   readonly isBackupStandby?: boolean;
 }
 
-/** Services that were started together with this one serve by then. */
+/** Grace period for services that were started together with this process. */
 const START_MS = 30_000;
-/** How long a service that was just started takes until it can be asked. */
+/** Enough attempts for a newly started service to become reachable. */
 const TRIES = 8;
 const PAUSE_MS = 100;
 
@@ -47,7 +48,7 @@ export class BackupClient {
   readonly #options: BackupClientOptions;
   readonly #subject: string;
   readonly #bornMs: number;
-  /** It has answered once, so it will come back. */
+  /** True once the service has answered. After that, an outage counts as temporary. */
   #hasAnswered = false;
 
   constructor(options: BackupClientOptions) {
@@ -79,7 +80,7 @@ export class BackupClient {
         this.#hasAnswered = true;
         return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;
       }
-      // Nothing listens for it, and nothing was done.
+      // The request had no subscriber, so nothing was done.
       const isAbsent = answer === 'not-sent' && bus.status === 'connected' && !this.#mayCome;
       if (!isAbsent) return missing;
       if (isAlone || tries === TRIES) return { ...missing, retryable: false };

@@ -3,7 +3,7 @@ import { Limits } from '@kvstore/contract';
 
 export interface BatchLimits {
   readonly writesMax: number;
-  /** One write always fits. */
+  /** Byte limit of a write batch. A single write always fits. */
   readonly writeBytesMax: number;
   readonly readsMax: number;
 }

@@ -1,12 +1,15 @@
-/** The port by which a gateway learns the way of the calls that it traces. Times are those of the client's monotonic clock. */
+/**
+ * The port by which a gateway learns the route and timings of the calls that it traces. Times are
+ * those of the client's monotonic clock.
+ */
 import type { ApplyTimes, CommitTimes } from '@kvstore/contract';
 import type { LogIndex, NodeId } from '@kvstore/std';
 
 /** Where a write went. It is filled in while the write is in progress. */
 export interface WriteRoute {
-  /** When its batch was first handed to the bus, and when last. Absent: never. */
+  /** When the write's batch was first and last handed to the bus. Absent if it was never sent. */
   sent?: { readonly firstMs: number; readonly lastMs: number; readonly attempts: number };
-  /** The storage that sends its outcome. */
+  /** The storage that sends the write's outcome. */
   home?: NodeId;
   committed?: { readonly leader: NodeId; readonly index: LogIndex };
 }
@@ -14,15 +17,18 @@ export interface WriteRoute {
 export interface WriteTiming extends Readonly<WriteRoute> {
   readonly queuedMs: number;
   readonly answeredMs: number;
-  /** Absent: that process did not report. */
+  /** Absent if the consensus process did not report its timings. */
   readonly commit?: CommitTimes | undefined;
   readonly apply?: ApplyTimes | undefined;
 }
 
-/** Both are asked when a call begins, in its asynchronous context. Undefined: it is not traced. */
+/**
+ * Each method runs at the start of a call, in the call's async context, and returns undefined if
+ * the call is not traced.
+ */
 export interface CallTracer {
-  /** The result is called once, a moment after the write was answered. */
+  /** The returned callback is called once, a moment after the write was answered. */
   ofWrite(): ((timing: WriteTiming) => void) | undefined;
-  /** The result is called when the read is answered. */
+  /** The returned callback is called when the read is answered. */
   ofRead(consistency: string): (() => void) | undefined;
 }

@@ -1,4 +1,7 @@
-/** Asks the home storage for the next changes. It answers as soon as it has one, or after the time that it may wait. */
+/**
+ * Long-polls the home storage for the next changes. The storage answers as soon as it has a change,
+ * or when the wait time is over.
+ */
 import {
   type Bus,
   BusError,
@@ -28,7 +31,7 @@ export interface ChangeRequestsOptions {
 
 const NOTHING = new Uint8Array(0);
 const BYTES_MAX = 384 * 1024;
-/** Added to the time that a storage waits, for the way of its answer. */
+/** Allowance for the reply's transit, added to the storage's wait time. */
 const REPLY_MS = 250;
 
 export class ChangeRequests {
@@ -48,7 +51,7 @@ export class ChangeRequests {
     return next ?? { kind: 'failed' };
   }
 
-  /** Undefined when it did not answer. */
+  /** Returns undefined if the storage did not answer. */
   async #ask(home: NodeId, at: ChangePosition, waitMs: number): Promise<NextChanges | undefined> {
     const { bus, frames, subjects, routing, access } = this.#options;
     const query: ChangesQuery = {
@@ -70,7 +73,8 @@ export class ChangeRequests {
     try {
       const answer = await bus.request(subject, frame, waitMs + REPLY_MS);
       const opened = openQueryReply(frames, answer);
-      // Also without changes: watches end that are not allowed any more.
+      // Catch up on the access rules even if there are no changes, so that watches that lost their
+      // permission are closed.
       if (opened !== undefined && opened.access > access.revision) {
         await access.reach(opened.access);
       }
@@ -85,7 +89,7 @@ export class ChangeRequests {
 /** Throws `DecodeError`. */
 function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   if (status === ReadStatus.overloaded) return { kind: 'failed' };
-  // Each watcher then reads by itself, and only those that meet the error end.
+  // Each watcher then reads by itself, and only those that hit the error are closed.
   if (status === ReadStatus.failed) return { kind: 'unreadable' };
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);

@@ -1,9 +1,10 @@
 /**
- * Circuit breaker of one storage (Nygard, "Release It!"). After some failures in a row the storage is not asked for a while.
- * Then one attempt decides. The pause doubles with every attempt that fails.
+ * Circuit breaker of one storage (Nygard, "Release It!"). After some failures in a row the storage
+ * is not asked for a while. Then one trial request decides whether the breaker closes. The pause
+ * doubles with every attempt that fails.
  *
- * Why not a library: this one takes its time from the `Clock` port, so that the simulator controls it, and costs a comparison
- * per batch.
+ * Unlike a library, this implementation reads the time from the `Clock` port, so that the simulator
+ * controls it, and costs a comparison per batch.
  */
 import { Backoff, type Clock } from '@kvstore/std';
 
@@ -15,14 +16,14 @@ export class CircuitBreaker {
   #failures = 0;
   readonly #backoff = new Backoff(RETRY);
   #openUntilMs = 0;
-  /** Times it has opened. */
+  /** Number of times the breaker has opened. */
   trips = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** False while it is open. Then any other storage is preferred. */
+  /** False while the breaker is open. Then any other storage is preferred. */
   get allows(): boolean {
     return this.#clock.monotonicMs() >= this.#openUntilMs;
   }

@@ -1,26 +1,34 @@
 /**
- * Decides which cluster a gateway follows when it hears several with one name. That happens when a
- * founder has lost its disk and founded again, and after a recovery or a restore into a new cluster.
+ * Decides which cluster a gateway follows when it receives marks from several with the same name.
+ * That happens when a founder has lost its disk and founded again, and after a recovery or a
+ * restore into a new cluster.
  *
  * Invariants
- *   1. A gateway beside a disk follows only the cluster of that disk.
- *   2. A gateway without a disk leaves its cluster only after that has been silent.
- *   3. It serves nothing from a cluster while it hears one that this cluster may have split from. It does not change
- *      sides either, because both may hold acknowledged writes.
+ *   1. A gateway with local data follows only the cluster of that data.
+ *   2. A gateway without local data leaves its cluster only after the cluster has gone silent.
+ *   3. A gateway serves nothing from a cluster while it gets marks from another that this cluster
+ *      may have split from. It does not change sides either, because both may hold acknowledged
+ *      writes.
  */
 import { CLUSTER_FORGOTTEN_MS, type Mark } from '@kvstore/contract';
 import type { Clock, NodeId } from '@kvstore/std';
 
 export interface ClusterChoiceOptions {
-  /** The cluster of the data in this process. Undefined, or the result is: there is no such data yet. */
+  /**
+   * Returns the cluster tag of this process's data. Absent, or returns undefined, if there is no
+   * data yet.
+   */
   readonly diskTag?: (() => number | undefined) | undefined;
-  /** For this long after its start it follows no cluster of one node, so that a larger one is heard first. */
+  /**
+   * For this long after startup the gateway follows no single-node cluster, so that a larger
+   * cluster is discovered first.
+   */
   readonly listenMs?: number | undefined;
-  /** Called for each mark of another store. `detail` says what was heard. */
+  /** Called for each mark of another store. `detail` describes the conflict. */
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
 
-/** `changed`: the mark is of the cluster that is followed from now on, in place of another one. */
+/** `changed` means that the gateway has switched to the mark's cluster. */
 export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
 
 interface HeardCluster {
@@ -29,7 +37,10 @@ interface HeardCluster {
   readonly heardAtMs: number;
 }
 
-/** Several times the longest pause between two marks of a leader. */
+/**
+ * Time without marks after which a cluster counts as silent: several times the longest pause
+ * between two marks of a leader.
+ */
 export const CLUSTER_SILENT_MS = 5_000;
 
 export class ClusterChoice {
@@ -50,7 +61,7 @@ export class ClusterChoice {
     this.#listensUntilMs = this.#clock.monotonicMs() + (this.#options.listenMs ?? 0);
   }
 
-  /** Undefined until a mark was followed. */
+  /** The tag of the followed cluster. Undefined until a mark has been accepted. */
   get tag(): number | undefined {
     return this.#followed?.tag;
   }
@@ -67,7 +78,10 @@ export class ClusterChoice {
     );
   }
 
-  /** Whether data of this cluster may be served. Without a disk, any may be before the first mark. */
+  /**
+   * Whether data of this cluster may be served. A gateway without local data admits any cluster
+   * before the first mark.
+   */
   admits(tag: number): boolean {
     return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
   }
@@ -96,7 +110,8 @@ export class ClusterChoice {
     if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
       return this.#follow(heard);
     if (isRival) this.#rival = heard;
-    // Why only when their marks alternate: a recovered cluster follows the old one in time, which is no fault.
+    // Report two stores only if their marks alternate. A recovered cluster that succeeds the old
+    // one is not a fault.
     const isRecent = heard.heardAtMs - this.#foreignAtMs < CLUSTER_SILENT_MS;
     if (isRecent && followed.heardAtMs >= this.#foreignAtMs) {
       this.#options.onOtherStore?.(

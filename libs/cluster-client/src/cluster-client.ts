@@ -76,7 +76,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The members to begin with. Marks name them later. */
+  /** The initial members. Later, the members are taken from marks. */
   readonly nodes: readonly NodeId[];
   readonly home: PreferredHome;
   /** Name of the backup service. */
@@ -89,13 +89,14 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly tracksWorkLimit?: boolean;
   /** This client keeps `logClock` current. */
   readonly tracksLogTime?: boolean;
-  /** Undefined: nothing here has to know what the access rules say. */
+  /** Undefined if this process does not need to know the access rules. */
   readonly access?: AccessView;
   /** No other process works on this cluster's state. */
   readonly isAlone?: boolean;
   /**
-   * For a gateway in the process of a consensus: `LeaseBoard.read`. Reads of the consistency `lease` wait for this index
-   * instead of asking the leader. Undefined, or the result is: they are linearizable ones.
+   * For a gateway in the process of a consensus service: `LeaseBoard.read`. Reads of the
+   * consistency `lease` wait for this index instead of asking the leader. If this is absent or
+   * returns undefined, they fall back to linearizable reads.
    */
   readonly lease?: () => LogIndex | undefined;
   /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy (ADR 33). Default: `BUSY_READS_MIN`. */
@@ -104,13 +105,16 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Bytes of writes that wait or are on their way. Above it, writes are refused. */
+  /** Limit on the bytes of queued and in-flight writes. Beyond it, writes are refused. */
   readonly heldBytesMax?: number;
-  /** Bytes of writes on their way, each of which is in memory in several forms. */
+  /** Limit on the bytes of in-flight writes, each of which is held in memory in several forms. */
   readonly sentBytesMax?: number;
   readonly batchLimits?: BatchLimits;
   readonly watcherCount?: WatchHubOptions['watcherCount'];
-  /** Called when it follows another cluster from now on. What was cached about the former one is then wrong. */
+  /**
+   * Called when the client switches to another cluster. Anything cached about the previous cluster
+   * is then invalid.
+   */
   readonly onNewCluster?: () => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -137,7 +141,7 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #subjects: Subjects;
   readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
-  /** Namespaces that have had schemas. Writes of the cluster's own services say there that they are exempt. */
+  /** Namespaces that have had schemas. Writes to them by the cluster's own services are marked as exempt. */
   readonly #withSchemas = new Set<string>();
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
@@ -284,12 +288,12 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#frames;
   }
 
-  /** As the newest mark names them. */
+  /** The members from the latest mark. */
   get memberNames(): readonly NodeId[] {
     return this.#routing.members;
   }
 
-  /** As last heard. */
+  /** The last known term and leader. */
   get leadership(): { readonly term: number; readonly leader: NodeId | undefined } {
     return this.#routing;
   }
@@ -327,7 +331,7 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#features.level;
   }
 
-  /** Another client of this process has found that the state has this level. */
+  /** Records a feature level that another client of this process has observed. */
   learnLevel(level: number): void {
     this.#features.learned(level);
   }
@@ -426,9 +430,10 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   /**
-   * Makes `to` the present revision of a cluster without keys, and the oldest one that can be read.
-   * With keys, also some that have just ended, it answers CONDITION_FAILED. Unless `to` is above the
-   * present revision, it answers INVALID_ARGUMENT. Both have the present one as `extra.revision`.
+   * Makes `to` the current and oldest readable revision of an empty cluster. Fails with
+   * CONDITION_FAILED if there are keys, even ones that have just expired, and with INVALID_ARGUMENT
+   * unless `to` is above the current revision. Both failures carry the current revision in
+   * `extra.revision`.
    */
   advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure> {
     return advanceRevision(this, to, timeoutMs);
@@ -443,7 +448,8 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // Why not when it is alone: a query writes nothing that the previous version could not read.
+    // A single node skips the level check, because a query writes nothing that the previous version
+    // could not read.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#atLevel(level, timeoutMs, ask));
@@ -473,7 +479,10 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#atLevel(level, timeoutMs, () => this.#nodes(timeoutMs, { encryption: request }));
   }
 
-  /** Tells each consensus process of this gateway, and returns what they have heard of all gateways. */
+  /**
+   * Reports this gateway's protection to each consensus process, and returns the reports that they
+   * hold for all gateways.
+   */
   async exchangeProtection(
     protection: Protection,
     timeoutMs: number,
@@ -493,7 +502,7 @@ export class ClusterClient implements KvClient, FeedSource {
     if (request.kind !== 'list' || !request.afterNewEntry)
       return this.#members.request(request, timeoutMs);
     const halfMs = Math.ceil(timeoutMs / 2);
-    // Why the outcome does not matter: the list shows which members have stored the entry.
+    // The outcome is ignored, because the member list shows which members have stored the entry.
     await this.#writer.write({ kind: 'keep-alive' }, halfMs);
     return this.#members.request({ kind: 'list' }, halfMs);
   }
@@ -516,7 +525,7 @@ export class ClusterClient implements KvClient, FeedSource {
       : { name, session, knows: FEATURE_LEVEL, formerSessions };
   }
 
-  /** Sends nothing above the level of the cluster's state: old processes would stop at it. */
+  /** Sends nothing above the level of the cluster's state: old processes would halt on such a request. */
   #atLevel<Answer>(
     level: number,
     timeoutMs: number,
@@ -534,7 +543,8 @@ export class ClusterClient implements KvClient, FeedSource {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
     const view = setsLimit ? workLimitView(await this.#nodes(RAISE_TIMEOUT_MS)) : undefined;
-    // Why in one batch: until the first limit is set, the lowest one would refuse what was accepted before.
+    // Send both commands in one batch: until a work limit is set, the lowest limit applies, and
+    // would refuse writes that were accepted before.
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_TIMEOUT_MS),
       view?.silent.length === 0

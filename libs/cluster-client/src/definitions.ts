@@ -1,6 +1,6 @@
 /**
- * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable
- * by default. Every answer is a value.
+ * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable by
+ * default. Failures are returned, not thrown.
  *
  * Changes need feature level 9, and a single node raises its level for them. While a cluster has a
  * lower one, every call fails with UNAVAILABLE.
@@ -20,7 +20,7 @@ import {
 import { assert } from '@kvstore/std';
 import { type KvClient, LINEARIZABLE, type QueryOptions } from './kv-client.ts';
 
-/** CONDITION_FAILED with `extra.version`, the present one: a comparison or a claim has failed. */
+/** A failed comparison or claim gives CONDITION_FAILED, with the current version in `extra.version`. */
 type Changed = Promise<DefinitionChangedOutcome | Failure>;
 
 export class Definitions {
@@ -39,7 +39,10 @@ export class Definitions {
     return isFailure(found) ? found : found[0];
   }
 
-  /** All of a kind, by namespace and name. The time limit is for each page of 500. */
+  /**
+   * Lists all definitions of a kind, sorted by namespace and name. The timeout applies to each page
+   * of 500.
+   */
   list(
     kind: string,
     timeoutMs: number,
@@ -48,7 +51,7 @@ export class Definitions {
     return this.#read([kind], timeoutMs, options);
   }
 
-  /** All of a kind in one namespace, by name. */
+  /** Lists all definitions of a kind in one namespace, sorted by name. */
   listIn(
     kind: string,
     namespace: string,
@@ -58,7 +61,10 @@ export class Definitions {
     return this.#read([kind, namespace], timeoutMs, options);
   }
 
-  /** `ifVersion`: the version that it must have. 0: it must not exist. Undefined: any. */
+  /**
+   * `ifVersion` is the expected version: 0 if the definition must not exist, or undefined to skip
+   * the check.
+   */
   set(
     id: DefinitionId,
     body: Uint8Array,

@@ -2,14 +2,14 @@
  * The feature levels of a cluster, from the status of all members: that of the state, and that of every process which works on
  * it. Pure.
  *
- * A process that does not name its level has level 1, because the first builds do not know levels. So has a session that no
- * gateway has claimed.
+ * A process that does not name its level has level 1, because the first builds do not know levels.
+ * The same holds for a session that no gateway has claimed.
  */
 import type { GatewayClaim, LiveSession } from '@kvstore/contract';
 import type { NodeStatus } from './kv-client.ts';
 
 export interface Participant {
-  /** As an operator knows it. */
+  /** The process's name as shown to operators. */
   readonly name: string;
   readonly knows: number;
   /** The process has answered. Its level changes only with its build. */
@@ -25,7 +25,7 @@ export interface FeatureView {
 
 const LEVEL_MIN = 1;
 
-/** How the names of processes end whose version is unknown. */
+/** Name suffix for processes whose version is unknown. */
 const SILENT = ' (no answer)';
 const RESTARTED = 'former sessions of restarted gateways (they end within a minute)';
 const NAMELESS = 'a gateway that has ended, or whose name is not known yet';
@@ -58,7 +58,7 @@ export function featureView(
   };
 }
 
-/** Members come in the order in which this gateway heard of them. */
+/** Sorts by name, because members are listed in the order in which this gateway discovered them. */
 function byNode(a: NodeStatus, b: NodeStatus): number {
   return a.node.localeCompare(b.node, 'en', { numeric: true });
 }
@@ -100,8 +100,9 @@ function participant(name: string, status: { readonly knows?: number } | undefin
 }
 
 /**
- * From the storage with the highest applied index: others may list ended sessions and lack new ones. The names of gateways
- * come from any storage, because not every one gets the routes of a session.
+ * Takes the sessions from the storage with the highest applied index: others may list ended
+ * sessions and lack new ones. The names of gateways come from any storage, because not every
+ * storage gets the routes of a session.
  */
 function liveSessions(nodes: readonly NodeStatus[]): readonly LiveSession[] {
   let furthest: NodeStatus['storage'];
@@ -125,7 +126,8 @@ function gatewayOf(
   const name = claim?.name ?? gateway;
   const level = { knows: claim?.knows ?? LEVEL_MIN, isSure: claim !== undefined };
   if (name === undefined) return { name: NAMELESS, ...level };
-  // A later process has this name now, and is judged by its own session. That of the old one ends by itself.
+  // A later process has this name now, and is judged by its own session. The old process's session
+  // expires by itself.
   const isFormer = claims.some(
     (later) => later.name === name && later.session > id && later.knows > level.knows,
   );

@@ -1,10 +1,10 @@
-/** The way up to a new feature level, in a cluster whose processes a test replaces. */
+/** Tests raising the feature level in a cluster whose processes the test upgrades. */
 import type { GatewayClaim } from '@kvstore/contract';
 import { VirtualTime } from '@kvstore/testing';
 import { Features } from './features.ts';
 import type { NodeStatus } from './kv-client.ts';
 
-/** Of a member: what its builds know; silent ones answer nothing. */
+/** The feature level that each process of a member supports. A silent process does not answer. */
 interface Build {
   consensus: number | 'silent';
   storage: number | 'silent';
@@ -23,14 +23,14 @@ class StandInCluster {
     'node-3': { consensus: 2, storage: 2 },
   };
   level = 1;
-  /** By the gateway that it was seen to be of. */
+  /** Maps each session id to the gateway that was seen using it. */
   readonly sessions = new Map<number, string | undefined>([[OWN.session, OWN.name]]);
   readonly claims: GatewayClaim[] = [];
   readonly raises: [level: number, sessions: readonly number[] | 'any'][] = [];
   asked = 0;
-  /** Of the command that raises: it is applied, and its outcome is lost. */
+  /** If set, the `raise-level` command is applied, but its outcome is lost. */
   isOutcomeLost = false;
-  /** Called before it is applied. */
+  /** Called before `raise-level` is applied. */
   onRaise: () => void = () => undefined;
 
   ask(): Promise<readonly NodeStatus[]> {
@@ -253,7 +253,7 @@ test('a standalone process queries no others, and raises the level when it is ne
 
 test('a standalone process raises the level at once if the earlier release can no longer open its data', async () => {
   features = begin({ isAlone: true, knows: 4 });
-  // As its registration finds out.
+  // The process learns the current level when it registers.
   features.learned(2);
   features.sessionBegan();
   await pass(0);

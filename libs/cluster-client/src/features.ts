@@ -4,7 +4,7 @@
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
- *   2. Nothing above it is sent to processes that may not know it: callers wait for `reach`.
+ *   2. Nothing above `level` is sent to processes that may not know it: callers wait for `reach`.
  *   3. Once the level is this build's own, no requests are sent and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
@@ -24,8 +24,9 @@ export interface FeaturesOptions {
   /** The highest level of this build. */
   readonly knows: number;
   /**
-   * No other process works on this state. Then its level leaves that of the last release only when a request needs it, so that
-   * the previous release can still open the data until then. Data that it cannot open any more has no reason to wait.
+   * True if no other process works on this state. The level then rises above that of the last
+   * release only when a request needs it, so that the previous release can open the data until
+   * then. If that release already cannot open the data, the level rises at once.
    */
   readonly isAlone: boolean;
   /** The claim of this gateway, while it has a session. */
@@ -48,11 +49,14 @@ interface Waiter {
 
 const LEVEL_MIN = 1;
 const ANSWER_MS = 1_000;
-/** Between two rounds of questions. It doubles from a cluster that just starts to one that waits for an operator. */
+/**
+ * Backoff between status polls: short for a cluster that is starting, and long for one that waits
+ * for an operator.
+ */
 const RETRY = { pauseMsMin: 20, pauseMsMax: 5_000 };
-/** Answers of this age are used without asking again. */
+/** Answers up to this age are used without asking again. */
 const FRESH_MS = 250;
-/** A process that is silent, or has not claimed its session, for longer is not just starting. */
+/** After this time, a process that is silent or has not claimed its session no longer counts as starting. */
 const STARTING_MS = 2_000;
 const WAITERS_MAX = 1_024;
 const RETRY_AFTER_MS = 5_000;
@@ -84,7 +88,7 @@ export class Features {
     return namesOf(lacking(this.#view, this.#options.knows));
   }
 
-  /** The state has at least this level. */
+  /** Records that the state has at least this level. */
   learned(level: number): void {
     if (level <= this.#level) return;
     this.#level = level;
@@ -93,7 +97,7 @@ export class Features {
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
   }
 
-  /** This gateway has a new session, which the other members do not know yet. */
+  /** Called when this gateway has a new session, which the other members do not know yet. */
   sessionBegan(): void {
     this.#backoff.reset();
     if (this.#hasReason) this.#lookNow();
@@ -168,7 +172,7 @@ export class Features {
     if (await raise(common, sessions)) this.learned(common);
   }
 
-  /** Takes over answers of the members, also when they were requested for something else. */
+  /** Updates the view from the members' status replies, even those requested for another purpose. */
   see(nodes: readonly NodeStatus[]): FeatureView {
     const view = featureView(nodes, this.#options.own());
     const nowMs = this.#options.clock.monotonicMs();

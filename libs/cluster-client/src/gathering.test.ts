@@ -27,7 +27,7 @@ describe('request batching', () => {
     );
   });
 
-  /** A turn that brings so many requests, and its end. */
+  /** Simulates one event loop turn in which `requests` requests arrive. */
   const turn = (requests: number): void => {
     for (let i = 0; i < requests; i++) {
       queued += 1;

@@ -1,10 +1,13 @@
 /**
- * Delays work that many requests can share. Requests arrive on many sockets, a few in each turn of the event loop. While a
- * turn brings more of them, the next one is waited for too.
+ * Delays work that many requests can share. Requests arrive on many sockets, a few in each turn of
+ * the event loop. As long as each turn brings more requests, the work waits for another turn.
  */
 import type { Timers } from '@kvstore/std';
 
-/** Turns that a request waits for others at most. Each turn costs a poll of the sockets. */
+/**
+ * Maximum number of event loop turns for which a request is delayed. Each turn costs a poll of the
+ * sockets.
+ */
 const TURNS_MAX = 4;
 
 export class Gathering {
@@ -20,7 +23,7 @@ export class Gathering {
     this.#onGathered = onGathered;
   }
 
-  /** A request was queued. Cheap when it is not the first. */
+  /** Call after queuing a request. Cheap if gathering is already in progress. */
   begin(): void {
     if (this.#isInProgress) return;
     this.#isInProgress = true;

@@ -8,7 +8,7 @@ const ALL = [n1, n2, n3];
 let nowMs = 0;
 const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
 
-/** How many of twelve gateways each good storage has in the end, when all heard `good[0]` first. */
+/** How many of twelve gateways end up at each healthy storage, if all discovered `good[0]` first. */
 function shares(members: readonly NodeId[], good: readonly NodeId[]): readonly number[] {
   const homes = Array.from({ length: 12 }, (_, number) => {
     const choice = new HomeChoice(number, clock);

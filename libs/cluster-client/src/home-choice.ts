@@ -1,17 +1,19 @@
 /**
  * Chooses the home of a gateway among the storages that are in good state.
  *
- * A gateway prefers the storage of its own node. Those without one are spread over the members by their numbers. While the
- * preferred storage is not good, its gateways are spread over the rest.
+ * A gateway prefers the storage of its own node. Gateways without a local storage are spread over
+ * the members by their numbers. While the preferred storage is not good, its gateways are spread
+ * over the rest.
  *
  * Invariants
  *   1. A home that is not good is left at once.
- *   2. A good home is left only for a choice that has been the same for a while, and that was heard meanwhile.
- *      The wait doubles when a home fails soon after a return, so one that is heard and does not answer costs few requests.
+ *   2. A good home is left only for a choice that has been the same for a while, and that has sent
+ *      a beacon meanwhile. The wait doubles when a home fails soon after a return, so a storage
+ *      that sends beacons but does not answer costs few requests.
  */
 import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 
-/** The storage of the gateway's own node; or, of a gateway without one, its number from 0 on. */
+/** The storage of the gateway's own node, or the gateway's zero-based number if it has no local storage. */
 export type PreferredHome = NodeId | number;
 
 const RETURN = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
@@ -32,7 +34,10 @@ export class HomeChoice {
     this.#clock = clock;
   }
 
-  /** `storage` sent a beacon. The home does not move here, but the wait also passes while there are no requests. */
+  /**
+   * Records a beacon from `storage`. Does not change the home, but lets the waiting period run
+   * while there are no requests.
+   */
   heard(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
     this.#findBest(members, good);
     if (storage === this.#best) this.#isBestHeard = true;
@@ -77,7 +82,8 @@ function bestHome(
   const place = number % all.length;
   const first = all[place];
   if (first !== undefined && good.includes(first)) return first;
-  // The gateways of one storage differ in the quotient.
+  // Gateways that prefer the same storage have different quotients, which spreads them over the
+  // others.
   return good.toSorted(byName)[(place + Math.floor(number / all.length)) % good.length];
 }
 

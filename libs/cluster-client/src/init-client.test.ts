@@ -6,7 +6,7 @@ import { InitClient } from './init-client.ts';
 const NODES = [nodeId('node-1'), nodeId('node-2')];
 type Answer = (node: string, request: StatusRequest) => Partial<ConsensusStatus> | undefined;
 
-/** Each call of the result makes one round. */
+/** Returns a function that runs one round per call. */
 function initWith(answer: Answer) {
   const client = new InitClient({
     process: 'gateway-1/1',

@@ -7,7 +7,7 @@ import type { Clock, NodeId, Timers } from '@kvstore/std';
 import type { InitResult } from './kv-client.ts';
 
 export interface InitClientOptions {
-  /** Names this start of this gateway. */
+  /** Identifies this run of the gateway process. */
   readonly process: string;
   /** Resolves with undefined if the consensus of that node does not answer in time. */
   readonly ask: (
@@ -21,13 +21,16 @@ export interface InitClientOptions {
 
 const ANSWER_MS = 500;
 const PAUSE_MS = 100;
-/** Then the caller learns which nodes are missing, and asks again. */
+/** Timeout of one attempt. After it, the caller learns which nodes are missing, and retries. */
 const ATTEMPT_MS_MAX = 3_000;
 const RETRY_AFTER_MS = 500;
 
 export class InitClient {
   readonly #options: InitClientOptions;
-  /** Part of the id, which stays until a caller has a result: the nodes may found between two attempts. */
+  /**
+   * Part of the request id, which stays the same until a caller gets a result, because the nodes
+   * may found the cluster between two attempts.
+   */
   #results = 0;
 
   constructor(options: InitClientOptions) {

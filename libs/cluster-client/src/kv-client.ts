@@ -1,6 +1,6 @@
 /**
- * The port of a gateway to its cluster, used by `KvApi`. `ClusterClient` implements it over the bus. Every answer is a value; a
- * promise rejects only on a bug.
+ * The port of a gateway to its cluster, used by `KvApi`. `ClusterClient` implements it over the
+ * bus. Failures are returned as values; a promise rejects only on a bug.
  */
 import type {
   BackupReport,
@@ -34,8 +34,9 @@ export type WriteResult = { readonly kind: 'decided'; readonly outcome: Outcome 
 export type Consistency =
   | { readonly kind: 'linearizable' }
   /**
-   * As new as `linearizable`, if clocks run as evenly as leases need. Where the leader is in the same process and has a
-   * valid lease, it is not asked. Everywhere else this is `linearizable`.
+   * As fresh as `linearizable`, provided that clock drift is within the bounds for leases. Skips
+   * the request to the leader if the leader is in this process and has a valid lease. Otherwise the
+   * same as `linearizable`.
    */
   | { readonly kind: 'lease' }
   | { readonly kind: 'session'; readonly minRevision: Revision }
@@ -58,13 +59,13 @@ export interface GetRequest extends RequestStep {
 }
 
 export interface KvEntry {
-  /** A large value consists of these, and `value` is empty. They are read by the query `chunk`. */
+  /** The chunks of a large value, read with the `chunk` query. `value` is then empty. */
   readonly chunks?: Chunks;
   /** CRC-32C of a value that consists of chunks. */
   readonly checksum?: number;
-  /** The coding that the value is stored in; absent for a value as it is. */
+  /** The encoding of the stored value. Absent if the value is not encoded. */
   readonly contentEncoding?: string;
-  /** The key expires with it. */
+  /** Id of the lease that the key expires with. */
   readonly lease?: number;
   /** The id that a client of etcd's API has chosen for that lease. */
   readonly leaseAlias?: bigint;
@@ -90,7 +91,7 @@ export interface QueryOptions extends RequestStep {
   readonly minRevision: Revision | undefined;
 }
 
-/** A further read of a request that has seen this revision. It needs no round of the cluster. */
+/** Options for a follow-up read of a request that has seen this revision. Needs no ReadIndex round. */
 export function followUp(minRevision: Revision): QueryOptions {
   return { consistency: { kind: 'session', minRevision }, minRevision, isFollowUp: true };
 }
@@ -105,7 +106,7 @@ export type QueryAnswer<Asked extends Query> =
   | {
       readonly kind: 'answered';
       readonly result: ResultOf<Asked>;
-      /** The store's when it was read. */
+      /** The store's revision at the time of the read. */
       readonly revision: Revision;
     }
   /** `REVISION_COMPACTED` has `extra.oldest`. */
@@ -113,7 +114,7 @@ export type QueryAnswer<Asked extends Query> =
 
 export interface NodeStatus {
   readonly node: string;
-  /** The host name that its consensus has last reported, also if it does not answer now. */
+  /** The host name last reported by the node's consensus process, even if it is not responding now. */
   readonly host?: string | undefined;
   readonly consensus: ConsensusStatus | undefined;
   readonly storage: StorageStatus | undefined;
@@ -134,13 +135,17 @@ export interface KvClient {
   /** Set by a gateway that traces requests. */
   tracer?: CallTracer;
   /**
-   * Bytes in the request are the client's until it answers. `allowedBy`: revision of the access rules
-   * by which the caller has judged it; if others are in effect, it is rejected. Without it, it is a
-   * write of the cluster's own services, which neither rules nor schemas concern.
+   * The client owns the request's buffers until the call resolves. `allowedBy` is the revision of
+   * the access rules that authorized the write, which is rejected if other rules are in effect.
+   * Without `allowedBy`, the write comes from the cluster's own services, and bypasses rules and
+   * schemas.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;
-  /** One page of a range, of a history, of the count of namespaces: its result says where the next one begins. */
+  /**
+   * Reads one page of a range, a history or the namespace counts. The result says where the next
+   * page begins.
+   */
   query<Asked extends Query>(
     query: Asked,
     options: QueryOptions,
@@ -150,14 +155,14 @@ export interface KvClient {
   watch(request: WatchRequest, sink: WatchSink): Watch;
   /** The status of each known node. A process that does not answer in time is undefined. */
   status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
-  /** The same, with the state of encryption at rest. A reseal needs the whole cluster upgraded. */
+  /** Like `status`, with the state of encryption at rest. A reseal needs the whole cluster upgraded. */
   encryption(
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure>;
   /** Lets nodes that wait for `kvstore init` found their cluster, if all are empty. */
   init(timeoutMs: number): Promise<InitResult>;
-  /** Brings about the requested state, and answers with the members as they are then. */
+  /** Applies the requested membership change, and returns the resulting members. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
   /** Asks the backup service, which begins long work and answers at once. */
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure>;

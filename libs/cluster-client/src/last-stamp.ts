@@ -18,7 +18,7 @@ const NO_KEYS: RangeQuery = {
   resumeAt: undefined,
 };
 
-/** Undefined: the cluster does not answer, or has no listings yet. */
+/** Returns undefined if the cluster does not answer, or has no listings yet. */
 export async function lastStamp(client: KvClient, timeoutMs: number): Promise<number | undefined> {
   if (client.featureLevel < levelOfQuery(NO_KEYS)) return undefined;
   const answer = await client.query(NO_KEYS, LINEARIZABLE, timeoutMs);

@@ -4,8 +4,9 @@
  * machine's clock, so that it can report a wrong one.
  *
  * Invariants
- *   1. Once the leader has answered, a jump of this machine's clock does not move it.
- *   2. It goes back only by more than a minute, as when the cluster was replaced.
+ *   1. Once the leader has answered, a jump of this machine's clock does not move `wallMs`.
+ *   2. `wallMs` goes back only for a correction of more than a minute, as when the cluster was
+ *      replaced.
  */
 import type { ClusterTime, ConsensusStatus } from '@kvstore/contract';
 import type { Clock, Timer, Timers } from '@kvstore/std';
@@ -25,7 +26,10 @@ export interface LogClockOptions {
 
 const SYNC_MS = 10_000;
 const ANSWER_MS = 2_000;
-/** Clocks that differ by less agree. Sessions write every 20 s, so the last stamp is younger, too. */
+/**
+ * Clocks that differ by less than this count as agreeing. Sessions write every 20 s, so the last
+ * stamp is also within this tolerance.
+ */
 const TOLERANCE_MS = 60_000;
 
 export class LogClock implements Clock {
@@ -40,7 +44,10 @@ export class LogClock implements Clock {
     this.#options = options;
   }
 
-  /** False until a leader has answered. `wallMs` is then this machine's clock, and nothing may be deleted by it. */
+  /**
+   * False until a leader has answered. Until then `wallMs` is this machine's clock, and must not be
+   * used to decide deletions.
+   */
   get isKnown(): boolean {
     return this.#offsetMs !== undefined;
   }
@@ -56,7 +63,10 @@ export class LogClock implements Clock {
     return this.#lastMs;
   }
 
-  /** Converts log time for a comparison with other clocks. The two differ after a majority was set back. */
+  /**
+   * Converts log time for a comparison with other clocks. The two differ after the clocks of a
+   * majority were set back.
+   */
   toUnixMs(logTimeMs: number): number {
     return this.#aheadMs > TOLERANCE_MS ? logTimeMs - this.#aheadMs : logTimeMs;
   }

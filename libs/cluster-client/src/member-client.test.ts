@@ -1,4 +1,4 @@
-/** What a gateway says of a request about members, for everything that leaders may answer, or not. */
+/** Tests the result of a membership request for every possible reply of the leader, and for no reply. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   decodeControl,
@@ -63,7 +63,10 @@ beforeEach(() => {
 });
 afterEach(() => bus.close());
 
-/** Gives its answers in turn, the last one again and again; 'silence' is none. */
+/**
+ * A fake consensus process that gives `answers` in turn, and then repeats the last. 'silence' means
+ * no answer.
+ */
 function consensus(
   node: NodeId,
   ...answers: readonly (MemberReply | 'silence')[]

@@ -37,7 +37,7 @@ type Answer = MemberReply | 'not-sent' | 'no-answer';
 const RETRY_MS = 20;
 /** Limit of one attempt: the leader may have stopped in the middle of it. */
 const ATTEMPT_MS_MAX = 2_000;
-/** Part of the time that is left for the way of the answer. */
+/** The part of the timeout that is reserved for the reply's transit. */
 const ANSWER_MS = 50;
 const RETRY_AFTER_MS = 1_000;
 
@@ -68,12 +68,13 @@ export class MemberClient {
       if (typeof answer !== 'string') {
         if (answer.kind === 'members') return this.#byTheLeader(answer, leader, deadlineMs);
         if (answer.kind === 'unsettled') mayBeDone = true;
-        // Why only then: a node that knows no leader must not make all other requests forget theirs.
+        // Use the hint only if it names a leader: a node that knows no leader must not make all
+        // other requests forget theirs.
         if (answer.kind === 'not-leader' && answer.leader !== undefined) {
           routing.hint(leader, answer.leader);
         }
         if (isFailure(answer)) {
-          // Why not at once: the reason may have passed at the next attempt.
+          // These failures are retried, because they may be transient.
           const passes = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
           if (!passes) return isUnanswered ? unknown() : answer;
           last = answer;

@@ -1,21 +1,22 @@
 /**
- * One batch on its way: its bytes, which never change, the requests that wait for it, and what is known of its fate. `copies`
- * decides what a request is told when its time is over: "certainly not applied", or "unknown".
+ * A batch in flight: its immutable bytes, the requests that wait for it, and its known progress.
+ * `copies` decides whether a request that times out is reported as "certainly not applied" or as
+ * "unknown".
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { Encodable, Outcome } from '@kvstore/state-machine';
 import type { Failure } from '@kvstore/contract';
 import type { WriteRoute } from './call-tracer.ts';
 
-/** One write on its way. */
+/** A write that is queued or in flight. */
 export interface PendingWrite {
   readonly command: Encodable;
-  /** Revision of the access rules that allowed it. 0: there were none. */
+  /** Revision of the access rules that allowed the write, or 0 if there were none. */
   readonly allowedBy: number;
   /** Upper bound of its encoded size. */
   readonly bytesMax: number;
   readonly deadlineMs: number;
-  /** Of a write that is traced. */
+  /** Set if the write is traced. */
   readonly route?: WriteRoute | undefined;
   /** Called exactly once. */
   readonly settle: (result: Outcome | Failure) => void;
@@ -26,9 +27,9 @@ export interface OutstandingBatch {
   readonly bytes: Uint8Array;
   /** One per command, in order. Undefined once it is answered. */
   readonly waiting: (PendingWrite | undefined)[];
-  /** Of those that are traced. */
+  /** The routes of the traced writes. */
   readonly routes: readonly WriteRoute[];
-  /** Sum over its writes. */
+  /** The sum of `bytesMax` over the batch's writes. */
   readonly bytesMax: number;
   readonly earliestDeadlineMs: number;
   readonly latestDeadlineMs: number;
@@ -39,9 +40,9 @@ export interface OutstandingBatch {
   /** The storage that should send the outcome, as named by the last attempt. */
   home: NodeId | undefined;
   attempts: number;
-  /** How often the leader has had no room for it. */
+  /** How often the leader has refused the batch for lack of room. */
   refusals: number;
-  /** A later batch that may have one of its keys is in the log. */
+  /** True if a later batch that may share a key with this batch is in the log. */
   isOvertaken: boolean;
   queries: number;
   /** Earliest time of the next attempt or the next outcome query. */
@@ -67,7 +68,7 @@ export function routesOf(writes: readonly PendingWrite[]): readonly WriteRoute[]
   return routes;
 }
 
-/** A copy of the batch was handed to the bus. */
+/** Records that a copy of the batch was handed to the bus. */
 export function noteAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
   for (const route of routes) {
     const { firstMs = nowMs, attempts = 0 } = route.sent ?? {};

@@ -8,12 +8,13 @@
  *
  * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
  *
- * No round starts while all its reads would only queue behind the ranges of an earlier one. It starts when those are sent, and
- * so serves more reads.
+ * No round starts while all its reads would only queue behind the range queries of an earlier
+ * round. It starts when those are sent, and so serves more reads.
  *
  * Invariants
- *   1. A round answers only reads that arrived before it started. The index of a lease is taken after they arrived, too. That
- *      is enough: it was right at a moment between their arrival and their answer, so the lease may expire meanwhile.
+ *   1. A round answers only reads that arrived before it started. The index of a lease is taken
+ *      after they arrived, too. That is enough: the index was current at a moment between their
+ *      arrival and their answer, so the lease may expire meanwhile.
  *   2. The reads of a round that is abandoned (overdue, refusal, newer term) join a fresh one. Each takes the first index that
  *      one of its rounds gets, so reads are served even if every answer of a busy leader is overdue.
  *   3. A read keeps its index when it is retried. With a new one, it would never be served by storages that lag steadily.
@@ -54,11 +55,14 @@ export interface ReadRoundsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Where reads go. */
+/** Receives the reads that are ready to be sent. */
 export interface ReadSink {
-  /** These may be sent now, for a state that has applied `minIndex`. */
+  /** Sends reads, to be served from a state that has applied `minIndex`. */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void;
-  /** If true, `resume` is called when that has changed, or the next sweep notices it. */
+  /**
+   * Whether these reads would only be queued. When that changes, `resume` is called or the next
+   * sweep notices.
+   */
   wouldQueue(reads: readonly WaitingRead[]): boolean;
 }
 
@@ -73,7 +77,10 @@ const ROUND_OVERDUE_MS = 100;
 const ROUND_TIMEOUT_MS = 5_000;
 const NO_INDEX = logIndex(0);
 export const BUSY_READS_MIN = 32;
-/** Why several: if other reads follow in the same turn after all, they have to wait for a second round. */
+/**
+ * Consecutive lone reads before a round starts without gathering. Several are required, because any
+ * other reads of the same turn would have to wait for a second round.
+ */
 const LONE_READS_MIN = 8;
 
 export class ReadRounds {
@@ -83,7 +90,7 @@ export class ReadRounds {
   #linearizable: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
   #direct: WaitingRead[] = [];
-  /** Reads that need none if there is a lease when they are about to be sent. */
+  /** Reads that need no round if there is a lease when they are about to be sent. */
   #leased: WaitingRead[] = [];
   /** Reads that no storage has answered, by their index. */
   #retries = new Map<LogIndex, WaitingRead[]>();
@@ -118,7 +125,7 @@ export class ReadRounds {
     else this.#gathering.begin();
   }
 
-  /** Reads that no storage answered. The next sweep sends them. */
+  /** Queues reads that no storage answered. The next sweep sends them. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void {
     const retries = this.#retries.get(minIndex) ?? [];
     retries.push(...reads);
@@ -177,7 +184,8 @@ export class ReadRounds {
     if (this.#round !== undefined || this.#linearizable.length === 0 || this.#stopped) return;
     if (this.#sink.wouldQueue(this.#linearizable)) return;
     const { leader, home } = this.#options.routing;
-    // Why not without a storage: its reads would come back at once, and start the next round.
+    // A round also needs a storage. Without one, its reads would come back at once, and start the
+    // next round.
     if (leader === undefined || home === undefined) {
       this.#options.routing.callForLeader();
       return;
@@ -186,7 +194,8 @@ export class ReadRounds {
     const round = { reads: this.#linearizable, overdueAtMs };
     this.#linearizable = [];
     this.#round = round;
-    // Why two rounds: clients that wait for their answers take turns, and may be split unevenly.
+    // Sum over two rounds, because clients that wait for their answers take turns, and may be split
+    // unevenly.
     const isBusy =
       this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastReads = round.reads.length;

@@ -48,11 +48,11 @@ const get = (key: string, kind: 'linearizable' | 'lease' = 'linearizable'): GetR
 /** A leader, and storages in which there is no key. */
 class ScriptedCluster {
   readonly bus = new MemoryBus();
-  /** Storages that hear everything and say nothing but that they are well. */
+  /** Storages that report themselves healthy and receive requests, but never answer. */
   readonly silent = new Set<NodeId>();
   /** How often the leader was asked for an index. */
   rounds = 0;
-  /** What the last of these requests said. */
+  /** The busy flag in the last index request. */
   isGatewayBusy = false;
   answerRound = (grant: () => void): unknown => grant();
   areStoragesHealthy = true;
@@ -140,7 +140,7 @@ describe('a reader', () => {
   let cluster: ScriptedCluster;
   let client: ClusterClient;
   const failures: unknown[] = [];
-  /** What the lease of a leader in this process allows. */
+  /** The read index that the lease of a leader in this process allows. */
   let leased: LogIndex | undefined;
 
   const startClient = async (batchLimits = BATCH_LIMITS): Promise<void> => {
@@ -231,7 +231,7 @@ describe('a reader', () => {
     const answers = [client.get(get('first asked'), 5_000)];
     await eventually('it waits there', () => cluster.asked.get(leader)!.includes('first asked'));
     await eventually('it is given up soon', () => performance.now() - asking > 200);
-    // Fresh reads all the while, with the same index as the one that is asked again.
+    // Keep sending new reads that have the same index as the retried one.
     for (let read = 0; performance.now() - asking < 400; read++) {
       answers.push(client.get(get(`key-${read}`), 5_000));
       await new Promise(setImmediate);

@@ -18,7 +18,7 @@ export interface ReaderOptions extends ReadRoundsOptions {
   readonly access: AccessView;
   readonly batchLimits: BatchLimits;
   readonly waitingReadsMax: number;
-  /** How many of them may be queries, whose answers may each fill a frame. */
+  /** How many of the waiting reads may be queries, whose answers may each fill a frame. */
   readonly waitingQueriesMax: number;
 }
 
@@ -83,7 +83,7 @@ export class Reader {
       const read = waitingQuery(query, options, this.#deadlineMs(timeoutMs), (answer) => {
         this.#all.delete(read);
         this.#queries -= 1;
-        // `decodeResult` takes no result but of this kind.
+        // The cast is safe, because `decodeResult` accepts only a result of the query's kind.
         resolve(answer as QueryAnswer<Asked>);
       });
       this.#queries += 1;

@@ -10,7 +10,7 @@ import { mayShareKey } from './deferrals/flows.ts';
 const ROOM_WAIT = { pauseMsMin: 10, pauseMsMax: 250 };
 
 export class RefusedBatches {
-  /** All batches of the writer that are under way, in order. */
+  /** All batches of the writer that are in flight, in order. */
   readonly #outstanding: ReadonlyMap<number, OutstandingBatch>;
   readonly #refused = new Set<OutstandingBatch>();
 
@@ -22,7 +22,10 @@ export class RefusedBatches {
     return this.#refused.size === 0;
   }
 
-  /** Plans no proposal just before the deadline: its outcome would be unknown, and now it is certain. */
+  /**
+   * Schedules no retry just before the deadline, because that would turn a definite refusal into an
+   * unknown outcome.
+   */
   add(batch: OutstandingBatch, nowMs: number): void {
     const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
     const nextMs = nowMs + pauseMs;

@@ -2,11 +2,13 @@
  * Registers the session of a gateway. A registration is a batch outside any session. A storage sends its outcome to the
  * gateway.
  *
- * Its first form can be applied by every build. It is refused once the state of the cluster has a higher feature level. The
- * next registration then names the level that this gateway knows.
+ * Every build can apply the first form of a registration. That form is refused once the state of
+ * the cluster has a higher feature level. The next registration then names the level that this
+ * gateway knows.
  *
- * A registration that is retried because its outcome was slow or lost may begin several sessions. The gateway claims all of them;
- * otherwise they would hold the feature level back until they end.
+ * A registration that is retried because its outcome was slow or lost may begin several sessions.
+ * The gateway claims all of them; otherwise they would hold the feature level back until they
+ * expire.
  */
 import {
   appendCommand,
@@ -38,7 +40,7 @@ export interface RegistrationOptions {
   readonly knows: number;
   /** Feature level of the cluster's state, as far as it is known. */
   readonly featureLevel: () => number;
-  /** The state has at least this level. */
+  /** Called when the state is known to have at least this level. */
   readonly onLevel: (level: number) => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -49,14 +51,17 @@ const ANSWER_MS = 1_000;
 const RETRY_MS = 250;
 /** Interval after a refusal, which lasts until the gateway is upgraded. Long, because each attempt is an entry of the log. */
 const REFUSED_RETRY_MS = 5_000;
-/** Registrations and sessions that are remembered. Older sessions have ended by then. */
+/** Number of registrations and sessions to remember. Older sessions have expired by then. */
 const REMEMBERED_MAX = 32;
 
 export class Registration {
   readonly #options: RegistrationOptions;
   /** Number of the registration that is in progress. */
   #batchNo: number | undefined;
-  /** A copy of that registration was sent in the first form, which is refused whatever this gateway knows. */
+  /**
+   * A copy of the current registration was sent in the first form, which is refused whatever this
+   * gateway knows.
+   */
   #isFirstForm = false;
   /** Numbers of the last registrations. */
   #batchNos: readonly number[] = [];
@@ -94,7 +99,8 @@ export class Registration {
       routing.callForLeader();
       return;
     }
-    // Why the same number again: then any of several slow answers will do, and spare sessions expire.
+    // Retries reuse the batch number, so that any of several slow answers will do, and spare
+    // sessions expire.
     const batchNo = (this.#batchNo ??= this.#remember(1 + random.below(0x7fff_ffff)));
     this.#sentAtMs = clock.monotonicMs();
     const body = encodePropose({ route: { home, gateway }, batch: this.#batch(batchNo) });
@@ -147,7 +153,7 @@ export class Registration {
   #refused(detail: string): void {
     const { onLevel, knows } = this.#options;
     this.#batchNo = undefined;
-    // Why not by the level: it may have been learned since the registration was sent.
+    // Decide by the form that was sent, not by the level, which may have been learned since.
     if (!this.#isFirstForm || knows === LEVEL_MIN) {
       this.refusal = detail;
       return;

@@ -1,4 +1,4 @@
-/** Routing by marks and beacons over the real bus, with a clock that the test turns. */
+/** Routing by marks and beacons over the real bus, with a clock that the test controls. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   CLUSTER_FORGOTTEN_MS,

@@ -1,8 +1,8 @@
 /**
  * Knows where to send requests: the leader and the members from marks and refusals, the storages from beacons.
  *
- * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen (`home-choice.ts`) among
- * those that are heard, healthy, not too far behind, and answer.
+ * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen
+ * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer.
  *
  * Invariants
  *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name
@@ -38,17 +38,20 @@ export interface RoutingOptions extends ClusterChoiceOptions {
   readonly home: PreferredHome;
   /** The members that are known before the first mark. */
   readonly nodes: readonly NodeId[];
-  /** A mark of a newer term came. Requests to the old leader may be sent again at once. */
+  /** Called on a mark of a newer term. Requests to the old leader may be sent again at once. */
   readonly onNewTerm: () => void;
-  /** Another cluster is followed from now on. Nothing that was sent to the former one may be sent again. */
+  /** Called after a switch to another cluster. Nothing that was sent to the former one may be sent again. */
   readonly onNewCluster: () => void;
-  /** The members have changed, or a storage is heard for the first time since its start. */
+  /** Called when the members change, or on the first beacon of a storage since it started. */
   readonly onStoragesChanged?: () => void;
 }
 
-/** The leader counts as unknown after this time without a mark, plus twice the rest that it announced. */
+/**
+ * The leader counts as unknown after this time without a mark, plus twice the idle period that it
+ * announced.
+ */
 const LEADER_SILENT_MS = 1_000;
-/** Between two calls for a leader. */
+/** Minimum interval between two calls for a leader. */
 const CALL_MS = 100;
 /** A home that is further behind the best storage than this many entries is given up. */
 const LAG_ENTRIES_MAX = 2_000;
@@ -106,7 +109,10 @@ export class Routing {
     return this.#cluster.tag;
   }
 
-  /** Set while two stores are heard and neither may be served. There is no leader and no storage then. */
+  /**
+   * Set while two stores are sending marks and neither may be served. There is no leader and no
+   * storage then.
+   */
   get conflict(): string | undefined {
     return this.#cluster.conflict;
   }
@@ -145,12 +151,12 @@ export class Routing {
     return trips;
   }
 
-  /** A replica refused a request because another one leads. That one is used until the next mark. */
+  /** Takes the leader named in a replica's refusal, and uses it until the next mark. */
   hint(refusedBy: NodeId, leader: NodeId | undefined): void {
     if (this.#leader === refusedBy) this.#leader = leader;
   }
 
-  /** The home storage. Undefined while no storage is heard. */
+  /** The home storage. Undefined while no storage is sending beacons. */
   get home(): NodeId | undefined {
     return this.storages()[0];
   }
@@ -168,8 +174,9 @@ export class Routing {
   }
 
   /**
-   * The storage of the gateway's own node, while that is cut off. Its beacons say that it cannot be reached, which is not so
-   * from the same process. If it is also fenced, it refuses reads by itself.
+   * The storage of the gateway's own node, while the node is cut off. Its beacons report it as
+   * unreachable, but it can still be reached within the process. If it is also fenced, it refuses
+   * reads by itself.
    */
   get lastResort(): NodeId | undefined {
     const { home, lanes } = this.#options;
@@ -188,7 +195,7 @@ export class Routing {
     return { good, others };
   }
 
-  /** Whether it is the storage of the gateway's own node, with which the gateway shares a thread. */
+  /** Whether `storage` is on the gateway's own node, and so shares the gateway's thread. */
   isOwn(storage: NodeId): boolean {
     return storage === this.#options.home;
   }
@@ -197,7 +204,10 @@ export class Routing {
     this.#storages.get(storage)?.breaker.succeeded();
   }
 
-  /** The storage did not answer in time, could not be reached, or did not send an outcome that it should have. */
+  /**
+   * Records that the storage did not answer in time, could not be reached, or did not send an
+   * outcome that it should have.
+   */
   failed(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.failed();
     this.#orderedUntilMs = Number.NEGATIVE_INFINITY;

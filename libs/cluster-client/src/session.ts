@@ -26,7 +26,7 @@ export class Session {
   }
 
   get full(): boolean {
-    // Why one less: the state machine also counts the batch that it is about to apply.
+    // Subtract one, because the state machine also counts the batch that it is about to apply.
     return this.#next - this.#doneBelow >= Limits.sessionBatchesMax - 1;
   }
 
@@ -37,7 +37,7 @@ export class Session {
     return batchNo;
   }
 
-  /** The outcome is known, or this batch will never be sent again. */
+  /** Call when the outcome is known, or this batch will never be sent again. */
   end(batchNo: number): void {
     assert(this.#outstanding.delete(batchNo), 'ended a batch that is not outstanding');
     while (this.#doneBelow < this.#next && !this.#outstanding.has(this.#doneBelow)) {

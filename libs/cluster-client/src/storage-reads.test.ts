@@ -1,4 +1,4 @@
-/** How many ranges are at storages at a time. The test decides when each request is answered. */
+/** Tests the limit on range reads in flight to storages. The test decides when each request is answered. */
 import { setImmediate } from 'node:timers/promises';
 import {
   type Bus,

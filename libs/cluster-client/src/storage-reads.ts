@@ -1,9 +1,9 @@
 /**
- * Sends reads to storages: to the home first, and to another one when that does not answer or is behind. Reads of keys travel
- * together, queries each alone.
+ * Sends reads to storages: to the home first, and to another one if the home does not answer or
+ * lags. Key reads are batched, and queries are sent individually.
  *
- * Only a few ranges are at storages at a time. Otherwise a busy gateway would fill the queue of its home until attempts time
- * out there, and would then leave a healthy home for a remote one.
+ * Only a few range queries are in flight at a time. Otherwise a busy gateway would fill the queue
+ * of its home until attempts time out there, and would then leave a healthy home for a remote one.
  */
 import {
   type Bus,
@@ -60,7 +60,7 @@ export interface StorageReadsOptions {
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;
-  /** No range of a round waits for its turn any more. */
+  /** Called when no range query of a ReadIndex round is queued any more. */
   onBacklogSent(): void;
 }
 
@@ -76,24 +76,27 @@ interface Reply {
   readonly revision: Revision;
 }
 
-/** How one kind of read travels. */
+/** How one kind of read is sent and answered. */
 interface Exchange<Answer extends Reply> {
-  /** It asks for the access rules, so its answer cannot wait for them. */
+  /** The read asks for the access rules, so its answer cannot wait for them. */
   readonly isAboutRules?: boolean;
-  /** It counts for `RANGES_SENT_MAX`. */
+  /** The read counts towards `RANGES_SENT_MAX`. */
   readonly isLimited?: boolean;
   frame(awaited: Awaited): Payload;
   /** Undefined if the frame is refused. Throws `DecodeError`. */
   open(payload: Payload): OpenedAnswer<Answer> | undefined;
-  /** Of a storage that served it. */
+  /** Handles the answer of a storage that served the read. */
   resolve(answer: Answer): void;
 }
 
-/** A storage that does not answer costs a read this much before another one is asked. */
+/** Timeout of one attempt, after which another storage is asked. */
 const ATTEMPT_MS_MAX = 250;
-/** Added to the time that a storage waits, for the way of its answer. */
+/** Allowance for the reply's transit, added to the storage's wait time. */
 const REPLY_MS = 20;
-/** Enough to keep a storage busy, and few enough that the slowest pages are all read within an attempt. */
+/**
+ * Limit on range queries in flight: enough to keep a storage busy, and few enough that the slowest
+ * pages are all read within an attempt.
+ */
 const RANGES_SENT_MAX = 32;
 /** A batch ends when its keys reach this size. The rest of a frame is for namespaces and revisions. */
 const BATCH_KEY_BYTES = Limits.frameBytesMax / 2;
@@ -103,7 +106,7 @@ export class StorageReads {
   readonly #source: ReadSource;
   /** The newest revision that a storage has answered with. */
   #seenRevision: Revision = revision(0);
-  /** In order. `Reader` limits their number, and answers those whose time is up. */
+  /** The queued range queries, in order. `Reader` limits their number and times them out. */
   #ranges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
   #rangesSent = 0;
 
@@ -112,7 +115,7 @@ export class StorageReads {
     this.#source = source;
   }
 
-  /** Whether all of these would only wait behind the ranges of an earlier round if they were sent now. */
+  /** Whether all these reads would only wait behind the ranges of an earlier round if they were sent now. */
   wouldQueue(reads: readonly WaitingRead[]): boolean {
     return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
   }
@@ -146,7 +149,10 @@ export class StorageReads {
     this.#sendRanges();
   }
 
-  /** Why only those of rounds: others may come without end, and would put off the next round forever. */
+  /**
+   * Only reads from ReadIndex rounds count. Others may keep arriving, and would postpone the next
+   * round forever.
+   */
   get #hasBacklog(): boolean {
     return this.#ranges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
   }
@@ -176,7 +182,7 @@ export class StorageReads {
     });
   }
 
-  /** A storage answers the first of them, as many as its time and a frame allow. It is asked again for the rest. */
+  /** A storage answers only as many reads as its time and one frame allow. The rest are sent again. */
   #resolveGets(gets: readonly WaitingGet[], reply: ReadReply, minIndex: LogIndex): void {
     for (const [place, answer] of reply.answers.entries()) {
       const get = gets[place];
@@ -212,7 +218,7 @@ export class StorageReads {
   ): void {
     const { routing, onFatal } = this.#options;
     const storages = routing.storages();
-    // Why the `tried` of all: retried reads of several attempts travel together.
+    // Check `tried` of every read, because a batch may mix retries from several attempts.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
     const storage = untried ?? storages[0] ?? routing.lastResort;
     if (storage === undefined) {
@@ -221,12 +227,13 @@ export class StorageReads {
     }
     if (exchange.isLimited) this.#rangesSent += 1;
     this.#request(storage, this.#awaitedBy(reads, minIndex), exchange).then((answer) => {
-      // Ranges are late at the own storage when this thread is busy. Another home would add to its work.
+      // A late range query is not held against the local storage: it means that this thread is
+      // busy, and a remote home would add to its work.
       const isExcused = exchange.isLimited === true && routing.isOwn(storage);
       if (answer !== undefined) routing.answered(storage);
       else if (!isExcused) routing.failed(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
-        // Ranges that wait for their turn would fare no better there.
+        // Queued range queries would fare no better at this storage.
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
         const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
         noteTried([...reads, ...unaware], storage, storages.length);
@@ -247,7 +254,7 @@ export class StorageReads {
     }, onFatal);
   }
 
-  /** The most that any of them waits for. */
+  /** The highest revision and the longest wait that any of the reads needs. */
   #awaitedBy(reads: readonly WaitingRead[], minIndex: LogIndex): Awaited {
     let minRevision = revision(0);
     let deadlineMs = 0;
@@ -280,7 +287,10 @@ export class StorageReads {
   }
 }
 
-/** A storage that serves answers at least one read. Otherwise it would be asked for the rest forever. */
+/**
+ * A successful reply must answer at least one read. Otherwise the storage would be asked for the
+ * rest forever.
+ */
 function openAnswers(frames: FrameCodec, payload: Payload): OpenedAnswer<ReadReply> | undefined {
   const reply = unwrapReadReply(frames, payload);
   const isEmpty = reply?.body.status === ReadStatus.served && reply.body.answers.length === 0;

@@ -4,7 +4,7 @@
  */
 import type { Timer, Timers } from '@kvstore/std';
 
-/** An idle period: no sweeps while nothing waits. */
+/** The idle interval that turns sweeps off while nothing waits. */
 export const NEVER = Number.POSITIVE_INFINITY;
 
 export class Sweeper {

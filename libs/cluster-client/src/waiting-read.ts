@@ -1,31 +1,31 @@
-/** A read from its arrival to its answer. It gets exactly one. */
+/** The state of a pending read. Each read is answered exactly once. */
 import type { Failure } from '@kvstore/contract';
 import { type NodeId, revision, type Revision } from '@kvstore/std';
 import { type Query, revisionNeededBy } from '@kvstore/state-machine';
 import type { Consistency, GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
 
 interface Waiting {
-  /** Needs an index: of a ReadIndex round, or of a lease. */
+  /** The read needs an index, from a ReadIndex round or from a lease. */
   readonly isLinearizable: boolean;
   /** The index of a lease will do. */
   readonly mayUseLease: boolean;
   readonly minRevision: Revision;
   readonly deadlineMs: number;
-  /** Storages that did not serve it. Emptied when all have been tried. */
+  /** Storages that did not serve the read. Emptied when all have been tried. */
   tried: readonly NodeId[];
   /** A ReadIndex round has answered for this read. */
   hasIndex: boolean;
   settled: boolean;
 }
 
-/** A read of one key. Travels together with others. */
+/** A read of one key, sent in a batch with others. */
 export interface WaitingGet extends Waiting {
   readonly kind: 'get';
   readonly request: GetRequest;
   resolve: (result: GetResult) => void;
 }
 
-/** Travels alone: its page may fill a frame, and takes as long as many keys. */
+/** A query is sent alone, because its page may fill a frame and costs as much as many key reads. */
 export interface WaitingQuery extends Waiting {
   readonly kind: 'query';
   readonly query: Query;
@@ -78,12 +78,12 @@ export function waitingQuery(
 }
 
 /**
- * Replaces `resolve` after an answer. The tables that the reader's `Set` has outgrown keep their reads
- * until the next full collection, and would keep the answers with them.
+ * Replaces `resolve` after an answer. After the reader's `Set` is resized, its old hash table keeps
+ * the reads until the next full garbage collection, and would keep the answers alive.
  */
 const ignore = (): void => undefined;
 
-/** No effect the second time. */
+/** Does nothing if the read is already settled. */
 export function settleGet(read: WaitingGet, result: GetResult): void {
   if (read.settled) return;
   read.settled = true;
@@ -104,7 +104,7 @@ export function fail(read: WaitingRead, why: Failure): void {
   read.resolve(why);
 }
 
-/** `storage` did not serve these; of `count` storages. */
+/** Records that `storage` did not serve these reads. `count` is the total number of storages. */
 export function noteTried(reads: readonly WaitingRead[], storage: NodeId, count: number): void {
   for (const read of reads) {
     read.tried = read.tried.length + 1 < count ? [...read.tried, storage] : NONE;

@@ -20,7 +20,7 @@ const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
 
 /** The work limit and the memory behind it, as the storages report them. */
 export interface WorkLimitView {
-  /** From the storage that has applied most. Undefined: its data has no limit yet. */
+  /** The limit reported by the most up-to-date storage. Undefined if none is set yet. */
   readonly limit: WorkLimit | undefined;
   readonly smallestMember: string;
   readonly memoryBytes: number;
@@ -79,7 +79,7 @@ export class WorkLimitTracker {
     this.#options = options;
   }
 
-  /** The smallest member may be another one now. */
+  /** Call when the member with the least memory may have changed. */
   changed(): void {
     this.#backoff.reset();
     if (this.#isChecking) this.#isStale = true;

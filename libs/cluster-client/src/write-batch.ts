@@ -6,7 +6,7 @@ import type { BatchLimits } from './batch-limits.ts';
 import type { PendingWrite } from './outstanding-batch.ts';
 import type { Session } from './session.ts';
 
-/** Upper bound of the encoded size of all. */
+/** Upper bound of the encoded size of all requests. */
 export function bytesOf(requests: readonly PendingWrite[]): number {
   return requests.reduce((sum, request) => sum + request.bytesMax, 0);
 }
@@ -42,7 +42,8 @@ export function encodeBatch(
     commands: requests.length,
   });
   for (const { command, allowedBy } of requests) {
-    // Why not always: without it, also old processes can read what needs no new feature.
+    // Omit the header if there are no access rules, so that older processes can still read commands
+    // that need no new feature.
     const header = allowedBy === 0 ? undefined : { allowedBy };
     appendCommand(writer, (into) => encodeCommand(into, command, header));
   }

@@ -13,7 +13,7 @@ import type { Clock, NodeId, Timer, Timers } from '@kvstore/std';
 import type { WriteRoute, WriteTiming } from './call-tracer.ts';
 
 export interface WriteTimingsOptions {
-  /** Undefined: the process did not answer in time. */
+  /** Resolves to undefined if the process did not answer in time. */
   readonly ask: <Status>(
     role: SenderRole,
     node: NodeId,
@@ -26,7 +26,7 @@ export interface WriteTimingsOptions {
 }
 
 interface Answered {
-  /** The leader's answer may still come: it often does after the outcome. */
+  /** The route may still be incomplete, because the leader's answer often arrives after the outcome. */
   readonly route: WriteRoute;
   readonly queuedMs: number;
   readonly answeredMs: number;
@@ -38,7 +38,10 @@ const ANSWER_MS = 1_000;
 
 export class WriteTimings {
   readonly #options: WriteTimingsOptions;
-  /** Writes of this period, and those of the one before, whose leader has had time to answer. */
+  /**
+   * The writes of this period. `#older` has those of the previous period, whose leader has had time
+   * to answer.
+   */
   #newer: Answered[] = [];
   #older: Answered[] = [];
   #timer: Timer | undefined;

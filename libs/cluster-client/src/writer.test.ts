@@ -80,12 +80,12 @@ class ScriptedNode {
   /** What to do with the next batches; then everything commits and is applied. */
   readonly script: ((batch: Batch) => ProposeReply | 'silence')[] = [];
   sendsOutcomes = true;
-  /** The batch whose commands apply defers. */
+  /** The batch whose commands are deferred when it is applied. */
   deferred: Batch | undefined;
-  /** That this node leads. */
+  /** The term in which this node leads. */
   term = 1;
   clusterTag = 1;
-  /** Questions to the other storage. */
+  /** The number of requests to the other storage. */
   questions = 0;
   readonly #subjects = new Subjects('test', 'g0');
   readonly #consensus = new FrameCodec({
@@ -119,7 +119,7 @@ class ScriptedNode {
     this.#heartbeat = setInterval(() => this.#announce(), 5);
   }
 
-  /** Nobody says any more that it leads. */
+  /** Stops the heartbeats, so that no leader is announced any more. */
   fallSilent(): void {
     clearInterval(this.#heartbeat);
   }
@@ -188,7 +188,10 @@ describe('a writer', () => {
     });
     client.start();
   };
-  /** In place of the client that there is; returns what lets time pass. `sleptMs`: by the wall clock alone. */
+  /**
+   * Replaces the client with one on virtual time, and returns a function that advances time.
+   * `sleptMs` advances only the wall clock.
+   */
   const startInVirtualTime = async (
     sleptMs: () => number = () => 0,
   ): Promise<(ms: number) => Promise<void>> => {
@@ -248,7 +251,8 @@ describe('a writer', () => {
           resolve();
           return;
         }
-        // Why first: the next request comes before the writer looks at its queue again.
+        // Scheduled first, so that the next request arrives before the writer checks its queue
+        // again.
         setImmediate(more);
         answers.push(client.write(put(`key-${answers.length}`), 5_000));
       };
@@ -465,7 +469,7 @@ describe('a writer', () => {
     const keys = ['a', 'b', 'c'];
     const answers = keys.map((key) => client.write({ ...put(key), value }, 30_000));
     for (const answer of await Promise.all(answers)) expect(answer.kind).toBe('decided');
-    // The first was proposed twice before anything else was proposed at all.
+    // The first write was proposed twice before anything else was proposed at all.
     expect(keysProposed()).toEqual(['a', 'a', 'b', 'c']);
   });
 });

@@ -98,7 +98,10 @@ const DISK_FULL = 'the disk of the leader is full: nothing was written';
 const DIRECTORY_LOST =
   'the data directory was removed or replaced: nothing was written. Do not stop the store: save its data with `kvstore export`, then see `kvstore status`';
 const KEEP_ALIVE_BYTES = 16;
-/** Share of its time to live for which an unused session certainly exists: log time may run faster by a tenth. */
+/**
+ * Fraction of its TTL for which an unused session is certain to exist, given that log time may run
+ * 10% fast.
+ */
 const SESSION_SURE_SHARE = 0.8;
 const SWEEP_MS = 10;
 const IDLE_SWEEP_MS = 5_000;
@@ -114,12 +117,12 @@ export class Writer {
   #queue: PendingWrite[] = [];
   /** Bytes of all writes that are queued or outstanding. */
   #heldBytes = 0;
-  /** Bytes of the outstanding ones, which are in memory in several forms. */
+  /** Bytes of the outstanding writes, which are in memory in several forms. */
   #sentBytes = 0;
   readonly #gathering: Gathering;
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
-  /** No new batch is sent until these have ended. */
+  /** No new batch is sent until all refused batches have finished. */
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
@@ -139,7 +142,6 @@ export class Writer {
     this.#gathering = new Gathering(options.timers, queued, () => this.#flush());
   }
 
-  /** Id of the session. */
   get session(): number | undefined {
     return this.#session?.id;
   }
@@ -149,7 +151,7 @@ export class Writer {
     return this.#registration.sessions.filter((id) => id !== this.session);
   }
 
-  /** Adds to `formerSessions` those that this process has registered without getting their outcome. */
+  /** Adds to `formerSessions` the sessions that this process has registered without getting their outcome. */
   recognize(sessions: readonly LiveSession[]): void {
     this.#registration.recognize(sessions);
   }
@@ -211,7 +213,7 @@ export class Writer {
     });
   }
 
-  /** The first mark of a newer term came. Batches without an answer are proposed again at once. */
+  /** Called on the first mark of a newer term. Batches without an answer are proposed again at once. */
   onNewTerm(): void {
     if (this.#session === undefined) this.#registration.request();
     for (const batch of this.#outstanding.values()) {
@@ -221,7 +223,7 @@ export class Writer {
     this.#sweeper.wake();
   }
 
-  /** The id of the session means nothing in another cluster, or is that of another gateway there. */
+  /** Drops the session, because in another cluster its id is unknown or belongs to another gateway. */
   onNewCluster(): void {
     this.#sessionLost();
   }
@@ -243,7 +245,7 @@ export class Writer {
       const count = cutBatch(this.#queue, taken, this.#options.batchLimits);
       const requests = this.#queue.slice(taken, taken + count);
       const sentBytes = this.#sentBytes + bytesOf(requests);
-      // Why at least one: otherwise a value above `sentBytesMax` could never be sent.
+      // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
       if (this.#sentBytes > 0 && sentBytes > this.#options.sentBytesMax) break;
       this.#send(this.#session, requests);
       taken += requests.length;
@@ -302,7 +304,7 @@ export class Writer {
     );
   }
 
-  /** Doubling from 250 ms, with a jitter of a quarter. */
+  /** Exponential backoff from 250 ms, with up to 25% jitter. */
   #backOff(attempts: number): number {
     const base = backoffMs(REPROPOSE, attempts - 1);
     return base + this.#options.random.below(Math.floor(base / 4));
@@ -336,7 +338,7 @@ export class Writer {
     if (typeof reply === 'object' && reply.kind === 'committed') {
       for (const route of batch.routes) route.committed ??= { leader, index: reply.index };
     }
-    // Why by identity: a later session counts its batches from 1 again.
+    // Compare by identity, because a later session counts its batches from 1 again.
     if (this.#outstanding.get(batch.batchNo) !== batch || reply === 'no-answer') return;
     const now = this.#options.clock.monotonicMs();
     if (reply === 'not-sent') {
@@ -452,7 +454,10 @@ export class Writer {
     this.#registration.restart();
   }
 
-  /** Asks a storage for the outcome: first others than the home, which should have sent it, then all in turn. */
+  /**
+   * Asks a storage for the outcome: first the storages other than the home (which should have sent
+   * it), then all in turn.
+   */
   #query(batch: OutstandingBatch, session: Session): void {
     const { routing, clock } = this.#options;
     const storages = routing.storages().filter((storage) => storage !== batch.home);
@@ -480,7 +485,7 @@ export class Writer {
       });
   }
 
-  /** Whether the storage answered, whatever it knows. */
+  /** Returns whether the storage answered, even without the outcome. */
   async #askOutcomes(storage: NodeId, body: Uint8Array): Promise<boolean> {
     const { bus, frames, subjects, routing } = this.#options;
     const frame = frames.seal(FrameKind.outcomesQuery, routing.term, body);
@@ -522,8 +527,9 @@ export class Writer {
   }
 
   /**
-   * Whether the session may have expired, because this process was paused or its machine slept. It is replaced then: with
-   * nothing outstanding that costs little, and a write under an ended session would be answered with COMMIT_UNKNOWN.
+   * Whether the session may have expired, because this process was paused or its machine slept.
+   * Such a session is replaced: with nothing outstanding that costs little, and a write under an
+   * expired session would be answered with COMMIT_UNKNOWN.
    */
   get #isSessionDoubtful(): boolean {
     if (this.#session === undefined || this.#outstanding.size > 0) return false;
@@ -536,7 +542,8 @@ export class Writer {
   #keepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.full || leader === undefined || home === undefined) return;
-    // Why not now: as a later batch, it would let writes overtake those that wait.
+    // Postpone the keep-alive while writes wait to be resent: as a later batch, it would let other
+    // writes overtake them.
     const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (isWaiting && this.#outstanding.size > 0) return;
     this.#owesKeepAlive = false;
@@ -601,9 +608,9 @@ export class Writer {
   }
 
   /**
-   * The deadline of a request has passed, and no copy of its batch exists. The batch is given up, and requests that still have
-   * time go back to the queue. Why not the same bytes again: they contain the write that is now answered as certainly not
-   * applied.
+   * The deadline of a request has passed, and no copy of its batch exists. The batch is given up,
+   * and requests that still have time go back to the queue. The same bytes cannot be resent,
+   * because they contain the write that is now answered as certainly not applied.
    */
   #takeBack(batch: OutstandingBatch, now: number): void {
     this.#end(batch);
@@ -624,7 +631,8 @@ export class Writer {
 
   #notSent(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
-    // Why before the leader: a heavy entry delays its marks, too.
+    // Check this before blaming a missing leader, because a heavy entry also delays the leader's
+    // marks.
     if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
     return leader === undefined

@@ -2,24 +2,25 @@
  * The command-line parser of every program. Options may stand anywhere before `--`. Negative numbers are positional arguments:
  * `kvstore incr stock -5`.
  *
- * What a command would ignore is refused here, before it runs: an unknown option, an empty value (an unset shell variable), an
- * option with two different values, and options that exclude each other. An `Option` declares its exceptions.
+ * Input that a command would ignore is refused before the command runs: an unknown option, an empty
+ * value (an unset shell variable), an option with two different values, and options that exclude
+ * each other. An `Option` declares its exceptions.
  */
 import { parseArgs } from 'node:util';
 import { nearestName } from '@kvstore/std';
 
 export interface Option {
-  /** Placeholder of its value, as in the help. Without it the option is a switch. */
+  /** Placeholder for the option's value in the help. An option without a placeholder is a switch. */
   readonly value?: string;
-  /** Its description, if the help is generated. */
+  /** The option's description, if the help is generated. */
   readonly text?: string;
   /** One letter: `-o`. */
   readonly short?: string;
-  /** It may be given several times, and `all` has each value. */
+  /** The option may be given several times, and `all` has each value. */
   readonly isRepeatable?: boolean;
   /** An empty value has a meaning, which `text` states. */
   readonly mayBeEmpty?: boolean;
-  /** Options that contradict it, or that it leaves without effect. */
+  /** Options that contradict this option, or that have no effect with it. */
   readonly excludes?: readonly string[];
 }
 
@@ -28,7 +29,7 @@ export type Options = Readonly<Record<string, Option>>;
 /** An invalid command line. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
-  /** As it was written, if an unknown option is the cause. */
+  /** The unknown option as the user typed it, if that caused the error. */
   readonly unknownOption: string | undefined;
 
   constructor(message: string, unknownOption?: string) {
@@ -40,7 +41,7 @@ export class UsageError extends Error {
 export class Arguments {
   /** The positional arguments. */
   readonly words: readonly string[];
-  /** After `--`. */
+  /** The command line after `--`. */
   readonly program: readonly string[];
   readonly #given: ReadonlyMap<string, readonly string[]>;
 
@@ -117,13 +118,16 @@ export function readArguments(
   return new Arguments(words, program, given);
 }
 
-/** Why not strict: the errors of `parseArgs` have no remedy, and it refuses values such as `-5`. */
+/**
+ * Avoids the strict mode of `parseArgs`, whose errors give no remedy, and which refuses values such
+ * as `-5`.
+ */
 function tokenize(line: readonly string[], options: Options) {
   const types = Object.entries(options).map(([name, { value, short }]) => {
     const type = value === undefined ? 'boolean' : 'string';
     return [name, { type, ...(short !== undefined && { short }) }] as const;
   });
-  // Why masked: it would take `-12` for the options `-1` and `-2`.
+  // Mask negative numbers, because `parseArgs` would take `-12` for the options `-1` and `-2`.
   const args = line.map((word) => (/^-\d/.test(word) && !findOption(word, options) ? '0' : word));
   return parseArgs({ args, options: Object.fromEntries(types), strict: false, tokens: true })
     .tokens;
@@ -143,7 +147,10 @@ export function asksForHelp(line: readonly string[], options: Options): boolean 
   );
 }
 
-/** Why no option is a value: with an unset variable, `--prefix $P --replace` would swallow the second one. */
+/**
+ * An option is never taken as a value. Otherwise, with `$P` unset, `--prefix $P --replace` would
+ * swallow `--replace`.
+ */
 function nextValue(
   written: string,
   { value }: Option,
@@ -191,14 +198,14 @@ function optionOf(given: string, options: Options): readonly [string, Option] {
 export function nearestHint(given: string, known: readonly string[]): string {
   const end = given.replace(/^(--|KVSTORE_)/, '');
   const longer = known.filter((name) => ['.', '-', '_'].some((mark) => name.endsWith(mark + end)));
-  // Why the shortest: `cert_file` is more likely that of `tls` than that of `nats_tls`.
+  // Prefer the shortest: `cert_file` more likely means `tls.cert_file` than `nats_tls.cert_file`.
   const nearest = longer.toSorted((a, b) => a.length - b.length)[0] ?? nearestName(given, known);
   return nearest === undefined ? '' : `; the nearest is ${nearest}`;
 }
 
 /**
- * Checks positional arguments against a usage such as `KEY [BY]` or `KEY…`: none is missing, and none is extra. Only those of
- * `mayBeEmpty` may be empty.
+ * Checks positional arguments against a usage such as `KEY [BY]` or `KEY…`: none is missing, and
+ * none is extra. Only the arguments named in `mayBeEmpty` may be empty.
  */
 export function checkWords(
   usage: string,

@@ -1,14 +1,17 @@
-/** `capacity_planning.metrics`, in the form of the specification: thresholds, horizons, and assumed growth. */
+/** Parses `capacity_planning.metrics`: thresholds, horizons, and assumed growth. */
 import { documents, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
 
 export interface GrowthPlan {
-  /** The projection begins here at least. */
+  /** The minimum starting value of the projection. */
   readonly current: number;
-  /** Assumed until it is measured: bytes a month, or the part by which requests grow in a quarter. */
+  /**
+   * The growth assumed until it is measured: bytes per month, or the fraction by which requests
+   * grow per quarter.
+   */
   readonly growth: number | undefined;
   /** Months or quarters that are projected. */
   readonly periods: number;
-  /** Parts of the limit. */
+  /** The thresholds are fractions of the limit. */
   readonly warning: number;
   readonly critical: number;
 }

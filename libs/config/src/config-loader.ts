@@ -2,9 +2,9 @@
  * Reads the configuration: flags over `KVSTORE_` variables over `kvstore.yaml` over defaults. For tracing,
  * `OTEL_` variables come just before the defaults.
  *
- * Nothing is ignored silently. A flag, variable or key that no option has is an error that names
- * the nearest one, and so is a value its option cannot have. All inputs come in through
- * `ConfigSources`, so that a test owns them; nothing is read when this module is imported.
+ * Nothing is ignored silently. An unknown flag, variable or key is an error that suggests the
+ * nearest name. An invalid value is an error too. All inputs come in through `ConfigSources`, so
+ * that a test owns them; nothing is read when this module is imported.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -68,7 +68,7 @@ interface Setting {
 type Settings = Map<ConfigField, Setting>;
 
 const SYSTEM_FILE = '/etc/kvstore/kvstore.yaml';
-/** The first one that exists is read. */
+/** The first file that exists is read. */
 const DEFAULT_FILES = ['kvstore.yaml', SYSTEM_FILE];
 const fields = Object.keys(configTable) as readonly ConfigField[];
 
@@ -99,7 +99,7 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
   }
-  // The entry point of the container image sets it for `start`.
+  // The entry point of the container image sets `KV_DEFAULT_HOST` for `start`.
   if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
@@ -107,7 +107,7 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   const otel = readOtelSettings(config, set, sources);
   Object.assign(values, otel.options);
   refuseUnusedFlags(config, new Set(flags.settings.keys()));
-  // Why after that check: switching tracing off must not invalidate its flags.
+  // Done after the flag check, because switching tracing off must not invalidate its flags.
   if (otel.isDisabled) values.tracingEndpoint = undefined;
   return {
     kind: 'config',
@@ -119,7 +119,10 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   };
 }
 
-/** So nodes can share their whole configuration, as the pods of a StatefulSet do. */
+/**
+ * Finds this node's id by its address in `peers`, so that nodes can share their whole
+ * configuration, as the pods of a StatefulSet do.
+ */
 function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
   if (peers === undefined || linkAddress === undefined) return nodeId;
   const places = peers.map((each) => each.split('='));
@@ -133,7 +136,7 @@ function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
   );
 }
 
-/** Undefined: a default file, if there is one. */
+/** Returns undefined if no file is named. A default file is then used, if one exists. */
 function configPath(sources: ConfigSources, flag: string | undefined): string | undefined {
   if (flag !== undefined) return expandPath(flag, 'flag --config', sources);
   const variable = sources.env['KVSTORE_CONFIG'] ?? '';
@@ -190,7 +193,7 @@ function readFlags(sources: ConfigSources): Flags {
   return { kind: 'flags', settings, configPath: given.text('config') };
 }
 
-/** An empty variable counts as unset, as orchestrators pass it. */
+/** An empty variable counts as unset, because orchestrators pass unset values that way. */
 function readEnvironment(sources: ConfigSources): Settings {
   const settings: Settings = new Map();
   const known = new Set<string>();
@@ -275,8 +278,8 @@ function readSecret(
 }
 
 /**
- * A key need not be text. Why not its bytes: a cluster whose key is not text has always used the replacement characters for
- * them here, and all its processes must have the same.
+ * A key need not be valid text. Invalid bytes are decoded as replacement characters, because
+ * existing clusters have always done so, and all processes must use the same key.
  */
 function decodeKey(bytes: Uint8Array): string {
   try {
@@ -312,7 +315,10 @@ function readIfPresent(path: string): Uint8Array | undefined {
   }
 }
 
-/** Messages and the manual call an option by its flat name, such as `backup_folder`. A file has it in its section. */
+/**
+ * Messages and the manual call an option by its flat name, such as `backup_folder`. In a file, the
+ * option is nested under its section.
+ */
 function unknownKey(path: string, key: string): StartError {
   const options = fields.map((field) => configTable[field]);
   const meant = options.find(

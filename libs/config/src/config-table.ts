@@ -56,11 +56,11 @@ export type Config = {
     : ValueOf<Table[Field]> | undefined;
 };
 
-/** `KVSTORE_` variables that no option has, and that something else reads. */
+/** `KVSTORE_` variables that are not service options, but are read elsewhere. */
 export const variablesKnownElsewhere = [
   'KVSTORE_CONFIG',
   'KVSTORE_NATS_BIN',
-  // Of the client commands of `kvstore`.
+  // Read by the client commands of `kvstore`.
   'KVSTORE_ENDPOINTS',
   'KVSTORE_NAMESPACE',
   'KVSTORE_TOKEN_FILE',
@@ -70,7 +70,7 @@ export const variablesKnownElsewhere = [
   'KVSTORE_CA_FILE',
   'KVSTORE_CERT_FILE',
   'KVSTORE_KEY_FILE',
-  // Of the programs that these start.
+  // Passed to the programs that client commands start.
   'KVSTORE_KEY',
   'KVSTORE_TYPE',
   'KVSTORE_REVISION',
@@ -83,7 +83,7 @@ export interface OptionDescription {
   readonly key: string;
   readonly yamlPath: string;
   readonly variable: string;
-  /** Of a secret: the flag and the key that name a file. */
+  /** For a secret, the flag and the file key take the path of a file. */
   readonly flag: string;
   readonly type: string;
   readonly default: string | undefined;

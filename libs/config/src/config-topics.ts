@@ -2,7 +2,7 @@
 import { describeOption, type OptionDescription, TOPICS } from './config-table.ts';
 
 export interface ConfigTopic {
-  /** As in `--help NAME`. */
+  /** The topic's name in `--help NAME`. */
   readonly name: string;
   readonly title: string;
   readonly options: readonly OptionDescription[];

@@ -1,20 +1,23 @@
 /**
- * A data directory has room for one node alone and for the members of a cluster, each in a folder
- * of its own, and neither serves what the other has written: starting one warns of the other's data.
+ * A data directory can hold both a standalone node and cluster members, in separate folders.
+ * Neither serves the other's data, so each warns about it at startup.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { programLine } from '@kvstore/std';
 
-/** Folder of one node alone; those of members have the names of their nodes. */
+/** The folder of a standalone node. Members' folders are named after their nodes. */
 export const STANDALONE = 'standalone';
-/** What `kvstore recover` has made, until it is in its place. Nothing may start beside it. */
+/** Holds the result of `kvstore recover` until it is moved into place. No node may start while it exists. */
 export const RECOVERED = 'recovery.ready';
-/** Where `kvstore restore` works. While it exists without `STANDALONE`, nothing may start beside it. */
+/** Where `kvstore restore` works. While it exists without `STANDALONE`, no node may start. */
 export const RESTORING = 'restore.new';
 /** The folders in which `kvstore recover` keeps the old data begin with this. */
 export const BEFORE_RECOVERY = 'before-recovery';
-/** In the name of the copy that `kvstore recover` keeps of the old secret: `cluster-secret.before-ID`. */
+/**
+ * Part of the name of the copy that `kvstore recover` keeps of the old secret:
+ * `cluster-secret.before-ID`.
+ */
 export const FORMER_SECRET_MARK = '.before-';
 /** Where `kvstore cluster` keeps the data of removed nodes. */
 export const REMOVED = 'removed';

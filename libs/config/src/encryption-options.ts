@@ -1,7 +1,7 @@
 /** Whether the configuration asks for encryption at rest. */
 import { type Config, type ConfigField, configTable } from './config-table.ts';
 
-/** Also if the options are incomplete: those are refused when the keyring is made. */
+/** Also true for incomplete options, which are refused later when the keyring is created. */
 export function hasEncryption(config: Config): boolean {
   return Object.entries(configTable).some(
     ([field, option]) =>

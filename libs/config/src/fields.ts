@@ -1,8 +1,9 @@
 /**
  * Reads one mapping of a list in the configuration, such as a destination of the audit log or of
- * sinks. `${NAME}` in its values is the environment variable.
+ * sinks. `${NAME}` in its values expands to the environment variable.
  *
- * Every method throws `StartError`, whose message has no value but a path: values may be secrets.
+ * Every method throws `StartError`, whose message quotes no values except paths, because values may
+ * be secrets.
  */
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
@@ -13,10 +14,10 @@ import { type PathSources, pathValue } from './path-value.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** What `Fields.tlsFiles` reads. */
+/** The fields that `Fields.tlsFiles` reads. */
 export const TLS_FIELDS = ['ca_file', 'cert_file', 'key_file'];
 const SIZE_MIN = 64 * 1024;
-/** RFC 9110, sections 5.1 and 5.5. */
+/** Valid HTTP header names and values (RFC 9110, sections 5.1 and 5.5). */
 const HEADER = { name: /^[\w!#$%&'*+.^`|~-]+$/, value: /^[\t\x20-\x7e\x80-\xff]*$/ };
 
 export class Fields {

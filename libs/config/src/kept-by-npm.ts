@@ -1,13 +1,14 @@
 /**
- * `npm start --data-dir=x`: without `--` before them npm takes options for its own, and the store would start elsewhere
- * without a warning. npm leaves a trace of each in the environment of what it runs.
+ * Detects options that npm has swallowed. In `npm start --data-dir=x`, without `--`, npm takes the
+ * option as its own, and the store would silently start in another directory. npm exposes each such
+ * option as an environment variable.
  */
 export function keptByNpm(
   env: Readonly<Record<string, string | undefined>>,
   command: string,
   flags: readonly string[],
 ): string | undefined {
-  // Why: in a project of its own, an option may be meant for another program of the script.
+  // Why: in another project, an option may be meant for another program of the script.
   if (env['npm_package_name'] !== 'kvstore') return undefined;
   // npm always sets a prefix of its own.
   const kept = flags.filter(

@@ -1,16 +1,16 @@
 /**
- * Paths as people write them where no shell reads them: in `kvstore.yaml`, in a variable of a unit file, in
- * `--data-dir=~/data`. `~/data` is below the home folder. What only a shell knows (`~user`, `$HOME`) is
- * refused: it would name a new folder of that very name.
+ * Expands paths that no shell has expanded: in `kvstore.yaml`, in a unit file's variable, or in
+ * `--data-dir=~/data`. `~/data` is below the home folder. Other shell syntax (`~user`, `$HOME`) is
+ * refused, because it would create a folder with that literal name.
  *
- * Earlier versions made those folders, so one that is there is what the path means.
+ * Earlier versions created such folders, so if one exists, the path refers to it.
  */
 import { join, resolve } from 'node:path';
 import type { ValueFault } from './value-fault.ts';
 
 export interface PathSources {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Relative to the working directory. */
+  /** `path` is relative to the working directory. */
   exists(path: string): boolean;
 }
 

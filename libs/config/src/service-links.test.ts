@@ -3,7 +3,7 @@ import { loadConfig } from './config-loader.ts';
 const load = (env: Readonly<Record<string, string>>) =>
   loadConfig({ argv: [], env, readFile: () => undefined, exists: () => false });
 
-/** What Kubernetes makes of a Service, as its kubelet does, for one port of each protocol. */
+/** The environment variables that the kubelet sets for a Service with one port per protocol. */
 function serviceVariables(service: string, address = '10.0.0.1'): Record<string, string> {
   const name = service.toUpperCase().replaceAll('-', '_');
   const host = address.includes(':') ? `[${address}]` : address;

@@ -1,8 +1,9 @@
 /**
- * Variables that Kubernetes adds to every pod for each Service of its namespace, and Docker to a container
- * for each link. Their names begin with the name of the Service: one called `kvstore-gateway` makes
- * `KVSTORE_GATEWAY_SERVICE_HOST`, `KVSTORE_GATEWAY_PORT` and `KVSTORE_GATEWAY_PORT_8080_TCP_ADDR`, which
- * are no options of ours. One called `kvstore-http` makes `KVSTORE_HTTP_PORT`, which is.
+ * Variables that Kubernetes adds to every pod for each Service of its namespace, and Docker to a
+ * container for each link. Their names begin with the name of the Service: one called
+ * `kvstore-gateway` makes `KVSTORE_GATEWAY_SERVICE_HOST`, `KVSTORE_GATEWAY_PORT` and
+ * `KVSTORE_GATEWAY_PORT_8080_TCP_ADDR`, which are not KVStore options. One called `kvstore-http`
+ * makes `KVSTORE_HTTP_PORT`, which collides with an option.
  */
 import type { ValueFault } from './value-fault.ts';
 
@@ -13,17 +14,23 @@ const NAMES = [
   /^KVSTORE_([A-Z0-9_]+_)?ENV_/,
 ];
 
-/** `KVSTORE_GATEWAY_PORT=tcp://10.0.0.1:80`; with a port for a value it is a mistyped option. */
+/**
+ * Matches the value in `KVSTORE_GATEWAY_PORT=tcp://10.0.0.1:80`. With a plain port number, the
+ * variable is a mistyped option.
+ */
 const ADDRESS = /^(tcp|udp|sctp):\/\//;
-/** `KVSTORE_GATEWAY_NAME=/shop/kvstore-gateway`, of a Docker link. */
+/** Matches the value that a Docker link sets, as in `KVSTORE_GATEWAY_NAME=/shop/kvstore-gateway`. */
 const LINK = /^\/[^/]+\/[^/]+$/;
 
-/** For a variable that belongs to no option. */
+/** Whether an unknown variable was set by a Service or a link. */
 export function isOfServiceLink(variable: string, value: string): boolean {
   return NAMES.some((form) => form.test(variable)) || hitsOption(variable, value);
 }
 
-/** Why an option has a value that its user never gave it; undefined when this is not the reason. */
+/**
+ * Explains an option value that came from a Service or link rather than the user. Returns undefined
+ * for any other value.
+ */
 export function serviceLinkFault(variable: string, value: string): ValueFault | undefined {
   if (!hitsOption(variable, value)) return undefined;
   const service = variable

@@ -76,7 +76,10 @@ const DEPENDENCIES: readonly Dependency[] = [
   { fields: fieldsOf('ldap'), needs: '--ldap-url', isMet: ({ ldapUrl }) => ldapUrl !== undefined },
 ];
 
-/** These only cause a warning: no setting of backups keeps a node from serving, and released command lines still start. */
+/**
+ * Dependencies that only cause a warning, so that no backup setting keeps a node from serving, and
+ * released command lines still start.
+ */
 const TOLERATED: readonly Dependency[] = [
   {
     fields: ['backupPrefix', 'backupEndpoint', 'backupRegion', 'backupBucket'],
@@ -105,7 +108,7 @@ const TOLERATED: readonly Dependency[] = [
   },
 ];
 
-/** `flags`: the options that were set by one. Throws `StartError`. */
+/** `flags` lists the options that were set on the command line. Throws `StartError`. */
 export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField>): void {
   for (const { fields, needs, isMet } of DEPENDENCIES) {
     const unused = fields.find((field) => flags.has(field));
@@ -118,7 +121,10 @@ export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField
   }
 }
 
-/** For a node that runs alone. It uses `nats_tls` at its link port, and once others have joined it. Throws `StartError`. */
+/**
+ * Refuses cluster flags on a standalone node. `nats_tls` is allowed, because the node uses it on
+ * its link port, and after others have joined. Throws `StartError`.
+ */
 export function refuseClusterFlags(argv: readonly string[]): void {
   const flag = argv.find((word) =>
     /^--(peers|initial-cluster|nats-(?!tls-)[a-z-]+)(=|$)/.test(word),

@@ -1,4 +1,4 @@
-/** Why an option cannot have a value, and what to do: for the errors of the services and of the scripts alike. */
+/** Describes an invalid option value and its remedy. Shared by the services and the scripts. */
 export interface ValueFault {
   readonly message: string;
   readonly remedy: string;

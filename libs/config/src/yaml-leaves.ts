@@ -1,21 +1,24 @@
-/** What `kvstore.yaml` says, as paths and values: `badger_config.num_memtables` → 5. */
+/** Flattens `kvstore.yaml` into paths and values: `badger_config.num_memtables` → 5. */
 import { StartError } from '@kvstore/lifecycle';
 
-/** They look like nothing or like a space, and YAML takes them for letters. */
+/** Characters that are invisible or look like a space, but that YAML treats as letters. */
 const INVISIBLE = /[\u00a0\u2007\u202f\u200b\ufeff]/;
 
 type Leaf = readonly [string, unknown];
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** A known section is opened, anything else is a value. Throws `StartError`, which names the line. */
+/**
+ * Descends into known sections, and treats anything else as a value. Throws `StartError`, which
+ * names the line.
+ */
 export async function yamlLeaves(
   text: string,
   path: string,
   sections: ReadonlySet<string | undefined>,
 ): Promise<readonly (readonly [string, unknown])[]> {
-  // Why here: most nodes have no file, and the parser costs start time.
+  // Imported lazily, because most nodes have no file, and the parser costs start time.
   const { parseDocument } = await import('yaml');
-  // Why: the parser does not know a carriage return alone, which ends a line too.
+  // Why: the parser does not recognize a lone carriage return as a line ending.
   const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'));
   const fault = document.errors[0];
   if (fault?.code === 'MULTIPLE_DOCS') {

@@ -11,7 +11,7 @@ import type { Payload } from './payload.ts';
 import { decodeReadReply, encodeReadReply, type ReadReply } from './read.ts';
 
 export interface OpenedAnswer<Body = Uint8Array> {
-  /** Revision of the access rules when it was read. 0: there were none. */
+  /** Revision of the access rules at the time of the read, or 0 if there were none. */
   readonly access: number;
   readonly body: Body;
 }

@@ -1,4 +1,4 @@
-/** What a gateway answers about the cluster. The supervisor of a local cluster reads it, too. */
+/** The types of a gateway's responses about the cluster. The supervisor of a local cluster reads them too. */
 import type { MemberFault } from './member-faults.ts';
 import type { HeldBack } from './members.ts';
 import type { Capacity } from './usage.ts';
@@ -35,7 +35,7 @@ export interface MemberStatus {
     readonly keys: number;
     readonly bytes: number;
   } | null;
-  /** Where it takes the links of other nodes. Gateways before 0.2.0 leave it out. */
+  /** The address at which the member accepts links. Gateways before 0.2.0 leave it out. */
   readonly address?: string | null;
 }
 
@@ -47,7 +47,7 @@ export interface GroupStatus {
   readonly members: readonly MemberStatus[];
 }
 
-/** What is null is not known yet, or not within the horizon. */
+/** A null field is not known yet, or lies beyond the forecast horizon. */
 export interface CapacityStatus extends Pick<Capacity, 'resource' | 'level' | 'used' | 'limit'> {
   readonly node: string;
   readonly used_percent: number;
@@ -95,11 +95,11 @@ export interface MembersDocument {
     readonly priority: number;
     readonly match_index: number;
     readonly healthy: boolean;
-    /** Until leadership goes to it by its priority. */
+    /** Time until the member takes over leadership because of its priority. */
     readonly leads_in_seconds: number | null;
-    /** Why it does not, although its priority is higher than the leader's. */
+    /** Why the member does not take over leadership, although its priority is higher than the leader's. */
     readonly held_back: HeldBack | null;
-    /** Where it takes the links of other nodes. Gateways before 0.2.0 leave it out. */
+    /** The address at which the member accepts links. Gateways before 0.2.0 leave it out. */
     readonly address?: string | null;
   }[];
 }

@@ -1,10 +1,11 @@
 /**
- * Requests to the backup service, which a gateway sends over the control plane, and its answer. Long work only begins with its
- * request: every answer says what runs, and how the last work ended.
+ * Requests to the backup service, which a gateway sends over the control plane, and its answer. A
+ * request only starts a long job. Every answer reports the running job and the result of the last
+ * one.
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
-  /** Without a look at the target: the answer lists no backups. */
+  /** `restore-state` does not read the target, so its answer lists no backups. */
   | { readonly kind: 'restore-state' }
   | { readonly kind: 'make' }
   | { readonly kind: 'verify'; readonly id: string }
@@ -13,7 +14,10 @@ export type BackupRequest =
 
 /** A request as it is sent. */
 export type AddressedBackupRequest = BackupRequest & {
-  /** The cluster that the gateway follows. Absent: it has heard no leader yet, or is of version 0.3 or earlier. */
+  /**
+   * The cluster that the gateway follows. Absent if the gateway has seen no leader yet, or is
+   * version 0.3 or earlier.
+   */
   readonly clusterTag?: number | undefined;
 };
 
@@ -23,20 +27,29 @@ export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
 /** Makes a range of the cluster equal to what it was at a point. */
 export interface RestoreRequest {
   readonly kind: 'restore';
-  /** The point, by at most one of the next three. None: the latest that the target has. ISO 8601, in UTC. */
+  /**
+   * The time to restore, in ISO 8601 and UTC. Set at most one of `time`, `revision` and `backup`.
+   * The default is the latest point in the target.
+   */
   readonly time?: string | undefined;
   readonly revision?: number | undefined;
   /** Id of a backup, which is restored without the log after it. */
   readonly backup?: string | undefined;
-  /** Undefined: all namespaces. */
+  /** The namespace to restore. Defaults to all namespaces. */
   readonly namespace?: string | undefined;
-  /** Only together with a namespace. */
+  /** Requires `namespace`. */
   readonly prefix?: string | undefined;
   /** Id or name of the cluster that the backup is of. */
   readonly from?: string | undefined;
-  /** Removes the keys that the range has, except those of live leases. Otherwise it must have none. */
+  /**
+   * If true, removes the range's existing keys, except those of live leases. Otherwise the range
+   * must be empty.
+   */
   readonly replace: boolean;
-  /** Its gateway asks for a token, a certificate or a group even without users. Undefined: the gateway is too old to say. */
+  /**
+   * Whether the gateway requires a token, a certificate or a group even without users. Undefined if
+   * the gateway is too old to report it.
+   */
   readonly isProtected?: boolean | undefined;
   /** SHA-256 of the ticket with which a caller without credentials follows the restore. */
   readonly ticketHash?: string | undefined;
@@ -60,15 +73,15 @@ export interface RestoreSource {
   /** Id of the backup. */
   readonly backup: string;
   readonly revision: number;
-  /** Of the last entry of the log that it has, in ISO 8601. */
+  /** Time of the last restored log entry, in ISO 8601. */
   readonly time: string;
 }
 
 export interface RestoreState {
-  /** When it was asked for, in ISO 8601. No two restores have the same. */
+  /** When the restore was requested, in ISO 8601. Unique to each restore. */
   readonly since: string;
   readonly phase: RestorePhase;
-  /** Of the phase: bytes, entries of the log, or keys. */
+  /** Progress of the current phase, in bytes, log entries or keys. */
   readonly done: number;
   readonly of: number | undefined;
   readonly source: RestoreSource | undefined;
@@ -86,20 +99,23 @@ export interface RestoreState {
   readonly settings?: RestoredSettings | undefined;
   /** Sentences for the operator. */
   readonly warnings?: readonly string[] | undefined;
-  /** The first key that differs (CHANGED) or was refused (REFUSED). Apart from the message, because not all may see it. */
+  /**
+   * The first key that differs (CHANGED) or was refused (REFUSED). Kept out of the message, because
+   * not every user may see the key.
+   */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
-  /** That of the request, while the ticket is valid. */
+  /** The request's `ticketHash`, while the ticket is valid. */
   readonly ticketHash?: string | undefined;
 }
 
 export type SettingOutcome =
-  /** The cluster has those of the backup. */
+  /** The cluster now has the backup's settings. */
   | 'restored'
-  /** It has its own, and others of the backup. */
+  /** The cluster keeps its own settings, and has gained others from the backup. */
   | 'merged'
-  /** It has its own, unchanged. */
+  /** The cluster keeps its own settings unchanged. */
   | 'kept'
-  /** Only the backup has any, and they were not restored. */
+  /** Only the backup has such settings, and they were not restored. */
   | 'skipped'
   | 'none';
 
@@ -107,24 +123,24 @@ export type RestoredSettings = Readonly<
   Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome> & {
     /** Absent if the backup service is older than quotas. */
     quotas?: SettingOutcome;
-    /** Both are absent if the backup service is older than indexes. */
+    /** This field and the next are absent if the backup service is older than indexes. */
     indexes?: SettingOutcome;
     schemas?: SettingOutcome;
   }
 >;
 
 export interface BackupEntry {
-  /** Begins with its time, and ends with its revision. */
+  /** The backup's time, followed by its revision. */
   readonly id: string;
   /** ISO 8601, in UTC. */
   readonly time: string;
   readonly revision: number;
-  /** Of its files, before they were compressed. Backups have most of them in common. */
+  /** Uncompressed size of the backup's files. Most files are shared between backups. */
   readonly bytes: number;
   readonly isEncrypted: boolean;
-  /** When it was last restored and compared, in ISO 8601. */
+  /** When the backup was last restored and compared, in ISO 8601. */
   readonly verifiedAt: string | undefined;
-  /** That verification read the files, and compared no key with the cluster. */
+  /** True if the last verification only read the files, without comparing keys with the cluster. */
   readonly isVerifiedByFiles?: boolean | undefined;
   readonly isDamaged?: boolean | undefined;
 }
@@ -152,13 +168,16 @@ export interface BackupHealth {
   readonly repaired: { readonly atMs: number; readonly message: string } | undefined;
 }
 
-/** Every log time from `fromMs` to `toMs` can be restored. If they are equal, the backup alone can. */
+/**
+ * Every log time from `fromMs` to `toMs` can be restored. If they are equal, only the backup itself
+ * can be restored.
+ */
 export interface RestoreRange {
-  /** Id of the backup with which it begins. */
+  /** Id of the backup with which the range begins. */
   readonly backup: string;
   readonly fromMs: number;
   readonly toMs: number;
-  /** The log after it is missing, up to the next range. */
+  /** The log after this range is missing, up to the next range. */
   readonly endsAtGap: boolean;
 }
 
@@ -166,9 +185,9 @@ interface BackupCopy {
   readonly ranges?: readonly RestoreRange[] | undefined;
   readonly health?: BackupHealth | undefined;
   readonly target: string;
-  /** The copy has what the first target had so long ago. */
+  /** How far the copy lags behind the first target. */
   readonly lagMs: number;
-  /** Id of its newest backup. */
+  /** Id of the copy's newest backup. */
   readonly newest: string | undefined;
   readonly trouble: BackupTrouble | undefined;
 }
@@ -180,25 +199,28 @@ export interface BackupReport {
   /** The newest first. */
   readonly backups: readonly BackupEntry[];
   readonly running: { readonly job: string; readonly since: string } | undefined;
-  /** The next one by the schedule, in ISO 8601. */
+  /** Time of the next scheduled backup, in ISO 8601. */
   readonly nextAt: string | undefined;
-  /** How long the oldest committed entry waits that is not archived. Undefined: nothing is archived yet. */
+  /** Age of the oldest committed entry that is not archived. Undefined if nothing is archived yet. */
   readonly archiveLagMs: number | undefined;
-  /** Of the last job or of the archive. Undefined: it went well. */
+  /** The error of the last job or of the archive, if any. */
   readonly trouble: BackupTrouble | undefined;
-  /** The one that runs, or the last one. */
+  /** The running restore, or else the last one. */
   readonly restore?: RestoreState | undefined;
   /** The request asked for a restore, which was refused. Nothing was changed. */
   readonly refused?: BackupTrouble | undefined;
-  /** Absent: backups are not copied to a second target. */
+  /** Absent if backups are not copied to a second target. */
   readonly copy?: BackupCopy | undefined;
-  /** Absent: verification is off, or the service is of version 0.2 or older. */
+  /** Absent if verification is off, or the service is of version 0.2 or older. */
   readonly health?: BackupHealth | undefined;
-  /** The oldest first. Absent: the target cannot be read now, or the service is of version 0.3 or older. */
+  /**
+   * The restorable ranges, oldest first. Absent if the target cannot be read now, or the service is
+   * of version 0.3 or older.
+   */
   readonly ranges?: readonly RestoreRange[] | undefined;
-  /** A request `verify-all` has not ended. */
+  /** True while a `verify-all` request is running. */
   readonly isVerifyingAll?: boolean | undefined;
 }
 
-/** The form of a backup's id: its time, and the index of its last entry. */
+/** The form of a backup's id: its time, and its revision. */
 export const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;

@@ -90,7 +90,7 @@ const ENTRY_HEADER_BYTES = 1 + 8 + 4 + 2;
 
 export interface EntryHeader {
   readonly stamp: LogTimeMs;
-  /** Of the stream that archives the log from this entry on; never goes down along the log. */
+  /** The epoch of the stream that archives the log from this entry on. Never decreases along the log. */
   readonly epoch: number;
 }
 
@@ -128,7 +128,7 @@ export function decodeEntryBody(body: Uint8Array): EntryBody {
   return decodeBody(body).entry;
 }
 
-/** The configuration that an entry's body carries, a view; undefined for every other entry. */
+/** Returns a view of the configuration in an entry's body, or undefined if it has none. */
 export function decodeConfigurationBody(body: Uint8Array): Uint8Array | undefined {
   return decodeBody(body).configuration;
 }
@@ -156,7 +156,7 @@ function entryHeader(reader: ByteReader): EntryHeader {
   return { stamp, epoch: format === ENTRY_FORMAT_WITHOUT_EPOCH ? 0 : reader.u32() };
 }
 
-/** How many of the first `batches` fit one entry: at least one when there is one. */
+/** How many of the first `batches` fit one entry. At least one, unless the list is empty. */
 export function cutEntry(batches: readonly Uint8Array[]): number {
   let bytes = ENTRY_HEADER_BYTES;
   let commands = 0;

@@ -28,7 +28,7 @@ export interface Beacon {
   /** When the earliest key, session or idempotency key expires. */
   readonly nextDue: LogTimeMs | undefined;
   readonly healthy: boolean;
-  /** The node's wall clock. Log time follows those of a majority. */
+  /** The node's wall clock. Log time follows the clocks of a majority. */
   readonly wallMs: number;
   /**
    * Set while this storage receives a snapshot: the first entry that it will pull afterwards. For a while logs keep all entries

@@ -1,4 +1,7 @@
-/** What the rules of single bodies refuse; that each survives its way and any damage is in `hostile-bytes.test.ts`. */
+/**
+ * Tests the validation rules of individual message bodies. Round trips and damaged input are
+ * covered in `hostile-bytes.test.ts`.
+ */
 import { DecodeError, nodeId, revision } from '@kvstore/std';
 import { clusterTagOf, decodeControl, encodeControl } from './control.ts';
 import { decodeProposeReply } from './propose.ts';

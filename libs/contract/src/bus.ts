@@ -13,7 +13,7 @@ export interface BusMessage {
   readonly payload: Payload;
   /** Whether its sender waits for an answer. */
   readonly isRequest: boolean;
-  /** Answers a request; no effect on a published message. The payload is the bus's afterwards. */
+  /** Answers a request; no effect on a published message. The bus takes ownership of the payload. */
   respond: (payload: Payload) => void;
 }
 
@@ -23,12 +23,15 @@ export interface BusSubscription {
 
 export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
-/** What takes a payload is a property, not a method, so that the compiler refuses an adapter that takes only bytes. */
+/**
+ * Functions that take a payload are declared as properties, not methods, so that the compiler
+ * refuses an adapter that takes only bytes.
+ */
 export interface Bus {
   readonly status: BusStatus;
   /**
-   * Hands the payload over: it is the bus's afterwards and never changes again. Delivery is never
-   * synchronous. False when it was certainly not handed over (disconnected, closed).
+   * The bus takes ownership of the payload, which must not change afterwards. Delivery is never
+   * synchronous. Returns false if the message was certainly not sent (disconnected, closed).
    */
   publish: (subject: string, payload: Payload) => boolean;
   /**
@@ -53,22 +56,22 @@ export interface Bus {
 }
 
 /**
- * A service's two connections to the bus. Votes, heartbeats, marks and beacons travel on `control`, so
- * that no bulk of entries, batches and answers ever holds them up; on NATS they are two connections,
- * in one process they are the same bus. Between nodes without nats-servers they are separate, so a
- * subject is always sent and heard on the same lane.
+ * A service's two connections to the bus. Votes, heartbeats, marks and beacons travel on `control`,
+ * so that no bulk of entries, batches and answers ever holds them up; on NATS they are two
+ * connections, in one process they are the same bus. Between nodes without nats-servers they are
+ * separate, so a subject is always sent and received on the same lane.
  */
 export interface Lanes {
   readonly data: Bus;
   readonly control: Bus;
 }
 
-/** The routes from a consensus to storages, when there is one in its own process. */
+/** The routes from a consensus to storages, when one of the storages is in the same process. */
 export interface StorageLanes {
   readonly near: Pick<Bus, 'publish'>;
-  /** To the storages of other processes. */
+  /** The route to the storages of other processes. */
   readonly far: Pick<Bus, 'publish'>;
-  /** Of this process. Its reads are answered by the storage here. */
+  /** The name of this process's gateway, whose reads the local storage answers. */
   readonly gateway: string;
 }
 

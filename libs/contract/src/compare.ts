@@ -1,6 +1,7 @@
 /**
- * Storages compare what they hold. One asks the others for the sum of the same slice of the state at the same point, and tells
- * them to look for themselves where sums differ. Sent only when the feature level of the state is 5 or higher.
+ * The messages with which storages compare their data. A storage asks the others for the checksum
+ * of the same slice of the state at the same point, and tells them to check their own data where
+ * sums differ. Sent only when the feature level of the state is 5 or higher.
  *
  *   request: u8 1 · u64 cluster tag · u64 index · u64 revision · u64 oldest revision · u32 pairs · u32 bytes · u16+from     sum
  *            u8 2 · u64 cluster tag · u64 revision · u16+from                        look: published, no answer
@@ -21,13 +22,16 @@ import {
 } from '@kvstore/std';
 import type { SumLimits, SumPoint } from '@kvstore/state-machine';
 
-/** Storages compare what they hold from this feature level on. */
+/** Storages compare their data from this feature level on. */
 export const COMPARING_LEVEL = 5;
 
 export interface SumRequest extends SumPoint, SumLimits {
   readonly kind: 'sum';
   readonly clusterTag: number;
-  /** Entries up to here must be applied. Of the state without revisions, the sum is taken exactly after this entry. */
+  /**
+   * Entries up to here must be applied. For state that has no revisions, the sum is taken exactly
+   * after this entry.
+   */
   readonly index: LogIndex;
   readonly from: Uint8Array;
 }
@@ -36,7 +40,7 @@ export interface SumRequest extends SumPoint, SumLimits {
 export interface LookRequest {
   readonly kind: 'look';
   readonly clusterTag: number;
-  /** At which it differed. */
+  /** The revision at which the slice differed. */
   readonly revision: Revision;
   readonly from: Uint8Array;
 }
@@ -47,10 +51,10 @@ export type CompareReply =
   | { readonly kind: 'sum'; readonly pairs: number; readonly hash: number }
   /** This storage does not serve, is behind, or has moved on. That says nothing about its data. */
   | { readonly kind: 'unavailable' }
-  /** This storage stopped to serve `sinceMs` ago, because no majority had the same data. */
+  /** This storage stopped serving `sinceMs` ago, because no majority had the same data. */
   | { readonly kind: 'no-majority'; readonly sinceMs: number };
 
-/** A sum takes time of the thread that also applies entries. */
+/** Limits the size of a slice, because its checksum is computed on the thread that applies entries. */
 const PAIRS_MAX = 100_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
@@ -76,7 +80,7 @@ export function encodeCompareRequest(request: CompareRequest): Uint8Array {
     .finish();
 }
 
-/** `from` is a view. */
+/** The returned `from` is a view into `body`. */
 export function decodeCompareRequest(body: Uint8Array): CompareRequest {
   const reader = new ByteReader(body);
   const request = readRequest(reader);

@@ -28,7 +28,7 @@ export function encodeControl(body: unknown): Uint8Array {
   return encodeUtf8(JSON.stringify(body));
 }
 
-/** An object, whose fields are its receiver's to look at. Throws `DecodeError`. */
+/** Returns an object whose fields the receiver must validate. Throws `DecodeError`. */
 export function decodeControl(body: Uint8Array): object {
   const value = parse(decodeUtf8(body));
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;

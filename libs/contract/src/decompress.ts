@@ -4,7 +4,7 @@ import { zstdFrames } from '@kvstore/std';
 interface DecompressOptions {
   /** Size of the parts. */
   readonly chunkSize?: number;
-  /** Called after each frame, with the bytes of it that `node:zlib` has ignored. It may throw. */
+  /** Called after each frame with the trailing bytes that `node:zlib` has not consumed. May throw. */
   readonly afterFrame: (rest: Uint8Array) => void;
 }
 
@@ -14,7 +14,7 @@ export async function* decompressParts(
   stored: Uint8Array,
   { chunkSize, afterFrame }: DecompressOptions,
 ): AsyncGenerator<Uint8Array, void> {
-  // Why not imported: most processes never need it.
+  // Loaded lazily, because most processes never need zlib.
   const zlib = process.getBuiltinModule('node:zlib');
   const create =
     { gzip: zlib.createGunzip, br: zlib.createBrotliDecompress }[coding] ??
@@ -26,7 +26,7 @@ export async function* decompressParts(
   }
 }
 
-/** Undefined: there are more than `bytesMax`. A small value can decompress to any size. */
+/** Returns undefined if the parts exceed `bytesMax`. A small value can decompress to any size. */
 export async function joinUpTo(
   parts: AsyncIterable<Uint8Array>,
   bytesMax: number,

@@ -1,12 +1,13 @@
 /**
- * The starts of a member's disk, by which the other members recognise an older copy of it. A disk that takes part knows its last
- * start. One that does not know a start which another member remembers has gone back in time.
+ * Records each start of a member on its disk, so that other members can recognise an outdated copy
+ * of the disk. A participating disk knows its last start. A disk that lacks a start which another
+ * member remembers has been rolled back.
  */
 import { DecodeError, isNodeId, type NodeId } from '@kvstore/std';
 
 /** Names one start; `token` is random. */
 export interface StartMark {
-  /** Grows from start to start of one disk. */
+  /** Increases with each start on the same disk. */
   readonly at: number;
   readonly token: string;
 }
@@ -14,15 +15,15 @@ export interface StartMark {
 /** What a disk knows of its own starts. */
 export interface OwnStart {
   readonly mark: StartMark;
-  /** The last start in which this disk took part. Undefined: it knows of none. */
+  /** The last start in which this disk took part, if it knows of one. */
   readonly after: StartMark | undefined;
 }
 
 export interface DiskStart extends OwnStart {
   readonly node: NodeId;
-  /** Another cluster may have a member of this name. */
+  /** Needed because another cluster may have a member of this name. */
   readonly clusterId: string;
-  /** It knows that it is an older copy, and counts on nothing of what it has forgotten. */
+  /** True if the disk knows that it is an older copy, and no longer relies on the state that it has lost. */
   readonly isRepaired: boolean;
 }
 

@@ -1,17 +1,21 @@
-/** Encryption at rest on the control plane. It is asked with the status, and earlier versions do not answer it. */
+/**
+ * Encryption at rest on the control plane. The request is part of a status request, and earlier
+ * versions ignore it.
+ */
 
 /**
- * `reseal` begins one, and answers at once. `check` is the status for a caller that may reseal, and comes before each
- * reseal. Between the two, `discard-unarchived` lets it remove log that no backup has; 0.3.0 takes that for `status`.
+ * `reseal` starts a reseal and returns at once. `check` returns the status to a caller that may
+ * reseal, and precedes each reseal. `discard-unarchived`, sent between the two, lets the reseal
+ * remove log entries that no backup has; 0.3.0 treats it as `status`.
  */
 export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal';
 
-/** Of a consensus or a storage. */
+/** The encryption state of a consensus or storage process. */
 export interface EncryptionState {
-  /** Undefined: it has no encryption key. */
+  /** Undefined if the process has no encryption key. */
   readonly masterKey: string | undefined;
   readonly dataKeyCreatedAt: number | undefined;
-  /** It can read data whose master key has a name that begins with one of these. */
+  /** Name prefixes of the master keys whose data the process can read. */
   readonly opens: readonly string[];
   /** Why the last check of the master key failed. */
   readonly keyError: string | undefined;

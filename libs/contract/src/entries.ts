@@ -1,14 +1,14 @@
 /**
- * Committed entries on their way to storages.
+ * Committed entries as they are sent to storages.
  *
  *   entry: u64 index · u64 term · u8 kind · u64 chain · u32+body
  *   live:  u64 cluster tag · entry · u16 routes × route     one per batch of the entry, in order
  *   pull:  u64 from · u32 max bytes              reply: u64 cluster tag · u64 first index · archived
  *   archived: u64 commit index · u16 entries × entry       the body of a message of KV_LOG, too
  *
- * A pull is answered with entries at or below the answering replica's own commit index only. Its
- * first index above what was asked for says that the log was compacted there. A pull from index 0 gets no
- * answer: by it a storage tells the leader that it has readers.
+ * A pull is answered with entries at or below the answering replica's own commit index only. A
+ * first index above the requested index means that the log was compacted there. A pull from index 0
+ * gets no answer: a storage sends it to tell the leader that it has readers.
  */
 import {
   ByteReader,
@@ -24,7 +24,7 @@ import {
 import { type BodyFormat, FrameKind } from './frame.ts';
 import { decodeRoute, encodeRoute, type OutcomeRoute } from './propose.ts';
 
-/** What the log holds at an index, as far as a storage cares. */
+/** The parts of a log entry that a storage needs. */
 export interface LogEntry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -49,7 +49,7 @@ export function decodeEntry(reader: ByteReader): LogEntry {
 }
 
 export interface Live {
-  /** Of the cluster whose log it is: another one may share the bus, the name and the secret. */
+  /** The tag of the log's cluster. Another cluster may share the bus, the name and the secret. */
   readonly clusterTag: number;
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];

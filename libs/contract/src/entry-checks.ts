@@ -1,6 +1,7 @@
 /**
- * What a key and the attributes of its value may be. The gateway checks each write with these, and `kvstore import` a whole file
- * before its first write. Each check returns a `Failure`, or undefined if the input is valid.
+ * Validators for keys and the attributes of values. The gateway checks each write with these, and
+ * `kvstore import` a whole file before its first write. Each check returns a `Failure`, or
+ * undefined if the input is valid.
  */
 import type { Tag } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
@@ -8,7 +9,7 @@ import { failure, type Failure } from './errors.ts';
 import { Limits } from './limits.ts';
 
 const TAG_NAME = /^[a-z0-9._-]{1,64}$/;
-/** In Unicode mode a pair is one code point, so this matches only half of a pair. */
+/** Matches only lone surrogates, because in Unicode mode a pair is one code point. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const PRINTABLE = /^[\x20-\x7e]+$/;
 

@@ -261,7 +261,7 @@ export function errorRow(code: ErrorCode): ErrorRow {
 export type JsonValue =
   string | number | boolean | null | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-/** An answer that is not a success, on its way to a protocol edge. Expected: never thrown by cores. */
+/** An expected failure, returned as a value to a protocol edge. Cores never throw it. */
 export interface Failure {
   readonly kind: 'failure';
   readonly code: ErrorCode;
@@ -270,9 +270,9 @@ export interface Failure {
   readonly retryAfterMs?: number;
   /** Further members of the problem document, e.g. the actual revision. */
   readonly extra?: Readonly<Record<string, JsonValue>>;
-  /** HTTP status where it is not the one of the table: a condition of a transaction is a conflict. */
+  /** Overrides the table's HTTP status. For example, a failed transaction condition is a conflict. */
   readonly http?: number;
-  /** Retrying the request is useless, although it is not for most failures of this code. */
+  /** Marks this failure as not retryable, although its code usually is. */
   readonly retryable?: false;
 }
 

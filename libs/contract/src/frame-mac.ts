@@ -1,9 +1,10 @@
 /**
  * The MAC of frames: HMAC-SHA-256 (RFC 2104, FIPS 180-4), cut to 128 bits.
  *
- * Why small frames are hashed here: `createHmac` makes a stream, a native context and a buffer for each, which costs several
- * times as much as the hash. Here the key's two blocks are hashed once, and a frame allocates nothing. No branch and no
- * address depends on the key or the MAC.
+ * Small frames are hashed in JavaScript, because `createHmac` makes a stream, a native context and
+ * a buffer for each, which costs several times as much as the hash. Here the key's two blocks are
+ * hashed once, and a frame allocates nothing. No branch and no address depends on the key or the
+ * MAC.
  */
 import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { assert } from '@kvstore/std';
@@ -48,7 +49,7 @@ export class FrameMac {
     return endsWithTag(frame, this.#of(frame, frame.length - MAC_BYTES));
   }
 
-  /** Valid until the next call. */
+  /** The result is valid until the next call. */
   #of(bytes: Uint8Array, length: number): Uint8Array {
     if (length >= NATIVE_BYTES_MIN) {
       const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));

@@ -4,10 +4,10 @@
  *   u8 version · u8 kind · u64 incarnation · u64 term · u8+cluster · u8+group · u8+sender
  *   · u32+body · 16 bytes MAC
  *
- * The MAC is HMAC-SHA-256 over all that precedes it under the cluster's secret, cut to 128 bits. While the secret is
- * changed, frames under another one are accepted too; none is sealed under it.
- * A receiver refuses another version, cluster or group, a sender whose role may not send this kind,
- * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
+ * The MAC is HMAC-SHA-256 over all that precedes it under the cluster's secret, cut to 128 bits.
+ * During a secret rotation, a second secret is also accepted, but never used to sign. A receiver
+ * refuses another version, cluster or group, a sender whose role may not send this kind, and a
+ * wrong MAC; a refused frame is counted by reason and otherwise ignored.
  *
  * Between the services of one process a frame ends with the process's local tag in place of a MAC. The tag is random and never
  * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC, unless it
@@ -57,7 +57,7 @@ export const FrameKind = {
   outcomesQuery: 12,
   read: 13,
   readReply: 14,
-  // 15 to 17 were the status of the first version.
+  // 15 to 17 are retired: the first version used them for status frames.
   controlRequest: 18,
   controlReply: 19,
   archive: 20,
@@ -106,7 +106,10 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.commitNotice]: ['consensus'],
 };
 
-/** Never sent with a local tag: they are rare or stored, and some of their receivers have none. */
+/**
+ * Frame kinds that are never sent with a local tag: they are rare or stored, and some of their
+ * receivers have none.
+ */
 const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
   FrameKind.mark,
   FrameKind.beacon,
@@ -150,16 +153,16 @@ export const FrameRefusal = {
   kind: 'kind',
   role: 'role',
   mac: 'mac',
-  /** The same of the archived log, which keeps the secret of the day on which it was written. */
+  /** A wrong MAC in the archived log, whose frames keep the secret that they were written with. */
   archiveMac: 'archive-mac',
-  /** Authentic, but of a cluster of the same name that was founded apart from this one. */
+  /** Authentic, but from a separately founded cluster with the same name. */
   foreign: 'foreign',
-  /** Authentic, but of an earlier start of its sender. */
+  /** Authentic, but from an earlier run of its sender. */
   former: 'former',
 } as const;
 export type FrameRefusal = (typeof FrameRefusal)[keyof typeof FrameRefusal];
 
-/** At least 16 bytes. Of two, the first one signs, and both are accepted. */
+/** At least 16 bytes. With two secrets, the first signs, and both are accepted. */
 export type FrameSecret = Uint8Array | readonly [signs: Uint8Array, also: Uint8Array];
 
 export interface FrameIdentity {
@@ -190,7 +193,7 @@ export function frameSigner(
   };
 }
 
-/** What a frame says that it is, unverified: for a subject that takes frames of several kinds. */
+/** Returns the frame's kind without verifying it, for subjects that carry several kinds. */
 export function claimedKind(payload: Payload): number | undefined {
   return payload instanceof ValueFrame ? payload.kind : payloadBytes(payload)[1];
 }
@@ -253,7 +256,7 @@ export class FrameCodec {
     return frame;
   }
 
-  /** The frame, or undefined when it is refused. `kinds`: what this receiver takes here. */
+  /** The frame, or undefined when it is refused. `kinds` lists the accepted frame kinds. */
   open(payload: Payload, ...kinds: readonly FrameKind[]): Frame | undefined {
     const result = this.#open(payloadBytes(payload), kinds);
     if (typeof result !== 'string') return result;
@@ -263,7 +266,7 @@ export class FrameCodec {
 
   /**
    * The frame and its decoded body, or undefined when the frame is refused. An authentic frame with
-   * a body that cannot be decoded is of a faulty build: refused as malformed.
+   * a body that cannot be decoded comes from a faulty build, and is refused as malformed.
    */
   receive<Body>(
     payload: Payload,

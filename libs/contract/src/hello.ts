@@ -17,40 +17,46 @@ import { type FrameCodec, SenderRole } from './frame.ts';
 /** A request names the asking process, so that it does not answer itself. */
 export interface HelloRequest {
   readonly process: string;
-  /** Of a consensus that is about to take part: the answer tells what its disk has forgotten. */
+  /** Sent by a consensus process before it takes part. The answer says whether its disk has lost a start. */
   readonly start?: DiskStart;
 }
 
 export interface Hello {
   readonly role: SenderRole;
   readonly name: string;
-  /** Random, of one start of one process. */
+  /** A random id for this run of the process. */
   readonly process: string;
-  /** False while it is still claiming its name. */
+  /** False while the process is still claiming its name. */
   readonly running: boolean;
-  /** Of a consensus only. */
+  /** Set only by a consensus process. */
   readonly member?: MemberHello;
 }
 
 export interface MemberHello {
-  /** Random, made with the data directory and kept in it. */
+  /** A random id, created with the data directory and stored in it. */
   readonly disk: string;
-  /** Undefined: this disk has never taken part in a cluster. */
+  /** Undefined if this disk has never taken part in a cluster. */
   readonly clusterId: string | undefined;
   /** The disks that founded the cluster, once it is founded. */
   readonly founders: Readonly<Record<NodeId, string>> | undefined;
-  /** The disks of members that were admitted later, and ids that never return, by what is committed here. */
+  /**
+   * The disks of members admitted later, and the ids of permanently removed members, according to
+   * this node's committed log.
+   */
   readonly admitted?: Readonly<Record<NodeId, string>>;
   readonly removed?: readonly NodeId[];
-  /** The highest term that it has entered. Absent in answers of earlier versions. */
+  /** The highest term that the member has entered. Absent in answers of earlier versions. */
   readonly term?: number;
   /** The start in which this disk takes part. */
   readonly start?: OwnStart;
-  /** A start of the asking disk that this disk does not know: it is an older copy. */
+  /**
+   * A start that the requester's disk should know but does not, which shows that the disk is an
+   * older copy.
+   */
   readonly forgotten?: StartMark;
-  /** Where it listens for direct links, as `host:port`. Absent: it takes none. */
+  /** The member's address for direct links, as `host:port`. Absent if it accepts none. */
   readonly link?: string;
-  /** Its present data key, wrapped by its master key, in base64. Absent: it has no master key. */
+  /** The member's current data key, wrapped by its master key, in base64. Absent without a master key. */
   readonly dataKey?: string;
   /** A new disk that has not checked the members' master key yet. It must not be added. */
   readonly isStarting?: true;

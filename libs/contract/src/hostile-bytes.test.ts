@@ -1,4 +1,4 @@
-/** Every decoder of this lib, from bytes that nobody should have sent. */
+/** Feeds malformed bytes to every decoder of this lib. */
 import { createHmac } from 'node:crypto';
 import { join } from 'node:path';
 import {
@@ -84,7 +84,7 @@ const route = { home: nodeId('node-1'), gateway: 'gateway-1' };
 const position = { index: logIndex(7), term: term(2), chain: chain(99) };
 const entry = { ...position, kind: 1 as const, body: bytes('body') };
 
-/** Also that each of the values decodes to what was encoded. */
+/** Also tests that each of the values decodes to what was encoded. */
 function messages<Value>(
   name: string,
   values: readonly Value[],
@@ -668,7 +668,7 @@ const codec = (): FrameCodec =>
   });
 const MAC_BYTES = 16;
 
-/** Why with the right MAC: what stands behind a wrong one is never looked at. */
+/** The damaged frames get a valid MAC, because a frame with a wrong MAC is never decoded. */
 hostileBytes('frame', {
   samples: [codec().seal(FrameKind.mark, term(5), bytes('body')).slice(0, -MAC_BYTES)],
   decode: (head) => {

@@ -24,7 +24,7 @@ class Clocks implements Clock {
 describe('a lease board', () => {
   let clocks: Clocks;
   let written: LeaseBoard;
-  /** As another thread has it. */
+  /** The same board as another thread sees it. */
   let read: LeaseBoard;
 
   beforeEach(() => {
@@ -64,7 +64,7 @@ describe('a lease board', () => {
   test('refuses a lease when the machine was suspended, though the monotonic clock stood still', () => {
     const sentAt = written.now();
     clocks.wall += 60_000;
-    // The answers of before arrive after it.
+    // Replies to heartbeats sent before the suspension arrive after it.
     give({ sentAt });
     expect(read.read()).toBeUndefined();
     give();
@@ -106,7 +106,7 @@ test('a thread reads one lease atomically while another thread writes', async ()
       }
       await Promise.race([failed, new Promise(setImmediate)]);
     }
-    // Leases with the index 2 are over, by either clock.
+    // The leases with index 2 have expired on one of the two clocks.
     expect([...seen.keys()]).toEqual([1]);
   } finally {
     await writer.terminate();

@@ -1,47 +1,48 @@
 /**
- * What the lease of a leader lets a gateway in the same process read without a message. The consensus writes it, any
- * thread reads it: it is in memory that threads share.
+ * Publishes the leader's lease in shared memory, so that a gateway in the same process can serve
+ * reads without asking the leader. The consensus writes the board, and any thread can read it.
  *
  * Invariants
- *   1. `read` returns no index below that of a write which was acknowledged before the call. So the consensus gives a
- *      new commit index before anything tells of it, and withdraws a lease before it asks another member to lead.
- *   2. No lease is read after its end by either clock. Why both: while a machine is suspended its monotonic clock may
- *      stand still, and the others elect another leader.
+ *   1. `read` returns no index below that of a write which was acknowledged before the call. So the
+ *      consensus posts a new commit index before any message reveals it, and withdraws a lease
+ *      before it asks another member to lead.
+ *   2. No lease is read after it has expired on either clock. Both are needed: while a machine is
+ *      suspended its monotonic clock may stand still, and the others elect another leader.
  *   3. A reader gets one lease as a whole or none.
  */
 import { type Clock, logIndex, type LogIndex } from '@kvstore/std';
 
-/** One moment by both clocks. */
+/** A point in time on both the monotonic clock and the wall clock. */
 export interface Moment {
   readonly monotonicMs: number;
   readonly wallMs: number;
 }
 
 export interface GivenLease {
-  /** Not later than the heartbeats that a majority has answered. */
+  /** The start of the lease: no later than the sending of the heartbeats that a majority has acknowledged. */
   readonly sentAt: Moment;
   readonly durationMs: number;
   readonly commitIndex: LogIndex;
 }
 
-/** Odd while the others are being written. */
+/** A sequence lock: odd while the other words are being written. */
 const VERSION = 0;
 const COMMIT_INDEX = 1;
 const MONOTONIC_US = 2;
 const WALL_MS = 3;
-/** 0: there is no lease. */
+/** A duration of 0 means that there is no lease. */
 const DURATION_US = 4;
 const WORDS = 5;
-/** Writing takes less than a microsecond, unless that thread loses its core. */
+/** A few read attempts are enough: a write takes under a microsecond, unless the writer is preempted. */
 const ATTEMPTS = 3;
 
 export class LeaseBoard {
-  /** For the other threads of this process: each makes a board of its own on it. */
+  /** Other threads of this process construct their own `LeaseBoard` on this memory. */
   readonly memory: SharedArrayBuffer;
   readonly #words: BigInt64Array;
   readonly #clock: Clock;
 
-  /** `clock` has to tell all threads of the process the same. `performance.now()` does not. */
+  /** `clock` must give the same time in all threads of the process. `performance.now()` does not. */
   constructor(
     clock: Clock,
     memory = new SharedArrayBuffer(WORDS * BigInt64Array.BYTES_PER_ELEMENT),
@@ -69,8 +70,8 @@ export class LeaseBoard {
   }
 
   /**
-   * The index that a linearizable read waits for which began before this call. Undefined without a valid lease: the leader
-   * has to be asked.
+   * Returns the index that a linearizable read must wait for, if the read began before this call.
+   * Returns undefined without a valid lease; the leader must then be asked.
    */
   read(): LogIndex | undefined {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -80,7 +81,8 @@ export class LeaseBoard {
       const sentWallMs = this.#get(WALL_MS);
       const durationMs = this.#get(DURATION_US) / 1000;
       if (version % 2 === 1 || this.#get(VERSION) !== version) continue;
-      // Why only now: the lease has to be valid at a moment at which that was the commit index.
+      // Read the clocks last: the lease must be valid at a moment when the index just read was the
+      // commit index.
       const { monotonicMs, wallMs } = this.now();
       const isValid =
         isWithin(monotonicMs - sentMs, durationMs) && isWithin(wallMs - sentWallMs, durationMs);
@@ -89,7 +91,7 @@ export class LeaseBoard {
     return undefined;
   }
 
-  /** There is one writer. The last one may have ended while it wrote. */
+  /** There is only one writer. A previous writer may have died in the middle of a write. */
   #write(words: () => void): void {
     const odd = Atomics.load(this.#words, VERSION) | 1n;
     Atomics.store(this.#words, VERSION, odd);

@@ -1,6 +1,6 @@
 /**
- * A thread that gives three leases in turn, without end: one that is valid, with the index 1, and two that are over by one of
- * the clocks, with the index 2. A reader that mixes them finds the index 2 valid.
+ * A thread that endlessly writes three leases in turn: a valid one with index 1, and two with index
+ * 2 that have each expired on one of the clocks. A torn read would show index 2 as valid.
  */
 import { workerData } from 'node:worker_threads';
 import { logIndex } from '@kvstore/std';

@@ -3,42 +3,48 @@ const KiB = 1024;
 
 export const Limits = {
   keyBytesMax: 1024,
-  /** Of a value that travels in chunks. */
+  /** Maximum size of a chunked value. */
   valueBytesMax: 16 * 1024 * KiB,
-  /** Of a value that is sent and stored in one piece: it must fit one batch and one entry. */
+  /** Maximum size of a value that is sent and stored in one piece: it must fit one batch and one entry. */
   inlineBytesMax: 320 * KiB,
   contentTypeBytesMax: 255,
   tagsMax: 16,
   tagValueBytesMax: 256,
-  /** 100 years: log time + ttl stays far below 2^53 and within what a date can say. */
+  /** 100 years: log time + ttl stays far below 2^53 and within the range of a date. */
   ttlMsMax: 36_500 * 86_400_000,
   leaseTtlMsMin: 1_000,
-  /** A client that is gone should not hold its keys for longer. */
+  /** One day: a client that is gone should not hold its keys for longer. */
   leaseTtlMsMax: 86_400_000,
   /** Mod revisions that one condition may name. */
   conditionRevisionsMax: 64,
   idempotencyKeyBytesMax: 255,
-  /** Of both lists together; of comparisons as many again. */
+  /** Maximum operations in both branches together. The same limit applies separately to comparisons. */
   transactionOperationsMax: 512,
-  /** As it is stored: it must fit one entry. */
+  /** Maximum encoded size of a transaction, which must fit one entry. */
   transactionBytesMax: 352 * KiB,
-  /** Of the values in one answer: a gRPC client takes messages of 4 MiB by default. */
+  /** Maximum total size of the values in one answer: a gRPC client takes messages of 4 MiB by default. */
   answerBytesMax: 3.5 * 1024 * KiB,
   /** Items of a batch of the API. */
   batchItemsMax: 1_000,
-  /** Of an append to a series. Its blocks, one for each hour, must fit one transaction. */
+  /** Maximum samples in an append to a series. Its blocks, one for each hour, must fit one transaction. */
   seriesSamplesMax: 10_000,
   seriesHoursMax: 500,
-  /** The year 10000: times in keys would not sort with five digits. */
+  /**
+   * Sample times must be before the year 10000, because five-digit years would not sort correctly
+   * in keys.
+   */
   seriesTimeEndMs: 253_402_300_800_000,
   timeoutMsDefault: 5_000,
   timeoutMsMax: 60_000,
-  /** A batch is cut when the next command would pass one of these; one command always fits. */
+  /** A batch is cut when the next command would exceed one of these limits; one command always fits. */
   batchBytesMax: 256 * KiB,
   batchCommandsMax: 512,
-  /** Batches that one gateway has under way. A leader lets that much wait for its next log segment. */
+  /**
+   * Maximum size of one gateway's batches in flight. A leader buffers that much while it waits for
+   * its next log segment.
+   */
   sentBytesMax: 3.5 * 1024 * KiB,
-  /** An entry holds whole batches up to these; one batch always fits. */
+  /** An entry holds whole batches up to these limits; one batch always fits. */
   entryBytesMax: 384 * KiB,
   entryCommandsMax: 1024,
   /** NATS payloads stay below this (server default: 1 MiB). */

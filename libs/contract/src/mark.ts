@@ -20,12 +20,16 @@ import {
 } from '@kvstore/std';
 
 /**
- * While a process without a disk has heard its cluster within this time, it does not follow marks of another one with the same
- * name. They come from a node that was started by mistake with the directory or the founders of another cluster.
+ * A process without a disk ignores marks of another cluster with the same name until its own has
+ * been silent for this long. Such marks come from a node that was started by mistake with another
+ * cluster's directory or founders.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 
-/** A process that listens for this long hears a mark of every leader that it can reach, also of an idle one. */
+/**
+ * A process that listens for this long receives a mark from every leader that it can reach, even an
+ * idle one.
+ */
 export const MARKS_HEARD_MS = 1_500;
 
 export interface Mark {

@@ -6,7 +6,7 @@ export type DirectoryFault = 'directory-missing' | 'directory-replaced';
 /** The result of a process's probe of its own disk. */
 export type DiskFault = DirectoryFault | 'disk-stalled' | 'disk-failing';
 
-/** `stuck`: the process answers the leader, lacks committed entries, and makes no progress. */
+/** `stuck` means that the process answers the leader, lacks committed entries, and makes no progress. */
 export type MemberFault = DiskFault | 'disk-full' | 'stuck';
 
 export function isDirectoryFault(fault: string | null | undefined): fault is DirectoryFault {
@@ -15,7 +15,7 @@ export function isDirectoryFault(fault: string | null | undefined): fault is Dir
 
 interface PartHealth {
   readonly healthy?: boolean | undefined;
-  /** Gateways before 0.4.0 leave it out, and later ones may know more codes. */
+  /** Gateways before 0.4.0 omit this field, and later ones may know more codes. */
   readonly fault?: string | null | undefined;
 }
 
@@ -47,7 +47,10 @@ export function faultsOf(member: MemberHealth): readonly string[] {
   return faults;
 }
 
-/** The faults in one line, which names a fault of both parts once. Undefined for a healthy member. */
+/**
+ * Describes the faults in one line. A fault shared by consensus and storage is named once.
+ * Undefined for a healthy member.
+ */
 export function faultLineOf(member: MemberHealth): string | undefined {
   const faults = faultsOf(member);
   const [first, second] = faults.map((fault) => fault.slice(fault.indexOf(' ') + 1));

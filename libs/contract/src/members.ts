@@ -8,13 +8,13 @@ import { failure, type Failure } from './errors.ts';
 export type MemberRequest =
   /** `afterNewEntry`: the gateway first has an entry appended that changes no key, so that idle members have to show progress. */
   | { readonly kind: 'list'; readonly afterNewEntry?: boolean }
-  /** A learner, which votes by itself once its log and its storage have caught up. */
+  /** Adds a learner, which automatically becomes a voter once its log and storage have caught up. */
   | { readonly kind: 'add'; readonly node: NodeId }
-  /** Its id never returns. */
+  /** Removes a member. Its id can never be reused. */
   | { readonly kind: 'remove'; readonly node: NodeId }
-  /** Votes now, or is told what is missing. */
+  /** Makes a learner a voter now, or reports what it still lacks. */
   | { readonly kind: 'promote'; readonly node: NodeId }
-  /** Leadership moves to the voter with the highest one, 0 to 2^32 - 1. */
+  /** Leadership moves to the voter with the highest priority (0 to 2^32 - 1). */
   | { readonly kind: 'priority'; readonly node: NodeId; readonly priority: number }
   /** Leadership moves now. */
   | { readonly kind: 'transfer'; readonly node: NodeId };
@@ -28,30 +28,33 @@ export interface MemberQuestion {
 export interface MemberEntry {
   readonly node: NodeId;
   readonly role: 'voter' | 'learner';
-  /** A learner that becomes a voter by itself, or a voter that a change in progress takes out. */
+  /**
+   * `joining` is a learner that will automatically become a voter. `leaving` is a voter that is
+   * being removed.
+   */
   readonly change: 'joining' | 'leaving' | undefined;
   readonly priority: number;
-  /** Its log is durable, and equal to the leader's, up to here. */
+  /** The member's log is durable and matches the leader's up to this index. */
   readonly matchIndex: number;
   readonly healthy: boolean;
-  /** Leadership goes to it after so long, because its priority is higher than the leader's. */
+  /** Time until the member takes over leadership, because its priority is higher than the leader's. */
   readonly leadsInMs?: number | undefined;
-  /** Why leadership does not go to it, although its priority is higher than the leader's. */
+  /** Why leadership does not move to the member, although its priority is higher than the leader's. */
   readonly heldBack?: HeldBack | undefined;
 }
 
 export type HeldBack =
-  /** It does not answer. */
+  /** The member does not respond. */
   | 'silent'
-  /** Its log is behind. */
+  /** The member's log is behind. */
   | 'lags'
   | 'disk-full'
-  /** It does not vote yet. */
+  /** The member is not a voter yet. */
   | 'learner';
 
 export interface MemberList {
   readonly kind: 'members';
-  /** Of the entry that holds this configuration; 0: the one the cluster was founded with. */
+  /** Index of the entry that holds this configuration, or 0 for the founding configuration. */
   readonly index: number;
   readonly term: number;
   readonly leader: NodeId | undefined;
@@ -59,16 +62,16 @@ export interface MemberList {
 }
 
 export type MemberReply =
-  /** It is so, committed. */
+  /** The requested state is committed. */
   | MemberList
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
-  /** A change was begun and not seen to its end: it may come to be so. */
+  /** A change was started, but its outcome is unknown. It may still take effect. */
   | { readonly kind: 'unsettled' }
-  /** Nothing was begun by this request. */
+  /** The request started no change. */
   | Failure;
 
 /**
- * `extra.reason` of a refusal that passes by itself: storages have been asked to flush, and the change can be
+ * `extra.reason` of a transient refusal: storages have been asked to flush, and the change can be
  * made when enough of them have.
  */
 export const STORAGES_BEHIND = 'storages-behind';
@@ -77,7 +80,7 @@ export function isStoragesBehind({ code, extra }: Failure): boolean {
   return code === 'CONDITION_FAILED' && extra?.['reason'] === STORAGES_BEHIND;
 }
 
-/** Four bytes in a configuration. */
+/** A priority is stored as four bytes in a configuration. */
 const PRIORITY_MAX = 0xffff_ffff;
 
 /** Called where a request is decoded, and where it is answered. */

@@ -1,23 +1,23 @@
 /**
- * The configuration of a nats-server: one account with JetStream, one user per process, and for each
- * user exactly the subjects that `busPermissions` lists. Without a user nobody gets in, and there is
- * no monitoring port. Several servers are a NATS cluster whose routes have a password of their own. With TLS, each
- * process and each server shows a certificate, too.
+ * The configuration of a nats-server: one account with JetStream, one user per process, and for
+ * each user exactly the subjects that `busPermissions` lists. Anonymous connections are refused,
+ * and there is no monitoring port. Several servers are a NATS cluster whose routes have a password
+ * of their own. With TLS, each process and each server presents a certificate, too.
  */
 import { assert, hostPort } from '@kvstore/std';
 import { busPermissions, type BusIdentity } from './subjects.ts';
 
 export interface NatsUser extends BusIdentity {
-  /** As it is in the configuration: a quoted string, or the name of a variable. */
+  /** The password as written in the configuration: a quoted string, or the name of a variable. */
   readonly password: string;
 }
 
-/** Paths, as the nats-server finds them from the folder in which it is started. */
+/** File paths, resolved from the nats-server's working directory. */
 export interface NatsServerTls {
-  /** For servers and clients: nats-servers are clients of each other. */
+  /** Used as both server and client certificate, because nats-servers connect to each other. */
   readonly certFile: string;
   readonly keyFile: string;
-  /** Signs the certificates of all processes and nats-servers. */
+  /** The CA that signs the certificates of all processes and nats-servers. */
   readonly caFile: string;
 }
 
@@ -27,23 +27,23 @@ export interface NatsServer {
   readonly client: number;
   readonly route: number | undefined;
   readonly storeDir: string;
-  /** Undefined: it speaks without TLS. All servers of a cluster have it, or none. */
+  /** Undefined disables TLS. Either all servers of a cluster use TLS, or none does. */
   readonly tls?: NatsServerTls | undefined;
 }
 
 export interface NatsClusterConfig {
-  /** As the first line of the file says. */
+  /** The generator that the file's first line names. */
   readonly writtenBy: string;
   readonly cluster: string;
   readonly servers: readonly NatsServer[];
   readonly users: readonly NatsUser[];
-  /** What the streams of one server may take of its disk. */
+  /** Disk space limit for the streams of one server. */
   readonly fileStoreBytes: number;
   readonly routePassword: string;
 }
 
 const ROUTE_USER = 'route';
-/** Its default is 2, which a busy machine may need for one handshake. */
+/** The nats-server's default is 2 s, which one handshake may take on a busy machine. */
 const TLS_TIMEOUT_S = 10;
 
 export function natsUserName({ role, name }: Pick<BusIdentity, 'role' | 'name'>): string {
@@ -71,7 +71,7 @@ export function natsConfig(server: NatsServer, all: NatsClusterConfig): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The part that says who may do what. */
+/** Renders the section with users and their permissions. */
 export function natsAccounts(users: readonly NatsUser[]): string {
   return [
     'accounts {',
@@ -114,7 +114,7 @@ function routes(
   ].join('\n');
 }
 
-/** Both sides show a certificate: `verify` is for those that connect to this server. */
+/** Mutual TLS: `verify` requires a certificate from anything that connects to this server. */
 function tlsLines({ tls }: NatsServer, indent: string): readonly string[] {
   if (tls === undefined) return [];
   return [

@@ -79,7 +79,7 @@ export type ProposeReply =
   /** Certainly not appended by this attempt. */
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
   | { readonly kind: 'refused'; readonly reason: RefusalReason }
-  /** Appended, then leadership was lost: it may still be committed. */
+  /** The batch was appended before leadership was lost, and may still be committed. */
   | { readonly kind: 'unknown' };
 
 export const PROPOSE_REPLY: BodyFormat<ProposeReply> = {

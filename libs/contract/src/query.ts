@@ -1,6 +1,7 @@
 /**
- * A read of more than one key at a storage: it waits (bounded) until `minIndex` and `minRevision` are reached,
- * then answers one page from one state. What can be asked, and its encoding, are `state-machine`'s.
+ * A read of more than one key at a storage: it waits (bounded) until `minIndex` and `minRevision`
+ * are reached, then answers one page from one state. `state-machine` defines the queries and their
+ * encoding.
  *
  *   query: u64 min index · u64 min revision · u32 wait ms · query
  *   reply: u8 status · u64 revision · result (empty unless it was served)
@@ -25,9 +26,9 @@ export interface QueryRequest {
 
 export interface QueryReply {
   readonly status: ReadStatus;
-  /** The store's when it was read. */
+  /** The store's revision at the time of the read. */
   readonly revision: Revision;
-  /** For `decodeResult`. */
+  /** The encoded result, to be passed to `decodeResult`. */
   readonly result: Uint8Array;
 }
 

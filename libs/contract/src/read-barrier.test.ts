@@ -1,7 +1,7 @@
 import { VirtualTime } from '@kvstore/testing';
 import { BUSY_MS, HELD_MAX, READ_BARRIER_MS, ReadBarrier } from './read-barrier.ts';
 
-/** Each letter is a gateway, and a capital one is busy. Those of `known` have just had a round. */
+/** Each letter is a gateway, and a capital one is busy. The gateways in `known` have just had a round. */
 function barrierAfter(known: string) {
   const time = new VirtualTime();
   const groups: string[] = [];

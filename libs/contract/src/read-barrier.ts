@@ -15,9 +15,12 @@
 import { Alarm, type Clock, type Timers } from '@kvstore/std';
 import type { ReadIndexRequest } from './read-index.ts';
 
-/** Why not all: a slow or distant gateway would set the pace of the others. */
+/**
+ * The fraction of busy gateways to wait for. Waiting for all would let a slow or distant gateway
+ * set the pace.
+ */
 const AWAITED_SHARE = 0.75;
-/** Of two gateways, one could only wait for the slower one. */
+/** With only two gateways, the barrier would just make the faster wait for the slower. */
 const BUSY_GATEWAYS_MIN = 3;
 export const READ_BARRIER_MS = 8;
 /** A gateway counts as busy for this long after it has last said so. */

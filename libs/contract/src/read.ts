@@ -71,7 +71,7 @@ export function decodeRead(body: Uint8Array): ReadBatch {
 
 export const ReadStatus = {
   served: 1,
-  /** The wait ran out: nothing was read. */
+  /** The wait timed out, and nothing was read. */
   behind: 2,
   /** Too many reads are waiting here. */
   overloaded: 3,
@@ -88,7 +88,7 @@ export const AnswerKind = {
   compacted: 3,
   /** `at revision` is above the store's revision. */
   future: 4,
-  /** As `ReadStatus.failed`, for one read of a batch. */
+  /** Like `ReadStatus.failed`, for one read of a batch. */
   failed: 5,
 } as const;
 export type AnswerKind = (typeof AnswerKind)[keyof typeof AnswerKind];

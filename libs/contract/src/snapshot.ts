@@ -1,6 +1,6 @@
 /**
- * A snapshot on its way from one storage to another: the receiver asks for pieces of files, the sender
- * answers from files that do not change while the transfer is open.
+ * The messages that transfer a snapshot from one storage to another: the receiver asks for pieces
+ * of files, the sender answers from files that do not change while the transfer is open.
  *
  *   request: u8 1 · u64 cluster tag · u64 min index             open
  *            u8 2 · u64 transfer · u32 file · u64 offset · u32 length    read a piece
@@ -28,15 +28,15 @@ import { Limits } from './limits.ts';
 export type SnapshotRequest =
   | {
       readonly kind: 'open';
-      /** Of the founded cluster whose data is wanted. */
+      /** The tag of the founded cluster whose data is wanted. */
       readonly clusterTag: number;
-      /** The snapshot must be at or above it: from there on the receiver can pull the log. */
+      /** The snapshot must be at or above this index: from there on the receiver can pull the log. */
       readonly minIndex: LogIndex;
     }
   | {
       readonly kind: 'read';
       readonly transfer: number;
-      /** 0: the manifest. */
+      /** File 0 is the manifest. */
       readonly file: number;
       readonly offset: number;
       /** 1 to `Limits.snapshotPieceBytesMax`. */
@@ -45,13 +45,13 @@ export type SnapshotRequest =
   | { readonly kind: 'close'; readonly transfer: number };
 
 export const SnapshotRefusal = {
-  /** As many transfers as may be are open. */
+  /** The limit on open transfers is reached. */
   busy: 1,
-  /** This storage has not made durable what is asked for. */
+  /** This storage has not yet made `minIndex` durable. */
   behind: 2,
-  /** It has no such transfer: it ended, or the process is another one by now. */
+  /** The transfer is unknown: it has ended, or the storage has restarted. */
   unknown: 3,
-  /** It does not serve, or has the data of another cluster. */
+  /** The storage is not serving, or has the data of another cluster. */
   unavailable: 4,
 } as const;
 export type SnapshotRefusal = (typeof SnapshotRefusal)[keyof typeof SnapshotRefusal];

@@ -1,6 +1,6 @@
 /**
- * What a node's two services say of themselves over the control plane, measured by them. What stands as optional here
- * is unknown to processes of feature level 1: they neither read nor say it.
+ * The status that a node's consensus and storage report over the control plane. Processes of
+ * feature level 1 neither send nor read the optional fields.
  */
 
 import type { WorkLimit } from '@kvstore/state-machine';
@@ -15,7 +15,7 @@ import type {
   StorageUsage,
 } from './usage.ts';
 
-/** What a process of this build says that it knows. */
+/** The highest feature level that this build supports. */
 export { FEATURE_LEVEL } from '@kvstore/state-machine';
 
 /** A session in which a gateway writes, and the highest feature level that its build knows. */
@@ -23,7 +23,7 @@ export interface GatewayClaim {
   readonly name: string;
   readonly session: number;
   readonly knows: number;
-  /** Others that the same process has begun, and uses no more. */
+  /** Other sessions that the same process has registered and no longer uses. */
   readonly formerSessions: readonly number[];
 }
 
@@ -34,7 +34,7 @@ export interface Protection {
 }
 
 export interface ReportedProtection extends Protection {
-  /** Since the gateway last reported it. */
+  /** Time since the gateway's last report. */
   readonly ageMs: number;
 }
 
@@ -59,17 +59,20 @@ export interface WrongClock {
 export interface StatusRequest {
   /** The clock of the process that asks. The leader's answer then has `time`. */
   readonly clock?: ProcessClock;
-  /** The answer then has `encryption`. */
+  /** If set, the answer includes `encryption`. */
   readonly encryption?: EncryptionRequest;
-  /** Of the gateway that asks. The answer then has `protections`. */
+  /** The requesting gateway's protection. If set, the answer includes `protections`. */
   readonly protection?: Protection;
-  /** Of the state, as far as the gateway that asks knows. */
+  /** The state's feature level, as far as the requesting gateway knows. */
   readonly featureLevel?: number;
-  /** Of the gateway that asks, once it has a session. */
+  /** The requesting gateway's claim, once it has a session. */
   readonly gateway?: GatewayClaim | undefined;
   /** Indexes of entries whose times a trace needs. */
   readonly timesOf?: readonly number[];
-  /** To the leader: the storages should flush up to this entry, so that the sender can cut its log there. */
+  /**
+   * Asks the leader to have the storages flush up to this entry, so that the sender can cut its log
+   * there.
+   */
   readonly flushTo?: number;
   /** The id of a running `kvstore init`: a consensus that waits for it may found the cluster. */
   readonly init?: string;
@@ -77,7 +80,7 @@ export interface StatusRequest {
 
 /** What a consensus that belongs to no cluster yet has found out about the other nodes. */
 export interface FoundingStatus {
-  /** The nodes whose answer it waits for. */
+  /** The nodes that have not answered yet. */
   readonly missing: readonly string[];
   /** A node that belongs to a cluster already. */
   readonly clusterAt?: string;
@@ -85,12 +88,12 @@ export interface FoundingStatus {
 
 export interface ConsensusStatus {
   readonly node: string;
-  /** The host name of its machine. */
+  /** The host name of the process's machine. */
   readonly host?: string;
   readonly diskFault?: DiskFault | undefined;
-  /** The highest feature level of its build. */
+  /** The highest feature level that the process supports. */
   readonly knows?: number;
-  /** What gateways have reported of themselves lately. */
+  /** The claims that gateways have reported recently. */
   readonly gateways?: readonly GatewayClaim[];
   readonly protections?: readonly ReportedProtection[];
   /** Undefined until the cluster is founded. */
@@ -99,14 +102,14 @@ export interface ConsensusStatus {
   /** The id of the `kvstore init` for which this process has founded the cluster. */
   readonly foundedBy?: string | undefined;
   /**
-   * With an empty disk it would found a new cluster without `kvstore init`, if these nodes, itself
-   * included, were empty too. Absent: it never would, or it is too old to say.
+   * With an empty disk, the process would found a new cluster without `kvstore init`, if these
+   * nodes, itself included, were empty too. Absent if it never would, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;
-  /** Set while it hears another store with the same name: who was heard. */
+  /** Describes another store with the same name, while its messages are being received. */
   readonly otherStore?: string | undefined;
   readonly time?: ClusterTime | undefined;
-  /** Only the leader knows them. */
+  /** Reported only by the leader. */
   readonly wrongClocks?: readonly WrongClock[] | undefined;
   readonly term: number;
   readonly role: string;
@@ -124,7 +127,7 @@ export interface ConsensusStatus {
     readonly votes: boolean;
     readonly matchIndex: number;
     readonly healthy: boolean;
-    /** Its disk gives its log no more space. */
+    /** True if the disk has no more space for the member's log. */
     readonly isDiskFull?: boolean;
     /** The member's log, or its storage, lacks committed entries and makes no progress. */
     readonly isStuck?: boolean;
@@ -132,51 +135,51 @@ export interface ConsensusStatus {
   }[];
   readonly usage?: ConsensusUsage | undefined;
   readonly encryption?: EncryptionState;
-  /** What it sends over the network without encryption. */
+  /** The traffic that the process sends over the network without encryption. */
   readonly plainTraffic?: readonly string[] | undefined;
   readonly warnings?: readonly ProcessWarning[];
-  /** Of the entries that were asked for. */
+  /** Timings of the entries requested in `timesOf`. */
   readonly times?: readonly CommitTimes[] | undefined;
 }
 
 export interface LiveSession {
   readonly id: number;
-  /** Whose batches came in it, where that was seen. */
+  /** The gateway whose batches use this session, if this storage has seen them. */
   readonly gateway?: string | undefined;
-  /** Until then, the random number of the batch that registered it. */
+  /** The random number of the batch that registered the session. Set until `gateway` is known. */
   readonly registration?: number;
 }
 
-/** How much of the past can be read, and by which rule it goes. */
+/** How much history can be read, and the retention rule. */
 export interface HistoryStatus {
   readonly oldest: number;
-  /** Log time at which that revision came; 0 while nothing was dropped. */
+  /** Log time of the oldest revision; 0 while nothing was dropped. */
   readonly oldestAt: number;
   readonly ageMs: number;
-  /** 0: any number. */
+  /** The retention limit in revisions. 0 means no limit. */
   readonly revisions: number;
 }
 
 export interface StorageStatus {
   readonly node: string;
-  /** The host name of its machine. */
+  /** The host name of the process's machine. */
   readonly host?: string;
   readonly diskFault?: DiskFault | undefined;
-  /** The highest feature level of its build. */
+  /** The highest feature level that the process supports. */
   readonly knows?: number;
-  /** Of the state that it holds. */
+  /** The feature level of the storage's state. */
   readonly featureLevel?: number;
-  /** While the state's level is below the build's. */
+  /** Reported while the state's level is below the build's. */
   readonly sessions?: readonly LiveSession[];
   readonly appliedIndex: number;
-  /** Chain of the log up to it: equal on every storage at the same index. */
+  /** Chain of the log up to the applied index: equal on every storage at the same index. */
   readonly chain: number;
   readonly durableIndex: number;
   readonly revision: number;
   readonly history?: HistoryStatus;
   readonly workLimit?: WorkLimit | undefined;
   readonly keys: number;
-  /** Keys and values of live keys. */
+  /** Total size of the live keys and their values. */
   readonly bytes: number;
   readonly segments: number;
   readonly segmentBytes: number;
@@ -189,9 +192,9 @@ export interface StorageStatus {
   readonly warnings?: readonly ProcessWarning[];
   readonly capacity?: readonly Capacity[];
   readonly encryption?: EncryptionState;
-  /** The fullest ones, the fullest first. */
+  /** The quotas closest to their limits, fullest first. */
   readonly quotas?: readonly QuotaReport[];
-  /** Of the entries that were asked for. */
+  /** Timings of the entries requested in `timesOf`. */
   readonly times?: readonly ApplyTimes[];
 }
 

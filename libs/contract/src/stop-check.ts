@@ -1,6 +1,6 @@
 /**
  * Decides whether a node may be stopped now. The decision needs only the list of members and the
- * status, so a client can also make it with a gateway that is too old to.
+ * status, so a client can decide by itself if its gateway is too old.
  *
  * Invariant: a voter may be stopped only if the other voters that are fit form a majority. A voter
  * is fit if its consensus and storage are healthy, and have the leader's log as it was when the
@@ -49,14 +49,17 @@ interface Status {
 }
 
 export interface StopEvidence {
-  /** The leader's list of the members. Undefined: no leader answers. */
+  /** The leader's list of the members, or undefined if no leader answers. */
   readonly list: Listed | undefined;
   /** Asks the members now. */
   readonly status: () => Promise<Status>;
   readonly pause: (ms: number) => Promise<unknown>;
 }
 
-/** Under load a follower is never level with the leader. It has these pauses to reach what the leader had. */
+/**
+ * Under load a follower always trails the leader. These pauses give it time to reach the leader's
+ * earlier position.
+ */
 const PAUSES_MS = [250, 1_000];
 
 /** Resolves with undefined if `node` is not a member. */

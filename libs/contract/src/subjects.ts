@@ -35,7 +35,7 @@ export type ConsensusOperation = (typeof ConsensusOperation)[keyof typeof Consen
 export const StorageOperation = {
   read: 'read',
   outcomes: 'outcomes',
-  /** Of another storage, which wants a copy of what this one holds. */
+  /** A request from another storage for a copy of this storage's data. */
   snapshot: 'snapshot',
 } as const;
 export type StorageOperation = (typeof StorageOperation)[keyof typeof StorageOperation];
@@ -44,9 +44,9 @@ export type StorageOperation = (typeof StorageOperation)[keyof typeof StorageOpe
 export const ControlOperation = {
   hello: 'hello',
   status: 'status',
-  /** Of a consensus process: lists and changes the members. */
+  /** Served by a consensus process: lists and changes the members. */
   members: 'members',
-  /** Of a backup service: what it has, and what it is to do. */
+  /** Served by a backup service: reports its state and starts jobs. */
   backup: 'backup',
 } as const;
 export type ControlOperation = (typeof ControlOperation)[keyof typeof ControlOperation];
@@ -56,11 +56,14 @@ export class Subjects {
   readonly live: string;
   readonly mark: string;
   readonly beacon: string;
-  /** Of the streams of every epoch: a wildcard. */
+  /** A wildcard subject that matches the log streams of all epochs. */
   readonly logs: string;
   readonly #cluster: string;
   readonly #prefix: string;
-  /** Why cached: a new string is flattened and hashed at its first lookup, which is once for each message. */
+  /**
+   * Subjects are cached, because a new string for each message would be flattened and hashed on
+   * every lookup.
+   */
   readonly #known = {
     consensus: new Map<string, Map<string, string>>(),
     storage: new Map<string, Map<string, string>>(),
@@ -78,7 +81,7 @@ export class Subjects {
     this.logs = `${this.#prefix}.log.*`;
   }
 
-  /** Whether several processes listen to it; every other subject belongs to one. */
+  /** Whether several processes subscribe to the subject. Every other subject belongs to one process. */
   isShared(subject: string): boolean {
     return subject === this.live || subject === this.mark || subject === this.beacon;
   }
@@ -87,7 +90,10 @@ export class Subjects {
     return this.#subject('consensus', node, operation);
   }
 
-  /** Finds the node whose consensus alone hears a subject for this operation; undefined for all other subjects. */
+  /**
+   * Returns a function that maps a consensus subject for this operation to its node, and any other
+   * subject to undefined.
+   */
   nodeOf(operation: ConsensusOperation): (subject: string) => string | undefined {
     const [before, after] = [`${this.#prefix}.consensus.`, `.${operation}`];
     return (subject) =>
@@ -110,7 +116,7 @@ export class Subjects {
     return `${this.#prefix}.${role}.${name}.${operation}`;
   }
 
-  /** Of the stream that holds the committed log since this epoch began. */
+  /** The subject of the stream that holds the committed log since this epoch began. */
   log(epoch: number): string {
     return `${this.#prefix}.log.${epoch}`;
   }
@@ -140,7 +146,7 @@ function inbox(cluster: string, role: string, name: string): string {
   return `kv.${cluster}.inbox.${role}.${name}`;
 }
 
-/** Name of that stream; stream names allow no dots. */
+/** The name of an epoch's log stream; stream names allow no dots. */
 export function logStreamName(cluster: string, group: string, epoch: number): string {
   return `KV_LOG_${cluster}_${group}_${epoch}`;
 }
@@ -151,7 +157,7 @@ export interface BusIdentity {
   /** `node`: consensus and storage of that name, and a gateway, in one process. */
   readonly role: SenderRole | 'node';
   readonly name: string;
-  /** Of a `node`: the name of its gateway. */
+  /** The gateway's name, for the `node` role. */
   readonly gateway?: string;
 }
 
@@ -160,7 +166,7 @@ interface BusPermissions {
   readonly subscribe: readonly string[];
 }
 
-/** What one process may say and hear on NATS: allow-lists of subjects, nothing else is allowed. */
+/** The subjects that one process may publish and subscribe to on NATS. All others are denied. */
 export function busPermissions(identity: BusIdentity): BusPermissions {
   const { role, name, gateway = name } = identity;
   if (role !== 'node') return permissionsOf({ ...identity, role });
@@ -194,7 +200,8 @@ function permissionsOf({
           `${prefix}.live`,
           `${prefix}.mark`,
           ...['raft', 'vote', 'hello'].map((each) => `${prefix}.consensus.*.${each}`),
-          // For encryption at rest: it asks for the feature level, and for a flush.
+          // Encryption at rest uses status requests to get the feature level and to ask for a
+          // flush.
           ...['consensus', 'storage'].map((each) => `${prefix}.${each}.*.status`),
           `${prefix}.log.*`,
           ...answers('consensus', 'storage', 'gateway', 'backup'),
@@ -231,7 +238,8 @@ function permissionsOf({
         subscribe: [...heard, `${prefix}.mark`, `${prefix}.beacon`],
       };
     case SenderRole.backup:
-      // Also as a gateway of this name: it reads what backups are compared with, and restores as ordinary writes.
+      // The backup service also acts as a gateway of the same name: it reads keys to verify
+      // backups, and restores with ordinary writes.
       return {
         publish: [
           hello,

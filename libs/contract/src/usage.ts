@@ -1,16 +1,16 @@
 /**
- * What the services of a node measure of themselves, for traces, the figures of the last minute and the capacity. It travels
- * with their status. Processes of older versions neither ask for it nor say it.
+ * The measurements that a node's services send with their status: for traces, last-minute figures
+ * and capacity. Older versions neither request nor report them.
  */
 
 /** How long the leader took for an entry. */
 export interface CommitTimes {
   readonly index: number;
-  /** From the arrival of its first batch until it was proposed. */
+  /** Time from the arrival of the entry's first batch until it was proposed. */
   readonly waitMs: number;
-  /** From then until a majority had it on disk. */
+  /** Time from the proposal until a majority had the entry on disk. */
   readonly commitMs: number;
-  /** From then until the leader itself had it on disk. Absent: it has not yet. */
+  /** Time from the proposal until the leader had the entry on disk. Absent until then. */
   readonly syncMs?: number;
 }
 
@@ -20,16 +20,16 @@ export interface ApplyTimes {
   readonly applyMs: number;
 }
 
-/** Within the last minute. */
+/** A process's resource usage over the last minute. */
 export interface ProcessUsage {
-  /** The same for services that share a process. */
+  /** Identifies the process. Services that share a process have the same id. */
   readonly id: string;
-  /** Of one core. */
+  /** CPU use as a percentage of one core. */
   readonly cpuPercent: number;
   readonly memoryBytes: number;
 }
 
-/** Within the last minute. A time is absent if nothing was measured. */
+/** Consensus figures for the last minute. A time is absent if nothing was measured. */
 export interface ConsensusUsage {
   readonly process: ProcessUsage;
   readonly electionsWon: number;
@@ -38,14 +38,14 @@ export interface ConsensusUsage {
   readonly minutes?: Minutes<Pick<ConsensusUsage, 'commitP99Us' | 'syncP99Us'>>;
 }
 
-/** Within the last minute. */
+/** Storage figures for the last minute. */
 export interface StorageUsage {
   readonly process: ProcessUsage;
   readonly writes: number;
   readonly reads: number;
-  /** Absent: no block was looked for. */
+  /** Absent if there were no block lookups. */
   readonly cacheHitPercent: number | undefined;
-  /** Of the block cache. Absent in older versions. */
+  /** Block cache misses. Absent in older versions. */
   readonly cacheMisses?: number;
   readonly compactions: number;
   /** CPU time of the storage's thread, in percent of a minute. Absent up to 0.3.0. */
@@ -53,12 +53,12 @@ export interface StorageUsage {
   readonly minutes?: Minutes<Pick<StorageUsage, 'reads' | 'writes'>>;
 }
 
-/** The memory of a storage's process, and the part of its block cache. */
+/** The memory of a storage's process, and the block cache's share of it. */
 export interface StorageMemory {
   readonly limitBytes: number;
-  /** The least limit for the process and the sizes that the operator has set. */
+  /** The lowest memory limit that fits the process and the sizes that the operator has set. */
   readonly neededBytes: number;
-  /** What memtables and the cache share under `tuning: auto`. 0: their sizes are fixed. */
+  /** The memory that memtables and the cache share under `tuning: auto`. 0: their sizes are fixed. */
   readonly poolBytes: number;
   /** `default`: a higher limit would not enlarge the cache. */
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
@@ -68,37 +68,40 @@ export interface StorageMemory {
   readonly gatewayThreads?: { readonly used: number; readonly auto: number };
 }
 
-/** The same for each minute of the last hour. `atMs` is its beginning, by the wall clock. */
+/** Figures for each minute of the last hour. `atMs` is the start of the minute, on the wall clock. */
 type Minutes<Figures> = readonly (Figures & { readonly atMs: number })[];
 
 export type CapacityLevel = 'ok' | 'warning' | 'critical';
 
-/** One resource of a node: how much of it is used, and how much will be. */
+/** The current and projected use of one resource of a node. */
 export interface Capacity {
-  /** `storage` counts bytes of the disk, `requests` those of a second. */
+  /** `storage` is measured in bytes on disk, and `requests` in requests per second. */
   readonly resource: 'storage' | 'requests';
   readonly used: number;
   readonly limit: number;
   readonly level: CapacityLevel;
-  /** Thresholds, as parts of the limit. */
+  /** Thresholds, as fractions of the limit. */
   readonly warning: number;
   readonly critical: number;
   readonly horizonDays: number;
   /** Absent while its growth is not known. */
   readonly projection?: {
-    /** Of storage, bytes a month. Of requests, the part by which they grow in a quarter. */
+    /** Bytes per month for storage, or fractional growth per quarter for requests. */
     readonly growth: number;
-    /** What is used at the horizon. */
+    /** The projected use at the horizon. */
     readonly used: number;
-    /** Absent: not before the horizon. */
+    /** Absent if the threshold is not reached before the horizon. */
     readonly warningInDays?: number;
     readonly criticalInDays?: number;
   };
 }
 
-/** Entries of which a process keeps the times: a gateway asks for them within a fraction of a second. */
+/**
+ * Number of recent entries whose timings a process keeps: a gateway asks for them within a fraction
+ * of a second.
+ */
 const KEPT_ENTRIES = 2_048;
-/** In one question. */
+/** Maximum number of entries in one request for timings. */
 export const TIMES_ASKED_MAX = 512;
 
 /** The times of the newest entries. */
@@ -114,7 +117,7 @@ export class RecentTimes<Times extends { readonly index: number }> {
     return times?.index === index ? times : undefined;
   }
 
-  /** Of those that are still kept. */
+  /** Returns the timings of the given entries that are still kept. */
   of(indexes: readonly number[]): readonly Times[] {
     return indexes.slice(0, TIMES_ASKED_MAX).flatMap((index) => this.get(index) ?? []);
   }

@@ -42,7 +42,7 @@ export class AppendQueue {
     return this.#appends.length === 0;
   }
 
-  /** The most that the record of an entry takes. */
+  /** Upper bound on the size of an entry's record. */
   bytesOf({ body }: Entry): number {
     return recordBytes(body.length + this.#overheadBytes);
   }
@@ -64,7 +64,7 @@ export class AppendQueue {
     }
   }
 
-  /** The next `count` entries have become durable; resolves what is complete, in order. */
+  /** Marks the next `count` entries as durable, and resolves the completed appends in order. */
   complete(count: number): void {
     let rest = count;
     let finished = 0;

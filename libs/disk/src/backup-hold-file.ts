@@ -1,6 +1,6 @@
 /**
- * An empty file says by its name whether a backup service holds the log. A rename changes it.
- * The directories of 0.2.0 and earlier have no such file.
+ * Stores whether a backup service holds the log in the name of an empty file, so a change is a
+ * rename. The directories of 0.2.0 and earlier have no such file.
  */
 import type { BackupHoldStore } from '@kvstore/sequencer';
 import type { Disk } from '@kvstore/std';
@@ -11,7 +11,7 @@ const nameOf = (isHeld: boolean): string => (isHeld ? 'backup-hold' : 'no-backup
 export async function openBackupHold(disk: Disk, directory: string): Promise<BackupHoldStore> {
   const pathOf = (isHeld: boolean): string => `${directory}/${nameOf(isHeld)}`;
   const wasHeld = await read();
-  /** Also undefined after a failure, which may have changed the file. */
+  /** The stored state. Becomes undefined after a failure, which may have changed the file. */
   let stored = wasHeld;
   let isSaving = false;
 

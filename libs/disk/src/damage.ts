@@ -1,7 +1,8 @@
 /**
- * Damage that is found while a log is opened. `onDamage` decides once whether the log may continue
- * without what is lost. It is asked before anything is written, so that its decision is durable
- * first. So is `onTornTail`, for an end of the log that may or may not be damage.
+ * Handles damage that is found while a log is opened. `onDamage` decides once whether the log may
+ * continue without what is lost. It is asked before anything is written, so that its decision is
+ * durable first. The same applies to `onTornTail`, which handles a tail that may or may not be
+ * damage.
  */
 import { LogError } from '@kvstore/sequencer';
 import type { LogIndex } from '@kvstore/std';
@@ -9,7 +10,8 @@ import type { LogIndex } from '@kvstore/std';
 export interface DamageHandlers {
   /**
    * Called before anything is written if data that had been durable cannot be read. When it
-   * resolves, the log continues with what comes before the damage. Without it, damage ends the open.
+   * resolves, the log continues with what comes before the damage. Without this handler, opening a
+   * damaged log fails.
    */
   readonly onDamage?: (error: LogError) => Promise<void>;
   /**

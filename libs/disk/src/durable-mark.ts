@@ -35,7 +35,7 @@ export class DurableMark {
     return this.#sequence;
   }
 
-  /** One call at a time. */
+  /** Must not be called concurrently. */
   async save(sequence: number): Promise<void> {
     await this.#slots.write(this.#next, this.#generation + 1, encodeSequence(sequence));
     this.#next = this.#next === 0 ? 1 : 0;
@@ -43,7 +43,7 @@ export class DurableMark {
     this.#sequence = sequence;
   }
 
-  /** The log was cut off below what had been durable. Both slots are set back. */
+  /** Sets both slots back, after the log was truncated below its durable end. */
   async reset(sequence: number): Promise<void> {
     await this.save(sequence);
     await this.save(sequence);

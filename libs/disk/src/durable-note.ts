@@ -28,7 +28,7 @@ export class DurableNote {
   #wanted = 0;
   #written = 0;
   #writing: Promise<void> | undefined;
-  /** Runs from the beginning of a write. Until it ends, no other write begins. */
+  /** Throttle timer, started with each write. No other write begins until it fires. */
   #pause: Timer | undefined;
 
   private constructor(
@@ -64,7 +64,7 @@ export class DurableNote {
   }
 
   /**
-   * Every record up to `sequence` is durable. Returns at once. Of several calls the last one
+   * Records that everything up to `sequence` is durable. Returns at once, and only the latest call
    * counts.
    */
   write(sequence: number): void {
@@ -73,8 +73,8 @@ export class DurableNote {
   }
 
   /**
-   * The log was cut off below what had been durable. Called before any `write`; durable when it
-   * resolves.
+   * Sets the note back, after the log was truncated below its durable end. Called before any
+   * `write`; durable when it resolves.
    */
   async reset(sequence: number): Promise<void> {
     await this.#file?.write(0, encodeNote(sequence));
@@ -115,7 +115,7 @@ export function encodeNote(sequence: number): Uint8Array {
   return writer.u32(crc32c(writer.view())).finish();
 }
 
-/** 0: the note is missing or damaged. */
+/** Returns 0 if the note is missing or damaged. */
 export function decodeNote(bytes: Uint8Array): number {
   try {
     const reader = new ByteReader(bytes);

@@ -1,6 +1,6 @@
 /**
- * A sparse index of the log in memory: one place per 64 KiB of records, the terms, and the last
- * position.
+ * A sparse index of the log in memory: one place (a record's file location) per 64 KiB of records,
+ * the terms, and the last position.
  *
  * Invariants
  *   1. The indexes of the places increase strictly. From each place on, records follow each other
@@ -26,7 +26,7 @@ export interface Run {
   readonly place: Place;
   /** The index at which the next place begins. */
   readonly until: number;
-  /** The records take at most this much. Infinity at the end of a segment. */
+  /** Upper bound on the size of the run's records. Infinity at the end of a segment. */
   readonly bytesMax: number;
 }
 
@@ -34,7 +34,7 @@ export class EntryIndex {
   readonly #spacingBytes: number;
   readonly #spans: TermSpans;
   #places: Place[] = [];
-  /** Such entries are few: one or two for each change of members. */
+  /** Configuration entries are few: one or two for each change of members. */
   #configurations: Entry[] = [];
   #base: LogPosition;
   #last: LogPosition;
@@ -73,7 +73,7 @@ export class EntryIndex {
     return this.#cuts;
   }
 
-  /** The entry was written at this place. */
+  /** Records the location at which an entry was written. */
   add(entry: Entry, segment: LogSegment, offset: number, bytes: number): void {
     assert(entry.index > this.#base.index, 'an entry at or below the base');
     assert(entry.index <= this.#last.index + 1, 'a gap in the log');

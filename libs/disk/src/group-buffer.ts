@@ -15,7 +15,7 @@ const INITIAL_BYTES = 64 << 10;
 
 export interface GroupRecord {
   readonly entry: Entry;
-  /** From the beginning of the group. */
+  /** Byte offset from the start of the group. */
   readonly offset: number;
   readonly bytes: number;
 }

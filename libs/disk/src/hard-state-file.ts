@@ -143,8 +143,8 @@ export class HardStateFile implements HardStateStore {
     this.#generation += 1;
     const [payload, generation] = [this.#payloadOf(state), this.#generation];
     const extension = encodeTornTail(this.tornTail);
-    // Why retried: a copy-on-write file system needs room even for an overwrite. The vote waits for
-    // it.
+    // Retry on a full disk, because a copy-on-write file system needs room even for an overwrite.
+    // The vote waits for the write.
     return this.#enqueue(() =>
       this.#retry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
     );

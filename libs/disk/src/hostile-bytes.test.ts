@@ -39,7 +39,7 @@ function sealed(bytes: Uint8Array, size: number): Uint8Array {
   return whole;
 }
 
-/** The bytes from which `sealed` made this. */
+/** The inverse of `sealed`. */
 function unsealed(bytes: Uint8Array): Uint8Array {
   let end = bytes.length - 4;
   while (end > 0 && bytes[end - 1] === 0) end--;
@@ -215,7 +215,7 @@ hostileBytes('log base', {
   samples: [logBase.encodeStored(encryptedBase)],
   decode: logBase.decodeStored,
   encode: logBase.encodeStored,
-  // Without its seal it is a base in plain text.
+  // Without its seal, the sample is still a valid unencrypted base.
   isOpenEnded: true,
   refusalOf: ({ base }) => (base === undefined ? 'never cut' : undefined),
   corpus,

@@ -29,7 +29,7 @@ const BASE_SLOT_BYTES = 32 << 10;
 export const BASE_FILE_BYTES = 2 * BASE_SLOT_BYTES;
 
 export interface StoredBase {
-  /** Undefined: the log begins at LOG_START. */
+  /** Undefined if the log begins at LOG_START. */
   readonly base: LogBase | undefined;
   /**
    * Sequence of the log's first record. Segments before it are left over from a cut that a crash
@@ -61,7 +61,7 @@ export class LogBaseFile {
     return this.#stored;
   }
 
-  /** One call at a time. Durable in both copies when it resolves. */
+  /** Resolves when both copies are durable. Must not be called concurrently. */
   async save(base: LogBase, firstSequence: number, key: DataKey | undefined): Promise<void> {
     const isLater = base.position.index > basePosition(this.#stored).index;
     assert(isLater || base === this.#stored.base, 'the base goes back');
@@ -111,7 +111,7 @@ export async function openLogBase(
   });
 }
 
-/** Writes and decrypts nothing. Undefined when neither copy can be read. */
+/** Reads the base without writing or decrypting anything. Undefined when neither copy can be read. */
 export function peekLogBase(
   disk: Disk,
   directory: string,

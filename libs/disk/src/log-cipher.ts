@@ -8,8 +8,8 @@
  * The tag of a record also covers its sequence, index, term and kind. All checksums are computed over
  * the encrypted bytes, so damage and a wrong key are never confused.
  *
- * Why nonces are not sequences: a truncated tail is followed by other records with the same
- * sequences. A nonce is 8 random bytes, drawn when the file is opened, and a counter from 1.
+ * Sequences cannot serve as nonces, because a truncated tail is followed by other records with the
+ * same sequences. A nonce is 8 random bytes, drawn when the file is opened, and a counter from 1.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -34,7 +34,7 @@ const SEAL_NONCE = new Uint8Array(NONCE_BYTES);
 
 /** Stored in place of an encrypted chain. */
 export const NO_CHAIN = chain(0);
-/** By how much encryption extends the body of a record. */
+/** The bytes that encryption adds to the body of a record. */
 export const CIPHER_OVERHEAD_BYTES = NONCE_BYTES + CHAIN_BYTES + TAG_BYTES;
 
 export interface Seal {
@@ -81,12 +81,16 @@ export class LogCipher {
     return new LogCipher(cipher, seal, chain(new ByteReader(plain).u64()));
   }
 
-  /** The entry as it is stored. Its body is written to the start of `target`. Each call gives other bytes. */
+  /**
+   * Returns the encrypted entry. Its body is written to the start of `target`. Each call uses a new
+   * nonce.
+   */
   encrypt(entry: Entry, sequence: number, target: Uint8Array): Entry {
     const { index, term, kind } = entry;
     const { length } = entry.body;
     this.#counter.setUint32(0, this.#counter.getUint32(0) + 1);
-    // Why put together in `target`: a buffer of its own costs more than the encryption.
+    // Assemble the plain text in `target`, because a separate buffer costs more than the
+    // encryption.
     target.set(entry.body);
     target.set(new ByteWriter(CHAIN_BYTES).u64(entry.chain).view(), length);
     const plain = target.subarray(0, length + CHAIN_BYTES);

@@ -1,6 +1,6 @@
 /**
- * Damages the files of a log that was closed. The damage must be found and named, or nothing may be
- * missing. No wrong entry is read, and no open hangs.
+ * Damages the files of a log that was closed. Either the damage is detected and reported, or no
+ * entry is missing. No wrong entry is read, and no open hangs.
  */
 import { equalBytes, logIndex, SeededRandom } from '@kvstore/std';
 import type { Entry } from '@kvstore/raft';
@@ -64,7 +64,7 @@ async function written(clean = true, seed = 0): Promise<Written> {
   return { disk, entries, segments: names.map((name) => `log/${name}`) };
 }
 
-/** What opening the log gave: the number of entries that are left, all unharmed, or a refusal. */
+/** Opens the log, and returns either the number of remaining entries, all intact, or the error. */
 async function outcome(disk: MemoryDisk, entries: readonly Entry[]): Promise<number | LogError> {
   let log: SegmentedLog;
   try {
@@ -228,7 +228,7 @@ test('a log that must exist is refused when its directory is empty', async () =>
   await expect(open(new MemoryDisk(), 'c/g0', true)).rejects.toMatchObject({ code: 'LOG_CORRUPT' });
 });
 
-/** After a power cut nothing is left that was never synced, so the note is empty. */
+/** A power cut loses everything that was never synced, so the note is empty. */
 const NO_NOTE = new Uint8Array(0);
 
 test('a damaged last record is refused after a kill, whose note is left in the page cache', async () => {

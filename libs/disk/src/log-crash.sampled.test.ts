@@ -1,8 +1,9 @@
 /**
- * Takes a crash image at every disk operation of a workload, with every fate of the unsynced
- * writes. The recovered log must be a prefix of the appended records with at least all acknowledged
- * ones. Its base is the one before or after a cut under way. Then the recovery itself is crashed in
- * the same way. All of it also with encryption, and while keys are rotated and the log is resealed.
+ * Takes a crash image at every disk operation of a workload, with every possible outcome for the
+ * unsynced writes. The recovered log must be a prefix of the appended records with at least all
+ * acknowledged ones. Its base is the one before or after a cut in progress. Then the recovery
+ * itself is crashed in the same way. Everything also runs with encryption, and while keys are
+ * rotated and the log is resealed.
  */
 import { equalBytes, LOG_START, logIndex, SeededRandom } from '@kvstore/std';
 import type { Disk, LogPosition } from '@kvstore/std';
@@ -26,7 +27,7 @@ import type { SegmentedLog } from './segmented-log.ts';
 const SEGMENT_BYTES = 12 * 1024;
 const none = logIndex(0);
 
-/** The keyring of the process. With one, every log is encrypted from its start. */
+/** The keyring of the process. If set, every log is encrypted from its start. */
 let keyring: Keyring | undefined;
 
 afterEach(() => {
@@ -123,7 +124,10 @@ interface Image {
   readonly what: string;
 }
 
-/** Opens, groups, a mark, cuts within and across segments, new segments, and a reopen. */
+/**
+ * The workload covers opening, group commits, a mark, cuts within and across segments, new
+ * segments, and a reopen.
+ */
 async function workload(disk: Disk, history: History): Promise<void> {
   const timers = new ManualTimers();
   let log = await open(disk, timers);
@@ -194,7 +198,7 @@ async function rotations(disk: Disk, history: History): Promise<void> {
 
 /**
  * A log whose newest segment is empty, because a crash lost or tore its first group (`fate`). Then
- * a base is installed, and the log goes on, begins new segments and is cut.
+ * a base is installed, and the log continues, starts new segments and is cut.
  */
 async function emptyTail(history: History, fate: 'lost' | 'torn'): Promise<MemoryDisk> {
   const memory = new MemoryDisk();
@@ -290,7 +294,7 @@ async function opened(image: Image): Promise<SegmentedLog> {
 
 /**
  * What a reopened log reports must survive an immediate power cut. What it then appends must
- * survive another one.
+ * survive a second power cut.
  */
 async function expectDurable(
   log: SegmentedLog,

@@ -36,7 +36,7 @@ async function openEncrypted(disk: Disk, keyring = new MemoryKeyring('a')): Prom
   return log;
 }
 
-/** Three fit into a segment. */
+/** Three of these entries fit in one segment. */
 function entriesAfter(previous: Entry | undefined, count: number, inTerm = 1): Entry[] {
   const bodies = Array.from({ length: count }, () => encodeUtf8(MARKER.repeat(50)));
   return makeEntries(previous, inTerm, bodies);
@@ -90,7 +90,7 @@ test('no file of an encrypted log reveals a body or a chain, and the key decrypt
     plaintextBytes: 0,
     bytesByMasterKey: { a: 3 * SEGMENT_BYTES + BASE_BYTES },
   });
-  // It needs no call of `encrypt` after a restart.
+  // The log needs no call of `encrypt` after a restart.
   const more = entriesAfter(entries.at(-1), 4);
   await log.append(more, none);
   await log.close();

@@ -1,7 +1,7 @@
 /**
  * Opens the data keys of a log before anything else is done with it. Nothing is written here, so a
- * missing or wrong key ends the open before recovery could truncate or repair. Files that cannot be
- * read are skipped: recovery deals with them.
+ * missing or wrong key fails the open before recovery could truncate or repair. Files that cannot
+ * be read are skipped: recovery deals with them.
  */
 import { type Keyring, openKeys, type WrappedKey } from '@kvstore/encryption';
 import type { Disk } from '@kvstore/std';

@@ -14,10 +14,10 @@
  * Segments before the first one that the base names are left over from a cut that a crash
  * interrupted. They are removed first.
  *
- * Damage ends the open, unless the caller accepts the loss (`damage.ts`). Then everything after the
- * last good record is truncated.
+ * Damage makes the open fail, unless the caller accepts the loss (`damage.ts`). Then everything
+ * after the last good record is truncated.
  *
- * What is found is written again and synced before it is reported. It may have been only in the
+ * Recovered data is written again and synced before it is reported. It may have been only in the
  * page cache of a killed process, and after a failed sync the kernel may take such pages for clean.
  */
 import { logIndex, nextChain } from '@kvstore/std';
@@ -59,7 +59,7 @@ interface LogFiles {
   readonly disk: Disk;
   readonly directory: string;
   readonly label: string;
-  /** Of all encrypted segments. */
+  /** The data keys of all encrypted segments. */
   readonly keys: OpenedKeys;
 }
 
@@ -232,7 +232,8 @@ class LogRecovery {
       const decoded = window.peek(this.#offset) ?? (await window.load(this.#offset));
       if (decoded.kind !== 'record') return decoded;
       const entry = entryOf(decoded.record, segment);
-      // Why damage: the key has opened the header, and a torn record fails its checksum.
+      // This must be damage: the key has decrypted the header, and a torn record would have failed
+      // its checksum.
       if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
       const follows = entry.index === this.#index.last.index + 1;

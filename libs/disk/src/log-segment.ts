@@ -1,4 +1,4 @@
-/** Segment files: how a new one is begun, and before which of them the log can be compacted. */
+/** Starts new segment files, and finds the segment boundaries at which the log can be compacted. */
 import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
 import { LogCipher } from './log-cipher.ts';
@@ -12,7 +12,7 @@ export interface LogSegment {
   readonly previous: LogPosition;
   /** Seed for the checksums of its records. */
   readonly fingerprint: number;
-  /** Absent: the segment is plain text. */
+  /** Absent if the segment is plain text. */
   readonly cipher?: LogCipher | undefined;
   /** Size of the file, header included. */
   readonly bytes: number;
@@ -61,8 +61,8 @@ export async function beginSegment(
   });
   let isRenamed = false;
   await untilSpace(async () => {
-    // Why renamed back first: after a sync that failed for lack of space, another sync alone does
-    // not prove that the new name is durable.
+    // Undo the rename before a retry: after a sync that failed for lack of space, another sync
+    // alone does not prove that the new name is durable.
     if (isRenamed) await disk.rename(path, spare.path);
     isRenamed = false;
     await disk.rename(spare.path, path);

@@ -1,11 +1,12 @@
 /**
- * The data of one node alone, and the same as that of a member of a cluster:
+ * Converts the folder layout of a standalone node to that of a cluster member:
  *
  *   standalone/{identity.json, consensus/g0, storage/g0}
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
  *
- * Invariant: there is one copy at every moment, which either the one or the other serves. One rename moves it; what
- * comes before changes nothing for the node alone, so a move that was cut off is made again.
+ * Invariant: there is one copy at every moment, which either the standalone node or the member
+ * serves. One rename moves it. The earlier steps do not affect the standalone node, so an
+ * interrupted move can be repeated.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,7 +16,7 @@ import { NodeDisk } from './node-disk.ts';
 const IDENTITY = 'identity.json';
 const PARTS = ['consensus', 'storage'];
 
-/** Both parts get the identity that the node has had. Nothing may use the folder. */
+/** Copies the node's identity to both consensus and storage. The folder must not be in use. */
 export async function prepareMember(alone: string): Promise<void> {
   const identity = readFileSync(join(alone, IDENTITY));
   for (const part of PARTS) {
@@ -25,13 +26,13 @@ export async function prepareMember(alone: string): Promise<void> {
   }
 }
 
-/** `to`: the folder of the member. Rejects with the error of the system if it cannot be moved. */
+/** `to` is the member's folder. Rejects with the system error if the move fails. */
 export async function moveMember(alone: string, to: string): Promise<void> {
   renameSync(alone, to);
   await new NodeDisk(dirname(to)).syncDirectory('');
 }
 
-/** To be called when nothing holds the lock of the folder any more: closing it looks for its files. */
+/** Call only after the folder's lock is released, because releasing the lock accesses the lock files. */
 export function clearMember(folder: string): void {
   for (const left of [IDENTITY, `${IDENTITY}.new`, 'lock', 'lock-journal']) {
     rmSync(join(folder, left), { force: true });

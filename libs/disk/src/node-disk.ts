@@ -92,7 +92,7 @@ export class NodeDisk implements Disk {
       const parent = path;
       path = join(path, part);
       await this.#makeOne(path);
-      // Why also if the directory existed: the process that created it may have been killed before
+      // Sync even if the directory existed: the process that created it may have been killed before
       // this sync.
       await this.#syncAbsolute(parent);
     }
@@ -108,7 +108,7 @@ export class NodeDisk implements Disk {
     }
   }
 
-  /** False if it existed. */
+  /** Returns false if the directory already existed. */
   async #makeOne(absolute: string): Promise<boolean> {
     try {
       await call<unknown>(`make directory ${absolute}`, (done) =>
@@ -207,7 +207,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** Why not opened by its path: the file may have been renamed. */
+  /** Reopens the file through its descriptor, because the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
     const same = descriptorPath(this.#descriptor);
     if (same === undefined) return undefined;
@@ -273,7 +273,8 @@ class NodeFile implements DiskFile {
 
   #call<Result = void>(what: string, start: (done: Callback<Result>) => void): Promise<Result> {
     return call(`${what} ${this.#absolute}`, (done) => {
-      // Why checked here: the file may have been closed while the call waited to be retried.
+      // Check on each attempt, because the file may have been closed while the call waited to be
+      // retried.
       if (this.#closed) done(new DiskError('IO', `${this.#absolute} is closed`));
       else start(done);
     });

@@ -21,8 +21,8 @@ import { joinPath } from './slot-file.ts';
 const SEGMENT_BYTES = 16 << 20;
 
 /**
- * Recovers the log and prepares its next segment. On a full disk an existing log opens
- * (`spaceError` tells), but a new log does not. Rejects with `LogError` LOG_CORRUPT or LOG_FOREIGN,
+ * Recovers the log and prepares its next segment. On a full disk an existing log opens (with
+ * `spaceError` set), but a new log does not. Rejects with `LogError` LOG_CORRUPT or LOG_FOREIGN,
  * with `DiskError`, or with `KeyUnavailableError` before anything is written.
  */
 export async function openSegmentedLog(options: SegmentedLogOptions): Promise<SegmentedLog> {
@@ -35,7 +35,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
   try {
-    // Why first: if the mark exists and the segments do not, the log was lost and is not new.
+    // Open the mark first: if the mark exists and the segments do not, the log was lost and is not
+    // new.
     const mark = await openMark(options, names, damage);
     open.push(mark);
     const base = await openBase(options, names, keys, damage);
@@ -63,7 +64,7 @@ async function recover(
   const durable = Math.max(mark.sequence, note.found);
   const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
-    // Why last: after a crash before this, the log ends below its mark, and that is recognised as
+    // Reset last: after a crash before this, the log ends below its mark, and that is recognised as
     // damage.
     await note.reset(recovered.nextSequence - 1);
     await mark.reset(recovered.nextSequence - 1);

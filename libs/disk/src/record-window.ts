@@ -63,7 +63,7 @@ export class RecordWindow {
         if (header !== undefined && visit(header, at + i)) return usedEnd;
       }
       if (bytes.length < this.#chunkBytes) return usedEnd;
-      // Why the overlap: a header may cross the end of the chunk.
+      // Chunks overlap, because a header may cross the end of the chunk.
       at += bytes.length - OVERLAP_BYTES;
     }
   }

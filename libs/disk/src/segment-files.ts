@@ -72,8 +72,8 @@ export class SegmentFiles {
   }
 
   /**
-   * The lowest index at which a cut leaves only segments under the current master key. 'none': there
-   * are no others. 'new-segment': there is no such index until a segment is begun.
+   * The lowest index at which a cut leaves only segments under the current master key. Returns
+   * 'none' if all segments already are, or 'new-segment' if a new segment must be started first.
    */
   get staleUpTo(): LogIndex | 'none' | 'new-segment' {
     const last = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
@@ -92,7 +92,7 @@ export class SegmentFiles {
     return seal === undefined ? key() !== undefined : keyring?.isCurrentMaster(seal.key) !== true;
   }
 
-  /** A segment with the name of the newest one replaces it. That one must be empty. */
+  /** A segment with the same name as the newest segment replaces it. The replaced segment must be empty. */
   add(segment: LogSegment): void {
     const { newest } = this;
     if (newest?.firstSequence === segment.firstSequence && newest.lowestIndex === Infinity) {
@@ -119,8 +119,8 @@ export class SegmentFiles {
    */
   async cut(base: LogBase, onDurable: (first: LogSegment) => void): Promise<void> {
     const isFirst = ({ previous }: LogSegment): boolean => previous.index === base.position.index;
-    // Why the last one: after a conflicting suffix was replaced, two segments can begin after the
-    // same index.
+    // Take the last match: after a conflicting suffix was replaced, two segments can begin after
+    // the same index.
     const first = this.#segments.findLast(isFirst);
     assert(first !== undefined, 'a cut within a segment');
     assert(first.previous.chain === base.position.chain, 'a cut at another chain');
@@ -131,15 +131,15 @@ export class SegmentFiles {
 
   /**
    * Replaces the whole log by `base`. `nextSequence` is the sequence that the next record would
-   * have had. `onDurable` gets the one that it has now.
+   * have had. `onDurable` gets that record's new sequence.
    */
   async install(
     base: LogBase,
     nextSequence: number,
     onDurable: (firstSequence: number) => void,
   ): Promise<void> {
-    // Why one is skipped: an empty segment is already named after that sequence. Its successor
-    // needs another name.
+    // Skip one sequence if an empty segment is already named after it, because the next segment
+    // needs a different name.
     const isTailEmpty = this.newest?.firstSequence === nextSequence;
     const firstSequence = isTailEmpty ? nextSequence + 1 : nextSequence;
     await this.#save(base, firstSequence);

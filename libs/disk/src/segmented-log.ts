@@ -53,7 +53,7 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly segmentBytes?: number;
   /** True if this log has held entries before. Then an empty directory is damage. */
   readonly mustExist?: boolean;
-  /** Opens encrypted files. A log without any stays plain text until `encrypt` is called. */
+  /** Opens encrypted files. A log without encrypted files stays plain text until `encrypt` is called. */
   readonly keyring?: Keyring | undefined;
 }
 
@@ -85,8 +85,8 @@ export class SegmentedLog implements LogStore {
   readonly #queue: AppendQueue;
   readonly #group = new GroupBuffer();
   /**
-   * The terms with all waiting appends included. Why they are kept: an append whose term goes back
-   * is refused here, before it is written.
+   * The terms with all waiting appends included. Kept so that an append with a lower term is
+   * refused before it is written.
    */
   readonly #terms: TermSpans;
   #lastIndex: LogIndex;
@@ -189,22 +189,22 @@ export class SegmentedLog implements LogStore {
     return this.#files.usage;
   }
 
-  /** The data keys of those files. */
+  /** The data keys of the log's encrypted files. */
   get keys(): readonly WrappedKey[] {
     return this.#files.keys;
   }
 
   /**
-   * Encrypts all that is written from now on under the current master key, and the base. Resolves to
-   * the index up to which the log has to be cut to leave no other file; to 'none' if no cut is needed;
-   * and to 'new-segment' if there is no space for the segment that it needs. Safe to repeat.
+   * Encrypts the base and all future writes under the current master key. Resolves to the index up
+   * to which the log must be cut to remove all other files, to 'none' if no cut is needed, or to
+   * 'new-segment' if there is no space for the required new segment. Safe to repeat.
    */
   async encrypt(): Promise<LogIndex | 'none' | 'new-segment'> {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
     this.#isEncrypting = true;
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
     let begun: Promise<void> | undefined;
-    // Why in turn with cuts: no segment may begin while a base is installed.
+    // Serialized with cuts, because no segment may begin while a base is installed.
     await this.#rebase(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
@@ -471,7 +471,7 @@ export class SegmentedLog implements LogStore {
     return this.#active;
   }
 
-  /** Creates the next segment. An error that does not pass by waiting fails the log. */
+  /** Creates the next segment. A non-transient error fails the log. */
   async #prepare(): Promise<void> {
     try {
       await this.#spare.prepare();

@@ -5,8 +5,8 @@
  * Slot: magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
  * CRC-32C (4) over all before it. Versions before 0.2.0 skip the extension and write an empty one.
  *
- * The file is written under another name and renamed when it is complete, so both slots were whole
- * once. The caller decides which slot is written when, and what it means if neither is whole.
+ * The file is written under another name and renamed when it is complete, so both slots were intact
+ * once. The caller decides which slot is written when, and what it means if neither is intact.
  */
 import {
   assert,
@@ -30,7 +30,7 @@ export type Slot =
       readonly payload: Uint8Array;
       readonly extension: Uint8Array;
     }
-  /** Whole, but with another magic or label. */
+  /** The slot is intact, but has another magic or label. */
   | { readonly kind: 'foreign' }
   | { readonly kind: 'bad' };
 
@@ -43,7 +43,7 @@ export interface SlotIdentity {
   readonly slotBytes?: number;
 }
 
-/** What a whole slot holds. */
+/** The content of an intact slot. */
 export interface Copy<Value> {
   readonly value: Value;
   readonly generation: number;
@@ -68,7 +68,7 @@ export class SlotFile {
     ];
   }
 
-  /** Durable when it resolves. */
+  /** Resolves when the slot is durable. */
   async write(
     slot: 0 | 1,
     generation: number,

@@ -12,7 +12,8 @@ import { LogError } from '@kvstore/sequencer';
 
 const RETRY_MS = 1000;
 /**
- * After so many tries the error is passed on. The process then ends, which frees its own resources.
+ * Attempts before a lack of resources is passed on as an error. The process then exits, which frees
+ * its own resources.
  */
 const RESOURCE_TRIES = 60;
 

@@ -106,7 +106,7 @@ export class SpareSegment {
       return await disk.create(path);
     } catch (error) {
       if (!(error instanceof DiskError && error.code === 'EXISTS')) throw error;
-      // It is left from an attempt that could not remove it.
+      // The file is left over from an attempt that could not remove it.
       await disk.unlink(path);
       return disk.create(path);
     }

@@ -2,8 +2,9 @@
  * The starts of this disk and of the other members (`disk-starts.ts` in the sequencer): two
  * checksummed copies in one file.
  *
- * If the newest copy is damaged, the one before it counts. This start may then be told under an
- * older mark. The others take this disk for an older copy, which costs a repair and loses nothing.
+ * If the newest copy is damaged, the previous copy is used. This start may then be announced under
+ * an older mark. The other members then treat this disk as an older copy, which costs a repair and
+ * loses nothing.
  *
  * If no copy is whole, or the file does not exist (as in directories of the first version), no
  * start is known.
@@ -25,7 +26,7 @@ import { createSlotFile, joinPath, openSlotFile, type SlotFile } from './slot-fi
 
 export interface StartFileOptions {
   readonly disk: Disk;
-  /** Must exist. */
+  /** The directory must exist. */
   readonly directory: string;
   /** Cluster, group and node; at most 255 bytes. */
   readonly label: string;
@@ -39,7 +40,7 @@ type StartMark = StartStore['own']['mark'];
 
 const START_FILE = 'starts';
 const SLOT_BYTES = 8192;
-/** The Raft core allows so many members at a time. */
+/** The Raft core's limit on the number of members. */
 const NODES_MAX = 64;
 
 export interface StoredStarts {
@@ -66,7 +67,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
     const stored = first();
     const payload = encodeStarts(stored);
     const slots = await createSlotFile(disk, directory, START_FILE, identity, payload).catch(
-      // Why allowed: a directory of an earlier version must open on a full disk, too. The next
+      // A full disk is tolerated, so that a directory from an earlier version still opens. The next
       // start creates the file.
       undefinedWhenFull,
     );
@@ -96,7 +97,7 @@ function undefinedWhenFull(error: unknown): undefined {
 }
 
 class StartFile implements StartStore {
-  /** Undefined: the file could not be created, and nothing is stored. */
+  /** Undefined if the file could not be created. Nothing is stored then. */
   readonly #slots: SlotFile | undefined;
   readonly #newToken: () => string;
   #stored: StoredStarts;
@@ -158,8 +159,8 @@ class StartFile implements StartStore {
     this.#stored = { ...this.#stored, ...changes };
     this.#generation += 1;
     const [payload, generation] = [encodeStarts(this.#stored), this.#generation];
-    // Why ignored: a copy-on-write file system needs room even for an overwrite. A forgotten start
-    // costs a repair at most.
+    // A full disk is ignored: a copy-on-write file system needs room even for an overwrite. A
+    // forgotten start costs a repair at most.
     const saved = this.#last
       .then(() => this.#slots?.writeBoth(generation, payload))
       .catch(undefinedWhenFull);

@@ -1,6 +1,7 @@
 /**
  * AES-256-GCM under a key derived with HKDF-SHA-256 (RFC 5869) from a secret, a salt and a purpose.
- * The caller must never use one nonce for two different plain texts under the same three.
+ * The caller must never use one nonce for two different plain texts under the same secret, salt and
+ * purpose.
  */
 import {
   createCipheriv,

@@ -16,7 +16,7 @@ export class KeyUnavailableError extends Error {
   }
 }
 
-/** For a process without a keyring that meets encrypted data. */
+/** The error for a process without a keyring that meets encrypted data. */
 export function missingKey(key: WrappedKey): KeyUnavailableError {
   return new KeyUnavailableError(
     key.masterKey,

@@ -1,4 +1,4 @@
-/** What the log, the store and the archive need from the keys of their process, and what they offer it. */
+/** The interfaces between a process's keys and its encrypted data: the log, the store and the archive. */
 import { sizeText } from '@kvstore/std';
 import { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
 import { keyIdText, type WrappedKey } from './wrapped-key.ts';
@@ -9,13 +9,13 @@ export interface DataKey {
   readonly secret: Uint8Array;
 }
 
-/** A process without encryption options has none. */
+/** A process has a keyring only if encryption is configured. */
 export interface Keyring {
   /** The key for new files. Never waits; changes by itself when it is due for rotation. */
   current(): DataKey;
-  /** Cached. Rejects with `KeyUnavailableError`. */
+  /** Unwraps a data key, and caches the result. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
-  /** False also if the name is that of the current master key, which has failed to unwrap it. */
+  /** Also false if `key` names the current master key, but that master key has failed to unwrap it. */
   isCurrentMaster(key: WrappedKey): boolean;
   /**
    * The same id and secret under the current master key. `from` opens a key of another keyring. Rejects with
@@ -44,8 +44,9 @@ export interface SealedData {
 }
 
 /**
- * Opens the keys of `files`, by `keyIdText` of their ids. Call it before changing anything on disk.
- * Rejects with a `KeyUnavailableError` that says how many bytes need the missing master key.
+ * Opens the keys of `files`, and returns them keyed by `keyIdText` of their ids. Call it before
+ * changing anything on disk. Rejects with a `KeyUnavailableError` that says how many bytes need the
+ * missing master key.
  */
 export async function openKeys(
   keyring: Keyring | undefined,

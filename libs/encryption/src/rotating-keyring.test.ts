@@ -14,7 +14,7 @@ class Service implements MasterKey {
   readonly checkMs = HOUR_MS;
   version = 1;
   versionMin = 1;
-  /** It changes when the key is deleted and created again. */
+  /** The key material, which changes when the key is deleted and recreated. */
   material = 0;
   refuses: 'all' | 'unwrap' | undefined;
 

@@ -23,12 +23,12 @@ import { KEY_ID_BYTES, type WrappedKey, wrappingText } from './wrapped-key.ts';
 
 export interface KeyringOptions {
   readonly master: MasterKey;
-  /** They only unwrap. */
+  /** Previous master keys, used only to unwrap. */
   readonly previous: readonly MasterKey[];
   readonly rotationMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The master key has become unavailable, or with undefined, available again. */
+  /** Called with an error when the master key becomes unavailable, and with undefined when it recovers. */
   readonly onFailure: (error: KeyUnavailableError | undefined) => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -65,7 +65,7 @@ export class RotatingKeyring implements Keyring {
     return this.#failure;
   }
 
-  /** It opens the keys whose `masterKey` begins with one of these. */
+  /** The keyring opens the keys whose `masterKey` begins with one of these prefixes. */
   get prefixes(): readonly string[] {
     return this.#masters.map(({ prefix }) => prefix);
   }
@@ -104,7 +104,10 @@ export class RotatingKeyring implements Keyring {
     this.#stored.add(data);
   }
 
-  /** Reseals `data`, and proves that a restart can open it. Rejects with `KeyUnavailableError`, or as `data` does. */
+  /**
+   * Reseals `data`, and proves that a restart can open it. Rejects with `KeyUnavailableError`, or
+   * with the error of `data.reseal`.
+   */
   async reseal(data: Pick<SealedData, 'keys' | 'reseal'>): Promise<void> {
     this.monitor(data);
     try {
@@ -185,7 +188,10 @@ export class RotatingKeyring implements Keyring {
     this.#schedule(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
 
-  /** Also when no rotation is due: an operator must learn of an outage before the next restart fails. */
+  /**
+   * Checks the master key even when no rotation is due: an operator must learn of an outage before
+   * the next restart fails.
+   */
   async #check(): Promise<void> {
     const next = await newKey(this.#options);
     const { wrapped: current } = this.#current;
@@ -198,7 +204,7 @@ export class RotatingKeyring implements Keyring {
     }
     // Invariant 6.
     if (isCurrentLost && this.#stored.failure() !== undefined) return;
-    // Why absolute: a clock that was set back must not postpone the rotation.
+    // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
     if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped)) await this.#adopt(next);
   }
@@ -212,7 +218,10 @@ export class RotatingKeyring implements Keyring {
     return keys.every((key) => this.isCurrentMaster(key));
   }
 
-  /** Why the key service does not unwrap this key. Rejects if it unwraps no key at all, which is an outage. */
+  /**
+   * Returns the key service's error if it refuses to unwrap this key. Rejects if the service
+   * unwraps no key at all, which is an outage.
+   */
   async #refusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
     // The archive can have a master key that only another member has. The status reports that by its name.
     if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;

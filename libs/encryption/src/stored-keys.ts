@@ -1,6 +1,7 @@
 /**
  * The data keys that the files of a process hold, and whether the master key still unwraps them.
- * The name of a master key does not tell: a key service can retire a version, or give the name to a new key.
+ * The name of a master key is no proof of that: a key service can retire a version, or give the
+ * name to a new key.
  */
 import type { KeyUnavailableError } from './key-unavailable-error.ts';
 import type { SealedData } from './keyring.ts';
@@ -21,12 +22,12 @@ export class StoredKeys {
     this.#sources.add(data);
   }
 
-  /** By `wrappingText`. */
+  /** All stored keys, indexed by `wrappingText`. */
   all(): ReadonlyMap<string, WrappedKey> {
     return distinct([...this.#sources].flatMap((data) => [...data.keys(), this.#current()]));
   }
 
-  /** Why a stored key cannot be unwrapped, if one is known. */
+  /** The error of a stored key that cannot be unwrapped, if any. */
   failure(): KeyUnavailableError | undefined {
     return [...this.all().keys()].map((name) => this.#results.get(name)).find(Boolean);
   }
@@ -56,7 +57,7 @@ export class StoredKeys {
   }
 }
 
-/** By `wrappingText`. */
+/** Deduplicates keys by `wrappingText`. */
 export function distinct(keys: readonly WrappedKey[]): ReadonlyMap<string, WrappedKey> {
   return new Map(keys.map((key) => [wrappingText(key), key]));
 }

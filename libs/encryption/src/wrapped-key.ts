@@ -14,7 +14,7 @@ const VERSION = 1;
 const PRINTABLE = /^[!-~]+$/;
 
 export interface WrappedKey {
-  /** Random. It stays the same when the key is wrapped by another master key. */
+  /** A random id, which stays the same when the key is wrapped by another master key. */
   readonly id: Uint8Array;
   /** Name of the master key: printable ASCII without spaces, and no secret. */
   readonly masterKey: string;

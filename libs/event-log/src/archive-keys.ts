@@ -1,5 +1,5 @@
 /**
- * Which master key each stream of the archive needs, and the deletion of streams that are plain text
+ * Tracks which master key each stream of the archive needs, and deletes streams that are plain text
  * or under another master key than the current one. Only the leader reports and deletes them.
  *
  * The first message stands for its whole stream: the archiver begins an epoch when the name of the master
@@ -23,14 +23,14 @@ interface Stream {
   readonly epoch: number;
   readonly created: string;
   readonly bytes: number;
-  /** Undefined: plain text, or messages that are not ours. */
+  /** Undefined if the stream is plain text, or holds foreign messages. */
   readonly key: WrappedKey | undefined;
 }
 
 export class ArchiveKeys {
   readonly #options: ArchiveKeysOptions;
   readonly #streams: LogStreams;
-  /** Those with messages. */
+  /** The streams that have messages. */
   #known: readonly Stream[] = [];
 
   constructor(options: ArchiveKeysOptions) {
@@ -39,7 +39,7 @@ export class ArchiveKeys {
     this.#streams = new LogStreams({ ...options, callTimeoutMs });
   }
 
-  /** As of the last `refresh` that succeeded. */
+  /** The usage as of the last `refresh` that succeeded. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
@@ -72,8 +72,8 @@ export class ArchiveKeys {
   }
 
   /**
-   * Deletes the streams that are not under the current master key. Resolves to the reason why one
-   * stays, or to undefined if none does. `hold` is a reason to delete none.
+   * Deletes the streams that are not under the current master key. Resolves to the reason why such
+   * a stream stays, or to undefined if none does. If a `hold` reason is given, nothing is deleted.
    */
   async deleteStale(hold?: string): Promise<string | undefined> {
     const { source, keyring } = this.#options;

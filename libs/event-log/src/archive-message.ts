@@ -24,12 +24,12 @@ import { decryptBody, encryptBody, encryptedBodyOf } from './encrypted-message.t
 import type { Unavailable } from './log-streams.ts';
 import { StreamErrorKind } from './stream-error.ts';
 
-/** What an entry adds to a message besides its body, rounded up. */
+/** The bytes that an entry adds to a message besides its body, rounded up. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /**
- * The entries of the next message, with bodies of about `bytesMax` in all. At least one, if there
- * is one.
+ * The entries of the next message, with bodies of about `bytesMax` in all. At least one, unless
+ * `entries` is empty.
  */
 export function cutMessage(entries: readonly LogEntry[], bytesMax: number): readonly LogEntry[] {
   let bytes = 0;
@@ -60,7 +60,7 @@ export interface OpenedMessage {
   readonly kind: 'opened';
   /** Undefined if the message is not a valid one of this cluster. */
   readonly entries: readonly LogEntry[] | undefined;
-  /** Undefined: plain text. */
+  /** Undefined for a plain text message. */
   readonly masterKey: string | undefined;
 }
 

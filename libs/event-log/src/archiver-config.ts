@@ -4,7 +4,7 @@ import { Limits } from '@kvstore/contract';
 export interface ArchiverConfig {
   /** How long further entries are gathered after the archive has caught up with the log. */
   readonly lingerMs: number;
-  /** How long entries are gathered after the first one that ends an idle time. */
+  /** How long entries are gathered after the first entry that follows an idle period. */
   readonly idlePauseMs: number;
   /** Limit for the entries of one message. */
   readonly messageBytesMax: number;
@@ -13,10 +13,13 @@ export interface ArchiverConfig {
   /** Limit for catching up, to spare this process and the server. */
   readonly bytesPerSecondMax: number;
   readonly callTimeoutMs: number;
-  /** Retries have full jitter. Its bound doubles from one value to the other. */
+  /** Retries use full jitter, with a bound that doubles from `retryMsMin` to `retryMsMax`. */
   readonly retryMsMin: number;
   readonly retryMsMax: number;
-  /** More than two election timeouts. By then a deposed leader knows that it no longer leads. */
+  /**
+   * Delay before a loss is confirmed. Longer than two election timeouts, so that a deposed leader
+   * has noticed by then.
+   */
   readonly confirmLossMs: number;
   /** How often the stream is inspected without a particular reason. */
   readonly inspectPeriodMs: number;

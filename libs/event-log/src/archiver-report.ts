@@ -1,4 +1,4 @@
-/** What the archiver reports for log lines, metrics and health. */
+/** The archiver's events and status, for log lines, metrics and health. */
 import type { LogIndex } from '@kvstore/std';
 import type { Loss } from './inspection.ts';
 import type { StreamErrorKind } from './stream-error.ts';

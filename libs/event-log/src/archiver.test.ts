@@ -1,6 +1,6 @@
 /**
  * Runs the archiver against a real JetStream, and checks what is in the streams after each kind of
- * trouble.
+ * failure.
  */
 import { eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
 import { FrameKind, SenderRole } from '@kvstore/contract';
@@ -339,7 +339,7 @@ describe('with JetStream', () => {
     log.append(20);
     await harness.level(running, log);
     const [old] = await harness.messages(1);
-    // Under another message id: the server would drop it as a duplicate under its own.
+    // Uses a new message id, because the server would drop the original id as a duplicate.
     await harness.append(1, old ?? [], await lastSequence(1), 'copied');
     log.append(20);
     await harness.level(running, log);

@@ -1,9 +1,9 @@
 /**
  * Appends the committed log to the stream of its epoch while this node leads.
  *
- * There is one loop, with one message in flight. Nothing waits for it: if JetStream is slow, full,
- * off or unreachable, the archive lags and reports that. From the leader it needs only the
- * committed entries and the beginning of an epoch.
+ * There is one loop, with one message in flight. Nothing waits for the archiver: if JetStream is
+ * slow, full, off or unreachable, the archive lags and reports that. From the leader it needs only
+ * the committed entries and the beginning of an epoch.
  *
  * Invariants
  *   1. A message is appended only right after the message before it, whose last entry is known to
@@ -72,14 +72,14 @@ export interface ArchiverOptions {
   readonly config?: Partial<ArchiverConfig>;
   /** Called once per cause, not per attempt. */
   readonly onEvent?: (event: ArchiverEvent) => void;
-  /** The log could not be read, or an invariant is broken. */
+  /** Called if the log could not be read, or an invariant is broken. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Returned by a step that found nothing to do. The next step waits for new entries. */
 const IDLE = -1;
 
-/** What the server stores for a message besides its frame: subject, headers, its own record. */
+/** The bytes that the server stores for a message besides its frame: subject, headers, its own record. */
 const MESSAGE_OVERHEAD_BYTES = 512;
 
 const STOP_MS_MAX = 1_000;
@@ -173,7 +173,7 @@ export class Archiver {
     }
   }
 
-  /** Does the next step. Returns the pause before the one after it. */
+  /** Runs one step. Returns the pause in milliseconds before the next step. */
   async #step(): Promise<number> {
     const { state } = this.#options.source;
     if (state === undefined) {
@@ -185,7 +185,7 @@ export class Archiver {
     if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
     const tenure = this.#tenureOf(state);
     if (state.epoch < tenure.asked) {
-      // Why repeated: the first proposal may have been refused.
+      // Ask again, because the first proposal may have been refused.
       this.#options.source.beginEpoch();
       return this.#config.lingerMs;
     }
@@ -345,12 +345,12 @@ export class Archiver {
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
     tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
     source.archived(next);
-    // Why compared with the commit index from before the append: under load, entries that came
-    // meanwhile should fill a message first.
+    // Compare with the commit index from before the append: under load, entries that came meanwhile
+    // should fill a message first.
     return last.index < state.commitIndex ? this.#pace(frame.length, beganAtMs) : lingerMs;
   }
 
-  /** It is not known whether the message was appended, or it was not at the end of the stream. */
+  /** Handles an append whose outcome is unknown, or that was not at the end of the stream. */
   #doubt(
     tenure: Tenure,
     stream: OpenStream,

@@ -2,12 +2,12 @@
  * Deletes the streams of former epochs. The newest of them stays, unless it is larger than a stream
  * may be. All older ones are deleted, including those that a crash has left.
  *
- * Why no storage loses entries that it needs: consensus keeps what the archive does not have yet.
- * What consensus has cut off is on the disks of a majority of the storages, which send it as a
+ * No storage loses entries that it needs: consensus keeps what the archive does not have yet. Data
+ * that consensus has truncated is on the disks of a majority of the storages, which send it as a
  * snapshot.
  *
- * Why a deposed leader may do this, too: epochs only grow, so streams that are old for it are older
- * still for its successor.
+ * Even a deposed leader may safely do this: epochs only grow, so streams that are old for it are
+ * older still for its successor.
  */
 import type { ArchiverCounters, ArchiverEvent } from './archiver-report.ts';
 import type { LogStreams, Unavailable } from './log-streams.ts';

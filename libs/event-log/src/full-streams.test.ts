@@ -1,4 +1,4 @@
-/** Full streams: the next stream, which ones are deleted, and what a reader finds. */
+/** Tests full streams: rollover to the next stream, deletion of old ones, and reading across them. */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
@@ -197,7 +197,7 @@ describe('a reader', () => {
     const { archive: reader } = await harness.reader();
     expect(await reader.read(2, logIndex(1), 1)).toHaveLength(1);
     await writeUntil(running, 3);
-    // Also with marks of earlier epochs. The reader still gives what it has in memory.
+    // This also holds with marks of earlier epochs. The reader still gives what it has in memory.
     for (const epoch of [1, 2, 3]) {
       expect(await reader.read(epoch, logIndex(30), 1)).toHaveLength(0);
     }

@@ -29,7 +29,7 @@ hostileBytes('encrypted message', {
   decode: (body) =>
     encryptedBodyOf(archiver, archiver.seal(FrameKind.encryptedArchive, term(1), body)),
   refusalOf: (body) => (body === undefined ? 'malformed' : undefined),
-  // The tag decides about the rest.
+  // The frame's tag determines whether trailing bytes are accepted.
   isOpenEnded: true,
   corpus: join(import.meta.dirname, '../testdata/hostile'),
 });

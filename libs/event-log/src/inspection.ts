@@ -21,19 +21,19 @@ export const Loss = {
   recreated: 'recreated',
   /** A foreign stream already has the name of the new epoch's stream. */
   occupied: 'occupied',
-  /** It has no messages, but should have some. */
+  /** The stream has no messages, but should have some. */
   emptied: 'emptied',
-  /** Messages at its end are gone. */
+  /** Messages at the stream's end are gone. */
   shrunk: 'shrunk',
-  /** Messages at its beginning or in its middle are gone. */
+  /** Messages at the beginning or in the middle of the stream are gone. */
   holes: 'holes',
   /** The stream exists, but no longer receives our messages. */
   diverted: 'diverted',
-  /** Its last message is not a frame of this cluster, or one that does not belong there. */
+  /** The stream's last message is not a frame of this cluster, or is out of place. */
   foreignMessage: 'foreign-message',
-  /** Its last entry is above our commit index. */
+  /** The stream's last entry is above our commit index. */
   ahead: 'ahead',
-  /** It has another history: that of another cluster of the same name. */
+  /** The stream holds the history of another cluster with the same name. */
   otherChain: 'other-chain',
   /** Our log was compacted above the end of the stream. */
   overtaken: 'overtaken',
@@ -45,7 +45,7 @@ export type Verdict =
   /** The stream has never had a message, as after its creation. */
   | { readonly kind: 'new'; readonly created: string }
   | { readonly kind: 'lost'; readonly loss: Loss }
-  /** Our own log cannot tell at the moment. */
+  /** The stream cannot be checked against our own log at the moment. */
   | { readonly kind: 'undecided' }
   | Unavailable;
 
@@ -55,7 +55,7 @@ interface Inspector {
   readonly keyring?: Keyring | undefined;
 }
 
-/** `known` is the end that the stream acknowledged to this archiver, if it did. */
+/** `known` is the end that the stream acknowledged to this archiver, if any. */
 export async function inspect(
   streams: LogStreams,
   { frames, source, keyring }: Inspector,
@@ -78,10 +78,11 @@ export async function inspect(
   const { entries, masterKey } = opened;
   const last = entries?.at(-1);
   if (last === undefined) return lost(Loss.foreignMessage);
-  // Why checked although the frame is authentic: an older message may have been copied to the end.
+  // An authentic frame is not enough: an older message may have been copied to the end.
   if (known !== undefined && last.index + 1 < known.next) return lost(Loss.foreignMessage);
   if (message.streamCreated !== created) return lost(Loss.recreated);
-  // Why read again: an earlier or later leader may have archived what was committed meanwhile.
+  // Read the state again, because an earlier or later leader may have archived what was committed
+  // meanwhile.
   const now = source.state ?? state;
   if (last.index > now.commitIndex) return lost(Loss.ahead);
   if (last.index + 1 < now.firstIndex) return lost(Loss.overtaken);
@@ -92,7 +93,7 @@ export async function inspect(
   return { kind: 'whole', end: { created, sequence: lastSequence, next, bytes, masterKey } };
 }
 
-/** The loss that the server's numbers alone show. */
+/** Detects a loss from the stream's metadata alone. */
 export function lossOf(facts: StreamFacts, known: StreamEnd | undefined): Loss | undefined {
   const { created, firstSequence, lastSequence, messages } = facts;
   if (known !== undefined && created !== known.created) return Loss.recreated;
@@ -104,7 +105,7 @@ export function lossOf(facts: StreamFacts, known: StreamEnd | undefined): Loss |
 }
 
 /**
- * Whether our log has this entry, and so everything before it. Undefined: the entry is committed,
+ * Whether our log has this entry, and so everything before it. Undefined if the entry is committed,
  * but not yet on our disk.
  */
 async function isInLog(

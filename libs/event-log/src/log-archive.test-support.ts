@@ -1,6 +1,6 @@
 /**
- * For tests of what is in the streams: a committed log, the leaders that see it, a real
- * nats-server, and archivers with a connection each.
+ * Fixtures for archive tests: a committed log, the leaders that see it, a real nats-server, and
+ * archivers with a connection each.
  */
 import {
   jetstream,
@@ -39,7 +39,7 @@ export const CLUSTER = 'test';
 export const GROUP = 'g0';
 const SECRET = new Uint8Array(32).fill(7);
 
-/** Milliseconds instead of seconds. */
+/** Short delays, in milliseconds instead of seconds. */
 export const QUICK: Partial<ArchiverConfig> = {
   lingerMs: 5,
   idlePauseMs: 5,
@@ -56,7 +56,10 @@ export function framesOf(role: SenderRole, name: string): FrameCodec {
   return new FrameCodec({ cluster: CLUSTER, group: GROUP, secret: SECRET, sender });
 }
 
-/** All of it is committed. The entry that begins an epoch follows shortly after its proposal. */
+/**
+ * A log in which every entry is committed. The entry that begins an epoch follows shortly after its
+ * proposal.
+ */
 export class TestLog {
   readonly entries: LogEntry[] = [];
   #epoch = 0;
@@ -99,7 +102,7 @@ export class TestLog {
   }
 }
 
-/** The log as a node sees it that leads, or believes that it does. */
+/** The log as seen by a node that leads, or believes that it leads. */
 export class TestLeader implements ArchiveSource {
   leads = true;
   /**
@@ -109,7 +112,7 @@ export class TestLeader implements ArchiveSource {
   paused: ArchiveState | undefined;
   /** When each epoch was proposed, on the monotonic clock. */
   readonly proposedAtMs: number[] = [];
-  /** Whether its proposals are committed. */
+  /** Whether this leader's proposals are committed. */
   proposes = true;
   readonly #log: TestLog;
   readonly #term: number;
@@ -155,7 +158,7 @@ export class TestLeader implements ArchiveSource {
     if (this.paused === undefined && this.proposes) setImmediate(() => this.#log.beginEpoch());
   }
 
-  /** Also called without news: the caller has to check. */
+  /** The callback may also fire when nothing has changed, so the caller must check. */
   onNews(callback: () => void): void {
     setTimeout(callback, 5);
   }
@@ -179,13 +182,13 @@ export interface RunningArchiver {
   readonly archiver: Archiver;
   readonly events: readonly ArchiverEvent[];
   readonly connection: NatsConnection;
-  /** Like a killed process: does not wait for anything that is under way. */
+  /** Like a killed process: does not wait for calls in flight. */
   kill(): Promise<void>;
 }
 
 export class Harness {
   readonly server: NatsServer;
-  /** A connection that is allowed everything. */
+  /** A connection with all permissions. */
   readonly admin: NatsConnection;
   readonly manager: JetStreamManager;
   readonly failures: unknown[] = [];
@@ -297,7 +300,7 @@ export class Harness {
     return messages;
   }
 
-  /** A request is lost if the server was killed meanwhile. Then it is repeated. */
+  /** Retries, because a request is lost if the server is killed meanwhile. */
   async #info(epoch: number): Promise<StreamInfo> {
     let info: StreamInfo | undefined;
     await eventually('JetStream answers', async () => {

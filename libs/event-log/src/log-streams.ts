@@ -1,9 +1,9 @@
 /**
  * The JetStream calls for the streams of one group's log. Each epoch has one stream.
  *
- * Each call is one request with a time-out, without retries. Every outcome is a value. Messages are
- * never purged or deleted, only whole streams are. The streams are created so that the server
- * refuses anything else. nats-server 2.9.10 is enough.
+ * Each call is one request with a time-out, without retries. Failures are returned, not thrown.
+ * Messages are never purged or deleted, only whole streams are. The streams are created so that the
+ * server refuses anything else. nats-server 2.9.10 is enough.
  */
 import {
   DiscardPolicy,
@@ -27,17 +27,17 @@ export interface Unavailable {
   readonly detail: string;
 }
 
-/** What the server reports of a stream. Sequences begin at 1; 0 means none. */
+/** A stream's metadata from the server. Sequences begin at 1; 0 means none. */
 export interface StreamFacts {
   readonly kind: 'stream';
-  /** Differs if the stream was deleted and created again. */
+  /** The creation time, which changes if the stream was deleted and created again. */
   readonly created: string;
   readonly firstSequence: number;
   readonly lastSequence: number;
   readonly messages: number;
   /** Size in the server's storage. */
   readonly bytes: number;
-  /** Whether messages on the epoch's subject are stored in it. */
+  /** Whether messages on the epoch's subject are stored in this stream. */
   readonly takesSubject: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface StreamEnd {
   readonly next: LogIndex;
   /** Upper bound for the size of the whole stream. */
   readonly bytes: number;
-  /** The master key of its messages. Absent: they are plain text, or there are none. */
+  /** The master key of the stream's messages. Absent if they are plain text, or there are none. */
   readonly masterKey?: string | undefined;
 }
 
@@ -78,8 +78,8 @@ export type Fetched =
       readonly kind: 'message';
       readonly data: Uint8Array;
       /**
-       * When the stream was created to which the archiver meant to append. '' if the message does
-       * not say.
+       * Creation time of the stream that the archiver meant to append to. '' if the message lacks
+       * that header.
        */
       readonly streamCreated: string;
     }
@@ -101,7 +101,8 @@ export interface LogStreamsOptions {
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 
 /**
- * For retries after a lost acknowledgement. After this time only the expected sequence protects.
+ * The deduplication window for retries after a lost acknowledgement. After this time only the
+ * expected sequence protects.
  */
 const DUPLICATE_WINDOW_NS = 120e9;
 
@@ -172,7 +173,7 @@ export class LogStreams {
     );
   }
 
-  /** Also 'created' if a stream of the same configuration exists, whatever it holds. */
+  /** Also returns 'created' if a stream of the same configuration exists, whatever it holds. */
   async create(epoch: number): Promise<Created> {
     return this.#call<Created>(
       async ({ manager }) => {
@@ -208,7 +209,8 @@ export class LogStreams {
           timeout: this.#options.callTimeoutMs,
           expect: { streamName: this.nameOf(epoch), lastSequence: end.sequence },
         });
-        // Why a duplicate is misplaced: it may come from another leader and have another length.
+        // A duplicate counts as misplaced, because it may come from another leader and have another
+        // length.
         return { kind: !duplicate && seq === end.sequence + 1 ? 'appended' : 'misplaced' };
       },
       (error) => {
@@ -243,8 +245,8 @@ export class LogStreams {
     expected: (error: unknown) => Result | undefined = () => undefined,
   ): Promise<Result | Unavailable> {
     const { connection } = this.#options;
-    // Why refused at once: while disconnected, the client would keep the request and send it long
-    // after its time-out.
+    // Fail at once: while disconnected, the client would keep the request and send it long after
+    // its time-out.
     if (connection.info === undefined) {
       return { kind: 'unavailable', error: StreamErrorKind.disconnected, detail: 'not connected' };
     }

@@ -85,7 +85,7 @@ test('when leftover streams have filled the server, granting the right to delete
   onEnd = () => rmSync(store, { recursive: true });
   const limits = `store_dir: ${JSON.stringify(store)}, max_file_store: 200000, max_memory_store: 1048576`;
   const limited = (config: string): string => `${config}\njetstream { ${limits} }`;
-  // Why not by flags: a configuration from flags cannot be reloaded.
+  // Uses a config file, because a configuration from flags cannot be reloaded.
   harness = await Harness.start({ jetstream: false, config: limited(usersConfig(DELETE)) });
   const log = new TestLog();
   const running = await harness.archive(log.elect(), { user: 'consensus', config: small });

@@ -6,8 +6,8 @@
  * one request per message. Any other position is found by a binary search over the messages.
  *
  * A read ends at a frame that is not authentic or does not continue the one before. The reader
- * verifies the chains, because only it knows its own. The former stream may have been given up as
- * damaged, so it is read only if its chain leads to the first entry of the later one.
+ * verifies the chains, because only the reader knows its own chain. The former stream may have been
+ * given up as damaged, so it is read only if its chain leads to the first entry of the later one.
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
@@ -32,7 +32,7 @@ export interface StreamArchiveOptions {
 
 export interface StreamArchiveCounters {
   reads: number;
-  /** Requests for one message. */
+  /** Number of single-message fetch requests. */
   fetches: number;
   searches: number;
   /** Messages that are not valid frames of this cluster. */
@@ -41,7 +41,7 @@ export interface StreamArchiveCounters {
 }
 
 const CALL_TIMEOUT_MS = 1_000;
-/** After so long a read sends no further request. */
+/** After this time a read sends no further request. */
 const READ_MS_MAX = 2_000;
 
 interface Message {
@@ -104,7 +104,7 @@ export class StreamArchive implements EntryArchive {
   async #locate(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
     if (!this.#isBefore(epoch, from)) {
       const message = await this.#locateIn(epoch, from, deadlineMs);
-      // Why checked again: the search may have found where the stream begins.
+      // Check again, because the search may have found where the stream begins.
       if (message !== undefined || !this.#isBefore(epoch, from)) return message;
     }
     const continues = await this.#continues(this.#beginning as Beginning, deadlineMs);
@@ -146,7 +146,7 @@ export class StreamArchive implements EntryArchive {
     return following?.first === message.last + 1 ? following : undefined;
   }
 
-  /** `knownEnd` is a sequence. If it is still the last one, the stream does not hold `from`. */
+  /** If `knownEnd` is still the stream's last sequence, the stream does not hold `from`. */
   async #search(
     epoch: number,
     from: LogIndex,

@@ -21,7 +21,7 @@ export const StreamErrorKind = {
   timeout: 'timeout',
   /** No responder: the server runs without JetStream or has shut it down. */
   notEnabled: 'not-enabled',
-  /** The user of this process is not allowed to do it. */
+  /** This process's NATS user lacks the permission. */
   denied: 'denied',
   /**
    * The server refused: its disk or the account's limits are full, or a foreign stream is in the
@@ -53,7 +53,7 @@ export function streamErrorKind(error: unknown): StreamErrorKind {
   if (code !== undefined) return StreamErrorKind.refused;
   if (has(TimeoutError)) return StreamErrorKind.timeout;
   if (has(PermissionViolationError)) return StreamErrorKind.denied;
-  // Why last: each of the errors above is also wrapped in a `RequestError`.
+  // Checked last, because each of the errors above is also wrapped in a `RequestError`.
   const lost = has(ClosedConnectionError, DrainingConnectionError, ConnectionError, RequestError);
   return lost ? StreamErrorKind.disconnected : StreamErrorKind.refused;
 }

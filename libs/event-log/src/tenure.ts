@@ -1,4 +1,4 @@
-/** What an archiver knows during one leadership. */
+/** An archiver's state during one term as leader. */
 import type { ArchiveState } from '@kvstore/sequencer';
 import { logIndex, type LogIndex, type Term } from '@kvstore/std';
 import type { StreamEnd } from './log-streams.ts';
@@ -13,7 +13,7 @@ export interface Tenure {
    */
   begins: LogIndex;
   stream: OpenStream | undefined;
-  /** Former streams were deleted when this epoch began. 0: not yet. */
+  /** The epoch for which former streams were last deleted, or 0 if none. */
   tidied: number;
   suspectedAtMs: number | undefined;
 }
@@ -45,7 +45,7 @@ export function streamInForce(
 
 /** The last archived entry. 0: none, or not known. */
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
-  // Why `begins`: after a full stream, everything before the new one is archived.
+  // After a stream has filled up, everything before `begins` is archived.
   const begins = tenure?.asked === state.epoch ? tenure.begins : 0;
   const next = streamInForce(tenure, state)?.next ?? begins;
   return logIndex(Math.max(0, next - 1));

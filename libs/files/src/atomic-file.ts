@@ -7,7 +7,7 @@
  */
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
 
-/** More than any version takes. */
+/** Larger than any version of the file. */
 const RESERVED_BYTES = 4096;
 
 export class AtomicFile {
@@ -16,13 +16,13 @@ export class AtomicFile {
   /** Preallocation runs in the background, and may fail. */
   #reserving: Promise<void> = Promise.resolve();
 
-  /** `name`: in the root of `disk`. */
+  /** `name` is a file in the root of `disk`. */
   constructor(disk: Disk, name: string) {
     this.#disk = disk;
     this.#name = name;
   }
 
-  /** Durable when it resolves. One call at a time. */
+  /** The content is durable when this resolves. Calls must not overlap. */
   async write(bytes: Uint8Array): Promise<void> {
     await this.#reserving;
     const file = await openOrCreate(this.#disk, this.#next);

@@ -9,11 +9,14 @@ import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
 import { chmod, rename, writeFile } from 'node:fs/promises';
 
 export interface ReplaceOptions {
-  /** The permissions of the file. They also apply if a crash has left a temporary file with others. */
+  /**
+   * The permissions of the file. They also apply if a crash has left a temporary file with other
+   * permissions.
+   */
   readonly mode?: number;
   /** With `false` the content is not synced, so a power failure may leave the file incomplete. */
   readonly flush?: boolean;
-  /** The default is `<path>.new`. Concurrent writers need one each. */
+  /** The path of the temporary file, by default `<path>.new`. Concurrent writers each need their own. */
   readonly temporary?: string;
 }
 

@@ -68,7 +68,7 @@ hostileBytes('frames', {
     const parser = new FrameParser((_type, _flags, _id, _bytes, start, end) => {
       payloads += end - start;
     });
-    // In two chunks, so that a frame must be kept.
+    // Feed two chunks, so that a partial frame must be buffered.
     const half = bytes.length >>> 1;
     parser.push(Buffer.from(bytes.subarray(0, half)));
     parser.push(Buffer.from(bytes.subarray(half)));

@@ -1,4 +1,7 @@
-/** The text of answers, with the parts that repeat made once. Latin-1: one byte a character. */
+/**
+ * Builds the text of responses, and precomputes the parts that repeat. The text is Latin-1: one
+ * byte per character.
+ */
 import { STATUS_CODES } from 'node:http';
 
 export type AnswerBody = string | Uint8Array;
@@ -10,26 +13,26 @@ const statusLines = new Map(
   ]),
 );
 
-/** Everything but what the connection adds: `AnswerEnds`. */
+/** Returns a response head without the last lines, which the connection adds from `AnswerEnds`. */
 export function answerText(status: number, fields: string, length: number | undefined): string {
   const line = statusLines.get(status) ?? `HTTP/1.1 ${status} \r\n`;
   if (length === undefined) return line + fields;
   return `${line}${fields}content-length: ${length}\r\n`;
 }
 
-/** The last lines of every head: the date, and whether the connection stays. */
+/** The last lines of every head: the date, and whether the connection stays open. */
 export class AnswerEnds {
   readonly #keepAlive: string;
   #second = 0;
   #open = '';
   #last = '';
 
-  /** `idleMsMax`: what the peer is told; node:http says it in whole seconds, rounded down. */
+  /** `idleMsMax` is announced in the Keep-Alive header, rounded down to whole seconds as node:http does. */
   constructor(idleMsMax: number) {
     this.#keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(idleMsMax / 1_000)}\r\n\r\n`;
   }
 
-  /** `last`: no answer follows on the connection. */
+  /** `last` is true for the last response on the connection. */
   at(nowMs: number, last: boolean): string {
     const second = Math.floor(nowMs / 1_000);
     if (second !== this.#second) {

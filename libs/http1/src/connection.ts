@@ -1,18 +1,18 @@
 /**
- * One connection: requests in, answers out in their order, and the ways to an end.
+ * One connection: reads requests, writes responses in request order, and closes or hands over.
  *
- *   open ── something unusual ──► leaving ── all is answered ──► gone: handed over
- *     ├──── drain(), and the last answer is written ───────────► ending ──► gone: closed
- *     └──── the peer ends, or says nothing within a request ───► ending
+ *   open ── unusual request ──► leaving ── all answered ───────► gone: handed over
+ *     ├──── drain(), and the last response is written ─────────► ending ──► gone: closed
+ *     └──── the peer closes, or stalls within a request ───────► ending
  *
  * Invariants
- *   1. bytes are read as a request once, here or by the server that takes over, and in their order
- *   2. it is handed over at the start of a request, when every earlier one has its answer written
- *   3. answers leave in the order of their requests; those that are there at the end of a turn, in one write
- *   4. what it holds is bounded: requests without an answer, parts of a request, answers that the peer does
- *      not take; above that the socket is not read
- *   5. after an answer that comes in parts, no other one is written before its end
- *   6. no request is taken after an answer that says it is the last one (RFC 9112, 9.6)
+ *   1. Bytes are parsed once and in order, either here or by the server that takes over.
+ *   2. A handover happens at the start of a request, after all earlier responses are written.
+ *   3. Responses are sent in request order. Those ready at the end of a turn share one write.
+ *   4. Unanswered requests, partial requests and unsent responses are bounded. Above a limit, the
+ *      socket is not read.
+ *   5. While a response is being streamed in parts, no other response is written.
+ *   6. No request is accepted after a response that closes the connection (RFC 9112, 9.6).
  */
 import type { Socket } from 'node:net';
 import { assert, crash } from '@kvstore/std';
@@ -20,23 +20,23 @@ import type { HeadParser, RequestHead } from './head-parser.ts';
 import type { Http1Limits } from './limits.ts';
 import { Http1Request, type AnswerParts, type AnswerSink } from './request.ts';
 
-/** Why a request ends before it was whole, as Node's parser names it. */
+/** The error codes of Node's parser for a request that was not received completely. */
 export type RefusalCode = 'ERR_HTTP_REQUEST_TIMEOUT' | 'HPE_INVALID_EOF_STATE';
 
-/** What connections share. */
+/** The state and callbacks shared by all connections. */
 export interface ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
-  /** The last lines of a head. */
+  /** Returns the last lines of a response head. */
   ends(last: boolean): string;
   /** `flush` has to be called at the end of the turn. */
   scheduleFlush(connection: Http1Connection): void;
-  /** The socket is the other server's; what was not read is unshifted. */
+  /** Passes the socket to the other server. Unread bytes have been unshifted onto it. */
   handOver(connection: Http1Connection, socket: Socket): void;
-  /** Answers and ends the socket. */
+  /** Sends an error response and closes the socket. */
   refuse(code: RefusalCode, socket: Socket): void;
   closed(connection: Http1Connection): void;
 }
@@ -45,9 +45,12 @@ type State = 'open' | 'leaving' | 'ending' | 'gone';
 
 /** Bodies up to this size are joined with their heads, and with other answers. */
 const JOINED_BYTES_MAX = 8 * 1024;
-/** For the peer to read why it was refused: closing at once would reset the connection before. */
+/** Gives the peer time to read the refusal. Closing immediately would reset the connection first. */
 const LINGER_MS = 1_000;
-/** On top of what the peer was told, as Node has it, so that its next request does not meet the end. */
+/**
+ * Added to the announced keep-alive timeout, as Node does, so that the peer's next request does not
+ * race with the close.
+ */
 const IDLE_MARGIN_MS = 1_000;
 const NOTHING = Buffer.alloc(0);
 
@@ -55,14 +58,14 @@ export class Http1Connection implements AnswerSink {
   readonly socket: Socket;
   readonly #owner: ConnectionOwner;
   #state: State = 'open';
-  /** The oldest and the newest of the requests that have no answer written. */
+  /** The oldest and newest requests whose responses have not been written yet. */
   #first: Http1Request | undefined;
   #last: Http1Request | undefined;
   #unanswered = 0;
-  /** Of the request that is not whole yet. */
+  /** The chunks received so far of an incomplete request. */
   #parts: Buffer[] = [];
   #partBytes = 0;
-  /** How many bytes it has at least. */
+  /** A lower bound for the size of the incomplete request. */
   #needBytes = 0;
   #headReads = 0;
   #output = '';
@@ -70,14 +73,14 @@ export class Http1Connection implements AnswerSink {
   #draining = false;
   #peerEnded = false;
   #heard = false;
-  /** When the first bytes came of what is read. */
+  /** When the first bytes of the current request arrived. */
   #readMs: number;
-  /** Since when nothing has happened. */
+  /** The time of the last activity. */
   #quietMs: number;
   #stalledBytes = 0;
-  /** The oldest request has an answer in parts, which is being written. */
+  /** Whether the response to the oldest request is being streamed in parts. */
   #writesParts = false;
-  /** Called when the peer has taken what was written, or is gone. */
+  /** Called when the socket has drained or closed. */
   #onTaken: (() => void) | undefined;
 
   constructor(socket: Socket, owner: ConnectionOwner, nowMs: number) {
@@ -89,7 +92,7 @@ export class Http1Connection implements AnswerSink {
     socket.on('error', this.#onError).on('close', this.#onClose);
   }
 
-  /** Ends the connection when what is in progress is answered. */
+  /** Closes the connection once the requests in flight are answered. */
   drain(): void {
     this.#draining = true;
     if (this.#state === 'open' && this.#idle) this.#end();
@@ -99,7 +102,7 @@ export class Http1Connection implements AnswerSink {
     this.socket.destroy();
   }
 
-  /** Writes what the turn has made. */
+  /** Writes the output of this event-loop turn. */
   flush(nowMs: number): void {
     this.#scheduled = false;
     if (this.#state === 'gone') return;
@@ -155,11 +158,11 @@ export class Http1Connection implements AnswerSink {
     return bytes;
   }
 
-  /** Takes all whole requests of `bytes`. */
+  /** Parses and dispatches all complete requests in `bytes`. */
   #read(bytes: Buffer): void {
     const { head } = this.#owner;
     let at = 0;
-    // Why: an answer given at once may have been the last one, and nothing is taken after that.
+    // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
       if (this.#busy) return this.#hold(bytes.subarray(at));
       const verdict = head.parse(bytes, at);
@@ -212,7 +215,10 @@ export class Http1Connection implements AnswerSink {
     return this.#output.length + this.socket.writableLength > outputBytesMax;
   }
 
-  /** From the start of a request on, bytes go back: the end of the peer's half stays behind them. */
+  /**
+   * Pauses the socket and puts `unread` back, which starts at a request boundary. The socket's
+   * 'end' event then comes only after these bytes.
+   */
   #hold(unread: Buffer): void {
     this.socket.pause();
     this.socket.unshift(unread);
@@ -246,7 +252,7 @@ export class Http1Connection implements AnswerSink {
         return;
       }
       const next: Http1Request | undefined = first.next;
-      // Why: an old request must not keep alive all that came later, nor its payload.
+      // Unlink, so that an old request retains neither later requests nor its payload.
       first.next = undefined;
       this.#unanswered--;
       this.#first = next;
@@ -288,7 +294,7 @@ export class Http1Connection implements AnswerSink {
     if (!this.#isGone) this.#partsWritten(request);
   }
 
-  /** A method, because the state changes while an answer is written. */
+  /** A getter avoids stale type narrowing: the state can change while a response is written. */
   get #isGone(): boolean {
     return this.#state === 'gone';
   }
@@ -301,7 +307,7 @@ export class Http1Connection implements AnswerSink {
     this.#unanswered--;
     if (this.#first === undefined) this.#last = undefined;
     this.#writeAnswers();
-    // Why also without output: requests may wait to be read.
+    // Schedule a flush even without output, because requests may be waiting to be read.
     this.#schedule();
   }
 
@@ -319,7 +325,7 @@ export class Http1Connection implements AnswerSink {
     this.socket.uncork();
   }
 
-  /** What waited for answers to be written, or for the peer to take them. */
+  /** Resumes the work that was waiting for responses to be written or for the socket to drain. */
   #proceed(): void {
     if (this.#state === 'open' && this.#held) {
       if (!this.#busy) this.socket.resume();
@@ -339,7 +345,7 @@ export class Http1Connection implements AnswerSink {
     return this.#nothingToDo && this.#output === '';
   }
 
-  /** Another server takes the connection from `unread` on. */
+  /** Starts the handover to the other server, which will read `unread` first. */
   #leave(unread: Buffer): void {
     this.#state = 'leaving';
     this.#hold(unread);
@@ -373,7 +379,7 @@ export class Http1Connection implements AnswerSink {
     this.socket.destroySoon();
   }
 
-  /** The peer does not take its answers, or very slowly. */
+  /** Handles a peer that reads its responses very slowly or not at all. */
   #tickStalled(nowMs: number, tooLong: boolean): void {
     const { writableLength } = this.socket;
     if (writableLength !== this.#stalledBytes) {
@@ -410,7 +416,7 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropParts();
-    // Answers in parts that still wait for their turn must end too.
+    // Streamed responses that are still queued must be ended too.
     let waiting = this.#writesParts ? this.#first?.next : this.#first;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
     this.#first = undefined;

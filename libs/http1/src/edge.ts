@@ -1,7 +1,7 @@
 /**
- * Serves the hot routes on sockets that another server accepts, and gives a socket back with all bytes that it
- * did not read as soon as a request is anything else. It owns what its connections share: the parser, the
- * flush at the end of the turn, and the clock of their time limits.
+ * Serves the hot routes on sockets that another server accepts. At the first request of any other
+ * kind, the socket is handed back with its unread bytes. The edge owns what its connections share:
+ * the parser, the flush at the end of the event-loop turn, and the timer for their timeouts.
  */
 import type { Socket } from 'node:net';
 import { AnswerEnds } from './answer.ts';
@@ -11,15 +11,24 @@ import { HTTP1_LIMITS, type Http1Limits } from './limits.ts';
 import type { Http1Request } from './request.ts';
 
 export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'fields'> {
-  /** False hands the connection over. It is asked before the body is there, perhaps more than once. */
+  /**
+   * Returning false hands the connection over. Called before the body has arrived, possibly more
+   * than once.
+   */
   readonly serves: (target: string, head: RequestHead) => boolean;
-  /** The same question once the body has arrived. By default every body is served. */
+  /** Like `serves`, but called once the body has arrived. By default every body is served. */
   readonly servesBody?: ConnectionOwner['servesBody'];
-  /** Called once for a request, in their order on a connection; it answers now or later, and never throws. */
+  /**
+   * Called once per request, in order within a connection. It may respond now or later, and must
+   * not throw.
+   */
   readonly handler: (request: Http1Request) => void;
-  /** The socket is the other server's from now on, at the start of a request. */
+  /** Passes the socket to the other server for good, at a request boundary. */
   readonly handOver: (socket: Socket) => void;
-  /** A request ended before it was whole: answers, if it likes, and ends the socket. */
+  /**
+   * Called for a request that was not received completely. May send a response, and must close the
+   * socket.
+   */
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
   readonly limits?: Partial<Http1Limits>;
 }
@@ -35,7 +44,7 @@ export class Http1Edge implements ConnectionOwner {
   readonly #ends: AnswerEnds;
   readonly #connections = new Set<Http1Connection>();
   #toFlush: Http1Connection[] = [];
-  /** Only while there are connections: an idle server sleeps. */
+  /** Set only while there are connections, so that an idle server can sleep. */
   #ticker: NodeJS.Timeout | undefined;
   #draining = false;
 
@@ -50,7 +59,7 @@ export class Http1Edge implements ConnectionOwner {
     this.#ends = new AnswerEnds(this.limits.idleMsMax);
   }
 
-  /** Those that it has not handed over. */
+  /** The number of connections that have not been handed over. */
   get connections(): number {
     return this.#connections.size;
   }
@@ -65,7 +74,10 @@ export class Http1Edge implements ConnectionOwner {
     this.#ticker ??= setInterval(() => this.#tick(), this.limits.tickMs).unref();
   }
 
-  /** Closes what is idle, and every other connection when its requests are answered. New ones are not kept. */
+  /**
+   * Closes idle connections now, and the others once their requests are answered. New connections
+   * are handed over.
+   */
   drain(): void {
     this.#draining = true;
     for (const connection of this.#connections) connection.drain();

@@ -1,17 +1,17 @@
 /**
- * Which header fields mean something here. A name is a token (RFC 9110, 5.6.2), its letters are compared
- * without case.
+ * The header fields that the parser recognizes. A name is a token (RFC 9110, 5.6.2), compared
+ * case-insensitively.
  */
 
 /** What the parser does with a field. */
 export const FieldRole = {
-  /** Nothing depends on it. */
+  /** The field is ignored. */
   skipped: 0,
   asked: 1,
   host: 2,
   contentLength: 3,
   connection: 4,
-  /** It changes the framing, or who speaks: the whole request is unusual. */
+  /** The field changes the framing or the protocol, so the request is unusual and is handed over. */
   refused: 5,
 } as const;
 export type FieldRole = (typeof FieldRole)[keyof typeof FieldRole];
@@ -39,7 +39,7 @@ const OWN: readonly FieldName[] = [
 const SKIPPED: FieldName = { name: '', role: FieldRole.skipped };
 const NONE: readonly Candidate[] = [];
 
-/** Of a token's character its lower case, of any other byte 0. */
+/** Maps each token character to its lower case, and any other byte to 0. */
 const TOKEN = new Uint8Array(256);
 for (const char of "!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyz") {
   TOKEN[char.charCodeAt(0)] = char.charCodeAt(0);
@@ -49,7 +49,7 @@ for (const char of "!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyz") {
 export class FieldNames {
   readonly #byLength: (readonly Candidate[])[] = [];
 
-  /** `asked`: in lower case. */
+  /** `asked` lists the fields that handlers need, in lower case. */
   constructor(asked: readonly string[]) {
     const names = [...OWN, ...asked.map((name) => ({ name, role: FieldRole.asked }))];
     for (const each of names) {
@@ -60,7 +60,7 @@ export class FieldNames {
     }
   }
 
-  /** Where the token that begins at `start` ends, at most at `end`. */
+  /** Returns the end offset of the token that begins at `start`, at most `end`. */
   endOf(bytes: Buffer, start: number, end: number): number {
     let at = start;
     while (at < end && TOKEN[bytes[at] as number] !== 0) at++;

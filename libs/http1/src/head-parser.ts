@@ -1,23 +1,24 @@
 /**
- * Reads the head of a request in place: the request line and the header fields (RFC 9112, 3 and 5).
+ * Parses the head of a request in place: the request line and the header fields (RFC 9112, 3 and
+ * 5).
  *
- * It takes a subset of what Node's parser takes, chosen so that nothing in it can be read in two ways, and
- * calls the rest unusual: it answers no error of its own. One parser serves all connections of an edge; its
- * members hold the last whole head until the next call.
+ * The parser accepts an unambiguous subset of what Node's parser accepts. Anything else gets the
+ * verdict `unusual`, never an error response. One parser serves all connections of an edge; its
+ * members hold the last complete head until the next call.
  *
  * Invariants
- *   1. what it calls whole, Node's parser reads alike: the same target, fields and length of the body
- *   2. it looks at no byte before `start`, and at none past the end or the bound of a head
- *   3. it calls a head partial only when bytes that are still to come can make it whole
+ *   1. Node's parser reads a `whole` head the same way: same target, fields and body length.
+ *   2. No byte is read before `start`, or past the end of the head or its size limit.
+ *   3. A head is `partial` only if further bytes can still make it `whole`.
  */
 import { FieldNames, FieldRole } from './field-names.ts';
 
 export interface HeadSyntax {
   /** Methods of the hot routes, and whether a body may follow. */
   readonly methods: Readonly<Record<string, { readonly body: boolean; readonly prefix?: string }>>;
-  /** Hot targets begin with it, unless their method has a prefix of its own. */
+  /** The path prefix of hot routes, unless their method has a prefix of its own. */
   readonly prefix: string;
-  /** Names in lower case of the fields that a handler asks for; others are checked and skipped. */
+  /** The lower-case names of the fields that handlers need. Other fields are validated and skipped. */
   readonly fields: readonly string[];
   readonly headBytesMax: number;
   readonly bodyBytesMax: number;
@@ -26,7 +27,7 @@ export interface HeadSyntax {
 /** What is known of a request before its body. */
 export interface RequestHead {
   readonly method: string;
-  /** The value of a field that is asked for; `name` in lower case. */
+  /** Returns the value of a field listed in `HeadSyntax.fields`. `name` must be in lower case. */
   field(name: string): string | undefined;
 }
 
@@ -37,7 +38,7 @@ interface Method {
   readonly body: boolean;
   /** The method, a space and the prefix of the target. */
   readonly start: Buffer;
-  /** Of `start`. */
+  /** The offset of the target within `start`. */
   readonly targetAt: number;
 }
 
@@ -50,13 +51,13 @@ const SPACE = 0x20;
 const HASH = 0x23;
 const COLON = 0x3a;
 const ZERO = 0x30;
-/** More would not be a safe integer. */
+/** A length with more digits might not be a safe integer. */
 const LENGTH_DIGITS_MAX = 15;
 
 export class HeadParser implements RequestHead {
   method = '';
   target = '';
-  /** Names and values in turn, of the fields that are asked for and were sent. */
+  /** The requested fields that the head contains, as alternating names and values. */
   fields: readonly string[] = NO_FIELDS;
   headBytes = 0;
   bodyBytes = 0;
@@ -83,7 +84,7 @@ export class HeadParser implements RequestHead {
     this.#bodyBytesMax = bodyBytesMax;
   }
 
-  /** Of the request that begins at `start` and may continue after the end of `bytes`. */
+  /** Parses the head of the request that begins at `start`, which may continue beyond the end of `bytes`. */
   parse(bytes: Buffer, start: number): HeadVerdict {
     this.#bytes = bytes;
     this.#at = start;
@@ -200,7 +201,7 @@ export class HeadParser implements RequestHead {
     }
   }
 
-  /** What is sent twice, Node joins or drops, each by its own rule. */
+  /** Stores a field. Returns false for a duplicate, which Node joins or drops depending on the field. */
   #keep(name: string, value: string): boolean {
     const { fields } = this;
     if (this.field(name) !== undefined) return false;
@@ -222,7 +223,7 @@ export class HeadParser implements RequestHead {
     return length <= (this.#hasBody ? this.#bodyBytesMax : 0);
   }
 
-  /** Passes exactly these bytes. */
+  /** Consumes exactly the bytes of `literal`. */
   #literal(literal: Buffer): HeadVerdict {
     const bytes = this.#bytes;
     const start = this.#at;
@@ -234,7 +235,10 @@ export class HeadParser implements RequestHead {
   }
 }
 
-/** `lower` consists of lower-case letters and signs that no letter becomes. */
+/**
+ * Compares case-insensitively. `lower` may contain only lower-case letters, and symbols that no
+ * letter is folded to.
+ */
 function equalsLowered(bytes: Buffer, start: number, lower: Buffer): boolean {
   for (let i = 0; i < lower.length; i++) {
     if (((bytes[start + i] as number) | 0x20) !== lower[i]) return false;

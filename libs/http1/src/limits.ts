@@ -1,21 +1,24 @@
-/** Bounds of the edge. What passes one of the first four is not refused but handed over. */
+/** The limits of the edge. A request that exceeds one of the first four is handed over, not refused. */
 export interface Http1Limits {
-  /** Of the request line and all header fields together. */
+  /** The maximum size of the request line and all header fields together. */
   readonly headBytesMax: number;
-  /** How many reads of the socket may bring one head. */
+  /** The maximum number of socket reads for one request head. */
   readonly headReadsMax: number;
   readonly bodyBytesMax: number;
-  /** How many reads may bring one request: each is held by itself. */
+  /** The maximum number of socket reads for one request. Each read is held as a separate buffer. */
   readonly requestReadsMax: number;
-  /** Requests of one connection that are not answered yet; above, it is read no more. */
+  /** The limit of unanswered requests per connection. Above it, reading pauses. */
   readonly pipelineMax: number;
-  /** Answers of one connection that its peer has not taken; above, it is read no more. */
+  /** The limit of unsent response bytes per connection. Above it, reading pauses. */
   readonly outputBytesMax: number;
-  /** From the accept to the first byte. */
+  /** The timeout from accepting a connection to its first byte. */
   readonly firstByteMsMax: number;
-  /** Between requests; also without any progress of an answer. It is announced to the peer. */
+  /**
+   * The idle timeout between requests, which is announced to the peer. Also applies to a stalled
+   * response.
+   */
   readonly idleMsMax: number;
-  /** How often time is looked at; a request that takes longer to arrive is handed over. */
+  /** The interval of timeout checks. A request that takes longer than this to arrive is handed over. */
   readonly tickMs: number;
 }
 

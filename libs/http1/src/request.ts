@@ -1,13 +1,13 @@
-/** A whole request and the way of its answer. Its members are the handler's to keep. */
+/** A complete request, with the methods to respond to it. The handler may keep references to its members. */
 import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';
 import { answerText, type AnswerBody } from './answer.ts';
 
-/** Takes the answers of one connection. */
+/** Receives the responses of one connection. */
 export interface AnswerSink {
   readonly socket: Socket;
   isBackedUp(request: Http1Request): boolean;
-  /** `request` has its answer; those before it may not have theirs. */
+  /** Called when `request` has been answered. Earlier requests may still be pending. */
   answered(request: Http1Request): void;
 }
 
@@ -19,21 +19,21 @@ export interface AnswerParts {
 
 export class Http1Request {
   readonly method: string;
-  /** As it was sent: origin form, printable ASCII, without `#`. */
+  /** The request target as it was sent: origin form, printable ASCII, without `#`. */
   readonly target: string;
-  /** When its first bytes were read, as `performance.now()` tells it. */
+  /** When the request's first bytes were read, according to `performance.now()`. */
   readonly arrivedMs: number;
-  /** A view of what the socket read: at most 64 KiB of its memory besides itself. */
+  /** A view of the socket's read buffer. It retains at most 64 KiB besides its own bytes. */
   readonly body: Buffer;
-  /** The request after it on its connection. */
+  /** The next request on the same connection. */
   next: Http1Request | undefined;
-  /** Whole lines that the answer gets besides those of the handler. */
+  /** Complete header lines to add to the response, besides those from the handler. */
   moreFields = '';
-  /** Status line, fields of the handler, and length: Latin-1. */
+  /** The response's status line, handler fields and Content-Length, in Latin-1. */
   head = '';
-  /** What follows the head: Latin-1 text, or bytes that are long enough to leave by themselves. */
+  /** The response body: Latin-1 text, or bytes that are large enough to be written separately. */
   payload: AnswerBody = '';
-  /** Instead of a payload: what follows the head, part by part. */
+  /** A streamed response body, used instead of `payload`. */
   parts: AnswerParts | undefined;
   readonly #fields: readonly string[];
   readonly #sink: AnswerSink;
@@ -54,7 +54,7 @@ export class Http1Request {
     this.arrivedMs = arrivedMs;
   }
 
-  /** Of its connection. */
+  /** The socket of the request's connection. */
   get socket(): Socket {
     return this.#sink.socket;
   }
@@ -68,7 +68,7 @@ export class Http1Request {
     return this.head !== '';
   }
 
-  /** The value of a field that the edge was told to keep; `name` in lower case. */
+  /** Returns the value of a field listed in the edge's `fields` option. `name` must be in lower case. */
   field(name: string): string | undefined {
     const fields = this.#fields;
     for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
@@ -76,9 +76,9 @@ export class Http1Request {
   }
 
   /**
-   * Answers, once. `fields`: whole lines, each with CRLF, without Content-Length, Date and Connection.
-   * `body`: bytes, or text of which every character is one byte; undefined for an answer without a length
-   * (204, 304). A HEAD gets the length only.
+   * Sends the response; call it only once. `fields` are complete header lines with CRLF, excluding
+   * Content-Length, Date and Connection. `body` is bytes or Latin-1 text, or undefined for a
+   * response without a length (204, 304). A HEAD request gets only the length.
    */
   respond(status: number, fields: string, body: AnswerBody | undefined): void {
     assert(!this.answered, 'a request was answered twice');
@@ -88,9 +88,10 @@ export class Http1Request {
   }
 
   /**
-   * Answers, once, with a body of `length` bytes that comes in parts. The next one is taken when the peer has
-   * taken most of those before. When `parts` throws, or the peer is gone, the connection is cut, so that a short
-   * body never looks whole. Resolves when all is written, or throws what `parts` threw. A HEAD gets the length only.
+   * Streams a response body of `length` bytes; call it only once. The next part is pulled when the
+   * peer has read most of the earlier ones. If `parts` throws or the peer disconnects, the
+   * connection is cut, so that a truncated body never looks complete. Resolves when everything is
+   * written, or rethrows the error of `parts`. A HEAD request gets only the length.
    */
   respondParts(
     status: number,

@@ -1,10 +1,10 @@
-/** One GET, of which neither the length nor the time is up to the server. Redirects are not followed. */
+/** A single GET with limits on response size and time. Redirects are not followed. */
 import type { IncomingMessage } from 'node:http';
 import { errorCode } from '@kvstore/lifecycle';
 import { HttpClient, LimitError, readBody, type ReadTls } from '@kvstore/outbound';
 
 export interface FetchOptions {
-  /** Passed by `refusedAddress`. `http` stays within this machine. */
+  /** Must have passed `refusedAddress`. Plain `http` is allowed only within this machine. */
   readonly url: string;
   readonly tls: ReadTls | undefined;
   readonly bytesMax: number;

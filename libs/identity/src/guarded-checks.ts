@@ -1,8 +1,8 @@
 /**
- * Checks of passwords, whatever makes them. They are costly, and an attacker asks for many.
+ * Limits password checks of any kind, because they are expensive and an attacker can request many.
  *
- * Invariants: a few run at once, and a bounded number waits. A username has at most five wrong answers a minute:
- * those in progress count as wrong until they are right.
+ * Invariants: only a few checks run concurrently, and the queue is bounded. A username gets at most
+ * five failed attempts per minute; a check in progress counts as failed until it succeeds.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';
@@ -23,7 +23,10 @@ export class GuardedChecks {
   readonly #running: Semaphore;
   readonly #clock: Clock;
   readonly #inFlight = new Map<string, Promise<unknown>>();
-  /** When the checks of a username began that were wrong or are in progress. The name that was asked for last is the last. */
+  /**
+   * The start times of each username's failed and pending checks. The most recently checked
+   * username comes last.
+   */
   readonly #wrong = new Map<string, readonly number[]>();
 
   constructor({ atOnce, clock = systemClock }: GuardedChecksOptions) {
@@ -32,9 +35,10 @@ export class GuardedChecks {
   }
 
   /**
-   * `credentials` identify a check: equal ones share an answer while it is in progress, as when a client opens many
-   * connections at once. `wasRight`: the caller has kept that they are, and asks again. Then the wrong ones of others do not
-   * count. The answer `false` means a wrong password.
+   * Concurrent checks with equal `credentials` share one result, as when a client opens many
+   * connections at once. `wasRight` means that the caller is revalidating credentials that it has
+   * cached as correct; failed attempts by others then do not block it. The result `false` means a
+   * wrong password.
    */
   check<Answer>(
     username: string,
@@ -84,7 +88,10 @@ export class GuardedChecks {
     return (this.#wrong.get(name) ?? []).filter((atMs) => nowMs - atMs < WRONG_WITHIN_MS);
   }
 
-  /** Drops a name in exchange, if its time is over or there are too many. */
+  /**
+   * Records a username's attempts. Evicts the oldest username if its attempts have expired or the
+   * map is full.
+   */
   #remember(name: string, wrong: readonly number[], nowMs: number): void {
     this.#wrong.delete(name);
     this.#wrong.set(name, wrong);

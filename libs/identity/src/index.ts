@@ -1,4 +1,7 @@
-/** identity: finds out whose credentials a request has: signed tokens, passwords of the store or of a directory. */
+/**
+ * identity: authenticates requests by signed tokens, or by passwords kept in the store or in an
+ * LDAP directory.
+ */
 export { JwtVerifier } from './jwt-verifier.ts';
 export type { Proven } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';

@@ -1,8 +1,8 @@
 /**
- * Finds out whose a token is, which an identity provider has signed (JWT, RFC 7519).
+ * Verifies a token signed by an identity provider (JWT, RFC 7519), and returns its user.
  *
- * Invariant: a username is returned only if a key of the provider has signed it, for this audience, and the token has
- * not expired. Whatever cannot be checked is a `Failure`.
+ * Invariant: a username is returned only if a key of the provider has signed the token, for this
+ * audience, and the token has not expired. Whatever cannot be checked is a `Failure`.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -24,18 +24,18 @@ import {
   type TokenGroups,
 } from './token-claims.ts';
 
-/** Whose credentials a request has. Groups are read only with the option `groupsClaim`. */
+/** The authenticated identity of a request. Groups are read only with the option `groupsClaim`. */
 export interface Proven extends Partial<TokenGroups> {
   readonly username: string;
   readonly claims?: Claims;
-  /** Wall clock. Undefined: until something changes. */
+  /** The expiry in wall-clock time, or undefined if there is no fixed expiry. */
   readonly validUntilMs: number | undefined;
 }
 
 export interface JwtOptions {
   readonly issuer: string;
   readonly audience: string;
-  /** The claim that has to name the audience. Undefined: `aud`. */
+  /** The claim that has to name the audience. Default: `aud`. */
   readonly audienceClaim?: 'aud' | 'client_id';
   /** The path of a JWKS file, or an https address. `http` may name this machine only. */
   readonly keys: string;
@@ -43,9 +43,9 @@ export interface JwtOptions {
   readonly userClaim: string;
   /** The claim that has the groups or roles of the user. Dots lead into nested objects. */
   readonly groupsClaim?: string | undefined;
-  /** Wall clock. */
+  /** Returns the wall-clock time in milliseconds. */
   readonly clock?: () => number;
-  /** Authorities of the server at the address, in place of the public ones. */
+  /** The CAs to trust for the JWKS server, instead of the public ones. */
   readonly tls?: ReadTls | undefined;
 }
 
@@ -54,7 +54,10 @@ export interface JwtParts {
   readonly shutdown: Shutdown;
   readonly follow: FollowKeyFile;
   readonly lookMs?: number;
-  /** The provider has other keys now: what tokens have proven before is to be proven again. */
+  /**
+   * Called when the provider's keys have changed. Tokens that were verified earlier must be
+   * verified again.
+   */
   readonly onKeysChanged?: () => void;
   /** For tests. */
   readonly time?: Clock & Timers;
@@ -68,11 +71,11 @@ const KEYS_TIMEOUT_MS = 5_000;
 export class JwtVerifier {
   readonly #options: JwtOptions;
   readonly #parts: JwtParts;
-  /** Undefined: the keys are in a file. */
+  /** Undefined if the keys come from a file. */
   #provider: ProviderKeys | undefined;
-  /** Undefined: the provider has not answered yet. */
+  /** Undefined until the provider has answered. */
   #keys: KeySet | undefined;
-  /** Finds the key of a token in `#keys`. Made when the first token comes. */
+  /** Finds the key of a token in `#keys`. Created lazily for the first token. */
   #keyOf: JWTVerifyGetKey | undefined;
 
   private constructor(options: JwtOptions, parts: JwtParts) {
@@ -81,12 +84,12 @@ export class JwtVerifier {
   }
 
   /**
-   * Rejects with a `StartError` if the options cannot be right. A provider that does not answer is none: its keys
-   * are fetched when it does.
+   * Rejects with a `StartError` if the options are invalid. An unreachable provider is not an
+   * error: its keys are fetched once it responds.
    */
   static async open(options: JwtOptions, parts: JwtParts): Promise<JwtVerifier> {
     for (const name of ['issuer', 'audience', 'userClaim'] as const) {
-      // Why: jose takes an empty one for none, and would accept the tokens of all.
+      // jose treats an empty value as unset, and would skip that check.
       if (options[name] === '') throw wrong(`the ${name} of tokens is empty`, 'Name it.');
     }
     const verifier = new JwtVerifier(options, parts);
@@ -155,13 +158,14 @@ export class JwtVerifier {
 
   /** Rejects with an error of jose. */
   async #payloadOf(token: string): Promise<JWTPayload> {
-    // Why so late: loading it would take a tenth of a second of every start.
+    // Imported lazily, because loading it would add 100 ms to every start.
     const jose = await import('jose');
     const keys = this.#keys;
     try {
       return await this.#checked(jose, token);
     } catch (error) {
-      // Why the signature, too: not every provider gives a new key a new name.
+      // A bad signature may also mean that keys were rotated: not every provider gives a new key a
+      // new id.
       const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose.errors;
       const mayBeNew =
         error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
@@ -186,7 +190,7 @@ export class JwtVerifier {
       return (await jose.jwtVerify(token, this.#keyOf, options)).payload;
     } catch (error) {
       if (!(error instanceof jose.errors.JWKSMultipleMatchingKeys)) throw error;
-      // The token does not name its key, and several are of its kind.
+      // The token has no key id and several keys match its type, so try each one.
       for await (const key of error) {
         try {
           return (await jose.jwtVerify(token, key, options)).payload;
@@ -227,7 +231,10 @@ export class JwtVerifier {
   }
 }
 
-/** Undefined: the token is for this store. An `aud` must name it even if `client_id` does (RFC 7519, 4.1.3). */
+/**
+ * Returns undefined if the token is for this store. An `aud` claim must name the store even if
+ * `client_id` does (RFC 7519, 4.1.3).
+ */
 function audienceFault(
   { aud, client_id: client }: JWTPayload,
   { audience, audienceClaim = 'aud' }: JwtOptions,

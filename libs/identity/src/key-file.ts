@@ -5,7 +5,10 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { DecodeError } from '@kvstore/std';
 import { type KeySet, keySetIn } from './key-set.ts';
 
-/** `followFiles` of `@kvstore/process`, which is a layer above. */
+/**
+ * The type of `followFiles` from `@kvstore/process`, which is in a higher layer and cannot be
+ * imported here.
+ */
 export type FollowKeyFile = (options: {
   readonly paths: readonly string[];
   readonly first: KeySet;
@@ -34,7 +37,7 @@ export async function readKeySet(path: string): Promise<KeySet> {
   }
 }
 
-/** `what` begins the sentence and has the path. */
+/** `what` is the subject of the error message, and includes the path. */
 function unreadable(what: string, error: unknown): StartError {
   const code = errorCode(error) ?? 'unknown error';
   return code === 'ENOENT'

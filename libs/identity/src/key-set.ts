@@ -1,10 +1,10 @@
-/** The public keys of an identity provider, a JWKS (RFC 7517), as people save it and servers send it. */
+/** Parses the public keys of an identity provider: a JWKS (RFC 7517) from a file or a server. */
 import { createPublicKey } from 'node:crypto';
 import { DecodeError, decodeText } from '@kvstore/std';
 import type { JWK } from 'jose';
 
 export interface KeySet {
-  /** At least one. */
+  /** Never empty. */
   readonly keys: readonly JWK[];
 }
 
@@ -36,12 +36,15 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // Why not the error of the parser: it shows a part of the text.
+    // The parser's error is not passed on, because it quotes part of the text.
     throw new DecodeError('it is not JSON');
   }
 }
 
-/** Its public part. Keys for other purposes and of kinds yet to come are left out, as RFC 7517 has it. */
+/**
+ * Returns the public part of a signing key. Keys with another purpose or an unknown type are
+ * skipped, as RFC 7517 specifies.
+ */
 function usableKey(jwk: unknown): readonly JWK[] {
   if (!isRecord(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
   try {

@@ -1,9 +1,10 @@
 /**
  * One connection to a directory: LDAPS, StartTLS (RFC 4513, section 3), or plain within this machine.
  *
- * Invariant: where TLS is asked for, a password is sent and an answer is believed only after the
- * server's certificate was verified. So the client of ldapts gets a finished socket. Its own
- * `startTLS` would keep bytes from before the handshake, and reconnect without TLS.
+ * Invariant: where TLS is asked for, a password is sent and an answer is trusted only after the
+ * server's certificate was verified. So the client of ldapts gets a socket that has completed its
+ * handshake. Its own `startTLS` would keep bytes from before the handshake, and reconnect without
+ * TLS.
  */
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
@@ -14,9 +15,9 @@ export interface LdapServer {
   readonly host: string;
   readonly port: number;
   readonly security: 'ldaps' | 'start-tls' | 'none';
-  /** Authorities of the server, in place of the public ones. */
+  /** The CAs to trust for the server, instead of the public ones. */
   readonly tls: ReadTls | undefined;
-  /** For connecting, and again for each answer. */
+  /** The timeout for connecting, and separately for each response. */
   readonly timeoutMs: number;
 }
 
@@ -32,13 +33,13 @@ export async function withConnection<Result>(
   server: LdapServer,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
-  // Why so late: loading it would take a tenth of a second of every start.
+  // Imported lazily, because loading it would add 100 ms to every start.
   const { Client, ResultCodeError } = await import('ldapts');
   const { host, port, security, tls, timeoutMs } = server;
   const signal = AbortSignal.timeout(timeoutMs);
   const clientOn = (socket: Socket): Client =>
     new Client({
-      // It dials nothing, so any address will do.
+      // The client uses our socket and opens none itself, so any address will do.
       url: 'ldap://localhost',
       timeout: timeoutMs,
       connectTimeout: timeoutMs,
@@ -71,7 +72,7 @@ export async function withConnection<Result>(
   }
 }
 
-/** Of RFC 4511. Undefined: the error is not an answer of the server. */
+/** Returns the LDAP result code (RFC 4511), or undefined if the error is not a server response. */
 export function resultCodeOf(error: unknown): number | undefined {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   return typeof code === 'number' ? code : undefined;

@@ -1,5 +1,5 @@
 /**
- * Finds out which of some groups a user is a direct member of, with the user's own rights. The
+ * Finds out which of the given groups a user is a direct member of, with the user's own rights. The
  * server compares the DNs, and no `memberOf` overlay is needed.
  */
 import { type Failure, failure } from '@kvstore/contract';
@@ -10,11 +10,11 @@ import type { NamingAttribute } from './ldap-names.ts';
 
 export interface UserEntry extends NamingAttribute {
   readonly base: string;
-  /** `base`: it is that entry. `sub`: it is below it. */
+  /** `base` if the search base is the user's entry itself, `sub` if the entry is somewhere below it. */
   readonly scope: 'base' | 'sub';
 }
 
-/** Also for an entry that the user may not see. */
+/** Servers also return this code for an entry that the user may not see. */
 const NO_SUCH_OBJECT = 32;
 const NO_ATTRIBUTES = '1.1';
 

@@ -44,7 +44,7 @@ test('invalid options fail startup', () => {
   expect(LdapLogin.open(onPort389)).toBeInstanceOf(LdapLogin);
 });
 
-/** Runs `check` against a server that does `answer` with every connection. */
+/** Runs `check` against a server that handles every connection with `answer`. */
 async function against(
   answer: (socket: Socket) => void,
   more: Partial<LdapOptions> = {},
@@ -76,7 +76,7 @@ const bindResponse = (id: number, code: number): Buffer =>
 const PATIENT = { timeoutMs: 60_000 };
 const answering = (code: number) =>
   against((socket) => {
-    // The number of a request is its fifth byte, if it is short.
+    // In a short request, the message id is the fifth byte.
     socket.once('data', (request) => socket.end(bindResponse(request[4] ?? 0, code)));
   }, PATIENT);
 
@@ -148,7 +148,7 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
     expect(await login.check('ann', 'password of bob')).toBe(false);
     expect(await login.check('eve', 'password of ann')).toBe(false);
     expect(await login.check('ann,ou=people', 'password of ann')).toBe(false);
-    // The directory takes these for the same.
+    // The directory treats these spellings as the same user.
     for (const typed of ['ANN', ' ann ']) {
       expect(await login.check(typed, 'password of ann')).toBe(true);
       expect(foldUsername(typed)).toBe('ann');

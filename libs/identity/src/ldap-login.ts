@@ -22,17 +22,20 @@ import { BindNames } from './ldap-names.ts';
 export interface LdapOptions {
   /** `ldaps://HOST` or `ldap://HOST`. */
   readonly url: string;
-  /** As `uid={username},ou=people,dc=example,dc=org`, `{username}@example.org` or `EXAMPLE\{username}`. */
+  /**
+   * The template for the bind name, such as `uid={username},ou=people,dc=example,dc=org`,
+   * `{username}@example.org` or `EXAMPLE\{username}`.
+   */
   readonly userDn: string;
-  /** Authorities of the server, in place of the public ones. */
+  /** The CAs to trust for the server, instead of the public ones. */
   readonly tls?: ReadTls | undefined;
   /** DNs of the groups that `groupsOf` asks about. */
   readonly groups?: readonly string[];
   /** Where `groupsOf` searches for the entry of a logon name. */
   readonly userBase?: string | undefined;
-  /** For `ldap://`. Undefined: yes, unless the server is on this machine. */
+  /** Whether to use StartTLS with `ldap://`. The default is true, unless the server is on this machine. */
   readonly startTls?: boolean | undefined;
-  /** For the connection, and again for each answer. */
+  /** The timeout for connecting, and separately for each response. */
   readonly timeoutMs?: number;
 }
 
@@ -48,7 +51,7 @@ const INVALID_DN_SYNTAX = 34;
 
 /** Result codes (RFC 4511) with which servers refuse a login: the user, its password, or both. */
 const REFUSALS: ReadonlySet<unknown> = new Set([
-  19, // constraintViolation: too many wrong ones
+  19, // constraintViolation: too many wrong passwords
   32, // noSuchObject
   48, // inappropriateAuthentication: the user has no password
   49, // invalidCredentials
@@ -69,20 +72,21 @@ export class LdapLogin {
     checkGroupOptions(options, this.#names);
   }
 
-  /** Connects to nothing yet. Throws `StartError` if the options cannot be right. */
+  /** Opens no connection yet. Throws `StartError` if the options are invalid. */
   static open(options: LdapOptions): LdapLogin {
     return new LdapLogin(options);
   }
 
   /**
-   * A directory takes names for the same that differ in case or spaces, so callers must know their users by the exact
-   * name. `wasRight`: the password is asked about again (`GuardedChecks`).
+   * A directory ignores case and spaces in names, so callers must identify their users by the exact
+   * name. `wasRight` marks the revalidation of a password that was correct before (see
+   * `GuardedChecks`).
    */
   check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
     return this.#bound({ username, password, wasRight }, 'check', async () => true);
   }
 
-  /** Like `check`. With the right password: those of the option `groups` that the user is in. */
+  /** Like `check`, but for a correct password it returns the configured `groups` that the user belongs to. */
   groupsOf(
     username: string,
     password: string,

@@ -4,7 +4,7 @@ import { StartError } from '@kvstore/lifecycle';
 const PLACE = '{username}';
 const PRINCIPAL_NAME = /^\{username\}@[\w.-]+$/;
 const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
-/** Logon names have no escapes. With these, a username could name another domain or a DN. */
+/** Logon names have no escapes. With these characters, a username could name another domain or a DN. */
 const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
 
 const ATTRIBUTE_WITH_PLACE = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;
@@ -16,13 +16,14 @@ export interface NamingAttribute {
 
 export class BindNames {
   readonly #template: string;
-  /** Otherwise they are logon names. */
+  /** True if the bind names are DNs, false if they are logon names. */
   readonly isDn: boolean;
 
   /** Throws `StartError`. */
   constructor(template: string) {
     this.#template = template;
-    // Why no other forms: ldapts takes some bare words for the names of login methods.
+    // Only DNs and logon names are allowed, because ldapts mistakes some bare words for the names
+    // of login methods.
     this.isDn = template.includes(PLACE) && template.includes('=');
     if (!this.isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
       throw new StartError(
@@ -33,7 +34,7 @@ export class BindNames {
     }
   }
 
-  /** What the entry of this user has, and no other entry beside it. */
+  /** Returns the attribute and value that distinguish this user's entry from its siblings. */
   attributeOf(username: string): NamingAttribute {
     const filled = (template: string): string => template.replaceAll(PLACE, () => username);
     if (this.isDn) {
@@ -45,14 +46,17 @@ export class BindNames {
       : { attribute: 'sAMAccountName', value: username };
   }
 
-  /** Undefined: no user of the directory can have this username. */
+  /** Returns the bind name, or undefined if no user of the directory can have this username. */
   of(username: string): string | undefined {
     if (!this.isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
     return this.#template.replaceAll(PLACE, () => (this.isDn ? escapeDn(username) : username));
   }
 }
 
-/** As a value within a DN (RFC 4514). Usernames have no NUL, which has a form of its own. */
+/**
+ * Escapes a value for use in a DN (RFC 4514). NUL would need a special escape, but usernames cannot
+ * contain it.
+ */
 export function escapeDn(username: string): string {
   return username.replaceAll(/["+,;<=>\\]|^[ #]| $/g, String.raw`\$&`);
 }

@@ -47,7 +47,7 @@ test('passwords have 8 to 1,024 bytes', () => {
   expect(invalidPassword('x'.repeat(1_025))).toBe('has 1025 bytes, and may have at most 1024');
 });
 
-/** Hashes that take until `finish` is called. "right" is the right password. */
+/** Fake hashes that stay pending until `finish` is called. "right" is the right password. */
 function heldChecks() {
   const time = new VirtualTime(1_000);
   const held: (() => void)[] = [];

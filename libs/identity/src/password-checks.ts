@@ -1,22 +1,22 @@
-/** Checks passwords against the hashes of a store, within what a process can afford. */
+/** Checks passwords against the hashes of a store, with limits on concurrency and rate. */
 import type { Failure } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
 import { GuardedChecks } from './guarded-checks.ts';
 import { NO_PASSWORD, passwordFits } from './password-hash.ts';
 
-/** Why no more: hashing takes the threads that files are read with, of which Node.js has four. */
+/** Kept low, because hashing shares the four threads of Node's pool with file reads. */
 const AT_ONCE = 2;
 
 export interface PasswordChecksOptions {
   readonly clock?: Clock;
-  /** In place of `passwordFits`. */
+  /** Overrides `passwordFits`. */
   readonly fits?: (password: string, hash: string) => Promise<boolean>;
 }
 
 /**
- * At most 2 hashes run at once and 64 wait; further checks are `OVERLOADED`. After five wrong passwords of a username
- * within a minute, its checks are `RATE_LIMITED` without hashing. The caller keeps passwords that were right for a
- * while, so that clients that are in continue.
+ * At most 2 hashes run at once and 64 wait; further checks are `OVERLOADED`. After five wrong
+ * passwords of a username within a minute, its checks are `RATE_LIMITED` without hashing. The
+ * caller caches correct passwords for a while, so that logged-in clients keep working.
  */
 export class PasswordChecks {
   readonly #checks: GuardedChecks;
@@ -27,7 +27,7 @@ export class PasswordChecks {
     this.#fits = fits;
   }
 
-  /** `hash`: undefined if there is no such user, which takes as long as a wrong password. */
+  /** `hash` is undefined for an unknown user. The check then takes as long as for a wrong password. */
   check(username: string, password: string, hash: string | undefined): Promise<boolean | Failure> {
     return this.#checks.check(username, [password, hash], async () => {
       const fits = await this.#fits(password, hash ?? NO_PASSWORD);

@@ -1,14 +1,17 @@
 /**
- * Passwords as a store keeps them: `scrypt$N$r$p$salt$hash`, with the last two in base64url. The parameters are in
- * the text, so that later ones may cost more while earlier ones still verify.
+ * The stored form of passwords: `scrypt$N$r$p$salt$hash`, with the last two in base64url. The
+ * parameters are in the text, so that the cost can be raised later while old hashes still verify.
  */
 import { randomBytes, scrypt, scryptSync, timingSafeEqual } from 'node:crypto';
 
-/** Of the choices that OWASP recommends, one that takes little memory: 16 MiB for each hash in progress. */
+/** A low-memory choice among the parameters that OWASP recommends: 16 MiB for each hash in progress. */
 const COST = { N: 16_384, r: 8, p: 5 } as const;
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
-/** A hash that is named by others must not stop a process: 64 MiB, and three times the time of ours. */
+/**
+ * Limits for externally supplied hashes, so that they cannot stall the process: 64 MiB, and three
+ * times the duration of our own.
+ */
 const N_MAX = 65_536;
 const WORK_MAX = 3 * COST.N * COST.p;
 const MEMORY_MAX = 128 << 20;
@@ -25,7 +28,10 @@ interface Parsed {
 
 const FORM = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]{43})$/;
 
-/** Why `password` may not be set, as the rest of a sentence that begins with it. Undefined: it may. */
+/**
+ * Returns why `password` is invalid, as a phrase that follows "the password", or undefined if it is
+ * valid.
+ */
 export function invalidPassword(password: string): string | undefined {
   const bytes = Buffer.byteLength(password);
   if (bytes < BYTES_MIN) return `has ${bytes} bytes, and needs at least ${BYTES_MIN}`;
@@ -49,13 +55,13 @@ export function isPasswordHash(text: string): boolean {
   return parse(text) !== undefined;
 }
 
-/** False if `hash` is none. */
+/** Returns false if `hash` is malformed. */
 export async function passwordFits(password: string, hash: string): Promise<boolean> {
   const parsed = parse(hash);
   return parsed !== undefined && timingSafeEqual(await derive(password, parsed), parsed.hash);
 }
 
-/** Costs as much as the hash of a password, and is that of none. */
+/** A dummy hash that matches no password, and takes as long to check as a real one. */
 export const NO_PASSWORD = formatHash(Buffer.alloc(SALT_BYTES), Buffer.alloc(HASH_BYTES));
 
 function formatHash(salt: Buffer, hash: Buffer): string {

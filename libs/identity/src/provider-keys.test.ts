@@ -7,7 +7,10 @@ import { ProviderKeys } from './provider-keys.ts';
 const setOf = (kid: string): KeySet => ({ keys: [{ kty: 'EC', kid }] });
 const SECOND = 1_000;
 
-/** Requests to a provider that answers with `answer`, in seconds since the start. */
+/**
+ * A fake provider that responds with `answer`, and records the time of each request in seconds
+ * since the start.
+ */
 function provider(first: KeySet | undefined) {
   const time = new VirtualTime();
   const logged: string[] = [];
@@ -27,7 +30,7 @@ function provider(first: KeySet | undefined) {
     shutdown,
     time,
   });
-  /** As a token with an unknown key does. */
+  /** Triggers a renewal, as a token with an unknown key does. */
   const renewAt = async (second: number): Promise<void> => {
     time.goTo(second * SECOND);
     await keys.renew();

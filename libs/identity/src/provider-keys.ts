@@ -1,8 +1,8 @@
 /**
- * When the keys at an address are fetched: at once, every hour, and when a token names a key that is not known. Such
- * tokens may be made up, so they cause one request in 30 s at most.
+ * Schedules the fetching of a provider's keys: at startup, every hour, and when a token names a key
+ * that is not known. Such tokens may be forged, so they cause one request in 30 s at most.
  *
- * Invariant: a provider that does not answer changes nothing about the keys that are known.
+ * Invariant: a failed fetch leaves the known keys unchanged.
  */
 import type { Shutdown } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
@@ -21,14 +21,14 @@ export interface ProviderKeysOptions {
 
 const EVERY_MS = 3_600_000;
 const APART_MS = 30_000;
-/** As long as there are no keys, because every token is refused until then. */
+/** The shorter retry interval until the first keys arrive, because every token is refused until then. */
 const FIRST_APART_MS = 5_000;
 
 export class ProviderKeys {
   readonly #options: ProviderKeysOptions;
   readonly #warn: () => void;
   #keys: KeySet | undefined;
-  /** Of the last request. */
+  /** The error of the last fetch. */
   #fault: unknown;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;

@@ -2,7 +2,7 @@
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
 
-/** With public keys only: a key that checks tokens must not be able to make them. */
+/** Only asymmetric algorithms: a key that verifies tokens must not be able to sign them. */
 export const ALGORITHMS = [
   'RS256',
   'RS384',
@@ -17,7 +17,7 @@ export const ALGORITHMS = [
   'Ed25519',
 ];
 
-/** By the codes of jose. */
+/** Messages, keyed by the error codes of jose. */
 const CAUSES: ReadonlyMap<string | undefined, string> = new Map([
   [
     'ERR_JOSE_ALG_NOT_ALLOWED',
@@ -36,12 +36,12 @@ export function refusedToken(detail: string): Failure {
   return failure('UNAUTHENTICATED', detail);
 }
 
-/** For a refusal that a wrong clock could explain. */
+/** Adds the server's time to a refusal that a wrong clock could explain. */
 export function refusedAt(nowMs: number, detail: string): Failure {
   return refusedToken(`${detail}: the server's time is ${new Date(nowMs).toISOString()}`);
 }
 
-/** `error`: what jose has thrown. */
+/** Converts an error thrown by jose to a refusal. */
 export function refusalOf(error: unknown, nowMs: number): Failure {
   const claim = error instanceof Error && 'claim' in error ? error.claim : undefined;
   if (errorCode(error) === 'ERR_JWT_EXPIRED') return refusedAt(nowMs, 'the token has expired');

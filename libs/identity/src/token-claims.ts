@@ -33,7 +33,7 @@ export interface TokenGroups {
   readonly whyNoGroups?: string;
 }
 
-/** One string is one group. */
+/** A claim that is a single string counts as one group. */
 export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
   const value = claimIn(payload, name);
   if (value !== undefined) {
@@ -46,7 +46,10 @@ export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
   return { groups: [], whyNoGroups };
 }
 
-/** Dots lead into nested objects. A claim with the whole name comes first: many are URLs, which have dots. */
+/**
+ * Dots lead into nested objects. A claim that matches the whole name takes precedence, because many
+ * claim names are URLs, which have dots.
+ */
 function claimIn(payload: JWTPayload, name: string): unknown {
   return memberOf(payload, name) ?? nestedIn(payload, name.split('.'));
 }

@@ -5,17 +5,17 @@ import { measureMemory, runInNewContext } from 'node:vm';
 
 const QUIET_MS = 2_000;
 const QUIET_TRIES = 5;
-/** The share of the time in which a quiet thread runs: less than a few dozen requests a second take. */
+/** A thread counts as quiet below this event-loop utilization. A few dozen requests per second exceed it. */
 const QUIET_UTILIZATION = 0.02;
 
 /**
- * Marks on V8's helper threads, so this thread pauses only for the last step. Resolves when it is done.
- * If V8 is marking already, it does all the rest in one pause.
+ * Runs a full GC that marks on V8's helper threads, so this thread pauses only for the last step.
+ * Resolves when it is done. If V8 is marking already, it does all the rest in one pause.
  *
- * Why a measurement: it is the only call that starts such a collection.
+ * A memory measurement is used because it is the only call that starts such a collection.
  */
 export async function collectConcurrently(): Promise<void> {
-  // Node.js calls it experimental, and would print that among the lines of the log.
+  // Suppress Node's warning that this API is experimental, which would end up in the log.
   const emitWarning: unknown = Reflect.get(process, 'emitWarning');
   process.emitWarning = () => undefined;
   const measured = measureMemory({ execution: 'eager' });
@@ -29,8 +29,8 @@ export function collectNow(): void {
 }
 
 /**
- * Returns the memory that the start has needed to the system, as soon as this thread is quiet. That takes several times as
- * long as `collectNow`, so a thread that is busy from its start keeps it.
+ * Returns the memory used during startup to the system, as soon as this thread is quiet. That takes
+ * several times as long as `collectNow`, so a thread that is busy from its start keeps the memory.
  */
 export function shrinkAfterStart(tries = QUIET_TRIES): void {
   const before = performance.eventLoopUtilization();
@@ -43,7 +43,10 @@ export function shrinkAfterStart(tries = QUIET_TRIES): void {
 
 let gc: NodeJS.GCFunction | undefined;
 
-/** V8 gives `gc` to contexts that are created while the flag is set. It stays set: other threads do the same. */
+/**
+ * V8 gives `gc` to contexts that are created while the flag is set. The flag stays set, because
+ * other threads rely on it too.
+ */
 function exposedGc(): NodeJS.GCFunction {
   if (gc !== undefined) return gc;
   setFlagsFromString('--expose-gc');

@@ -1,6 +1,6 @@
 /**
- * What to do about a disk that keeps a process from starting: one remedy for each cause that the system
- * names, since "no permission", "no room" and "no such thing" end in the same failed call.
+ * Remedies for disk errors that prevent a start. There is one per system error code, because
+ * missing permissions, a full disk and a missing path all make the same call fail.
  */
 import { type DiskError, systemCodeOf } from '@kvstore/std';
 

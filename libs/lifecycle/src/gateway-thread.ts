@@ -4,14 +4,18 @@
  *
  * Invariants
  *   1. Messages between two threads arrive in order, across all topics, unless one has closed.
- *   2. Every question is settled: by its reply, by the handler's error, or when the other thread closes.
+ *   2. Every `ask` is settled: by its reply, by the handler's error, or when the other thread
+ *      closes.
  *
  * There is no backpressure, so senders bound what they post.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { assert, crash, crashIfInvariant } from '@kvstore/std';
 
-/** Can be given to a new thread, with the ports in its transfer list. */
+/**
+ * A thread's links to the others. They can be passed to a new thread, with the ports in the
+ * transfer list.
+ */
 export interface ThreadLinks {
   readonly index: number;
   /** The port to each other thread, by its index. */
@@ -20,7 +24,7 @@ export interface ThreadLinks {
 }
 
 export interface ThreadChannel<Message, Reply = void> {
-  /** An error of the handler ends the process. */
+  /** Sends a message without awaiting a reply. If the handler throws, the process exits. */
   post(to: number, message: Message): void;
   /** Rejects if the handler throws, or if that thread has closed. */
   ask(to: number, message: Message): Promise<Reply>;
@@ -32,7 +36,7 @@ type Handler<Message, Reply> = (message: Message, from: number) => Reply | Promi
 
 interface Call {
   readonly kind: 'call';
-  /** Undefined: no reply is awaited. */
+  /** Undefined if no reply is expected. */
   readonly id: number | undefined;
   readonly topic: string;
   readonly body: unknown;
@@ -121,7 +125,7 @@ export class GatewayThread {
     };
   }
 
-  /** Passes messages to the handlers from now on. Replies arrive before that, too. */
+  /** Starts passing messages to the handlers. Replies are delivered even before this call. */
   start(): void {
     const early = this.#early ?? [];
     this.#early = undefined;

@@ -3,8 +3,8 @@
  *
  * Steps run one after another in the reverse order of their registration (what started last stops
  * first), so a server stops accepting and finishes what is in flight before the storage under it
- * closes. The whole is bounded: when the grace period passes, or a second signal arrives, the process
- * ends at once, which durability allows at any moment.
+ * closes. The total time is bounded: when the grace period passes, or a second signal arrives, the
+ * process ends at once, which durability allows at any moment.
  */
 import { crash } from '@kvstore/std';
 import type { EventLog } from './logs/index.ts';
@@ -12,7 +12,7 @@ import { onReopenSignal, stopSignals } from './signals.ts';
 
 export interface ShutdownOptions {
   readonly log: EventLog;
-  /** For all steps together. */
+  /** The time limit for all steps together. */
   readonly graceMs?: number;
   /** Ends the process; a test replaces it. */
   readonly exit?: (code: number) => void;
@@ -44,7 +44,7 @@ export class Shutdown {
     return this.#running !== undefined;
   }
 
-  /** `close` may fail; the steps below it run all the same. */
+  /** If `close` fails, the remaining steps still run. */
   add(name: string, close: () => Promise<void>): void {
     this.#steps.push({ name, close });
   }
@@ -58,8 +58,8 @@ export class Shutdown {
   }
 
   /**
-   * The first signal closes in good order, one that comes later ends at once. npm passes on what the
-   * terminal has sent to the process already: the echo within `ECHO_MS` is the same Ctrl-C.
+   * The first signal starts a graceful shutdown, and a later one exits immediately. A repeat within
+   * `ECHO_MS` is ignored, because npm forwards the Ctrl-C that the terminal has already sent.
    */
   signal(signal: string): void {
     const nowMs = performance.now();

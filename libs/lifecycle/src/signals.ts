@@ -1,6 +1,7 @@
 /**
- * What signals mean to a service. In a terminal, SIGHUP says that the terminal was closed, and stops it.
- * Without one, it comes from a program such as logrotate, and asks it to reopen its files.
+ * What signals mean to a service. In a terminal, SIGHUP says that the terminal was closed, and
+ * stops the service. Without a terminal, it comes from a program such as logrotate, and asks the
+ * service to reopen its files.
  */
 import { isatty } from 'node:tty';
 
@@ -14,7 +15,7 @@ export function onReopenSignal(reopen: () => void): void {
   if (!hasTerminal()) process.on('SIGHUP', reopen);
 }
 
-/** Why the first answer is kept: a terminal that was closed no longer counts as one. */
+/** The first result is cached, because a closed terminal is no longer detected as a terminal. */
 function hasTerminal(): boolean {
   return (hadTerminal ??= [0, 1, 2].some((descriptor) => isatty(descriptor)));
 }

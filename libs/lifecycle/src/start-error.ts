@@ -59,7 +59,10 @@ export function asStartError(error: unknown): StartError | undefined {
   return fromMissingCode(error);
 }
 
-/** For `listen` failures: Node's error names the system call's code, we name the option. */
+/**
+ * Converts a `listen` failure, which has only a system error code, to an error that names the
+ * option to fix.
+ */
 export function listenError(error: unknown, what: string, host: string, port: number): StartError {
   const code = errorCode(error);
   const address = hostPort(host, port);
@@ -118,7 +121,10 @@ function fromDiskError(error: DiskError): StartError {
   return new StartError(code, error.message, remedy, error);
 }
 
-/** Code is loaded when it is first needed, also by threads, whose error is the cause of another one. */
+/**
+ * Detects a module that could not be loaded lazily. If that happened in a thread, the error arrives
+ * as the `cause` of another error.
+ */
 function fromMissingCode(error: unknown): StartError | undefined {
   const causes = [error, error instanceof Error ? error.cause : undefined];
   const missing = causes.find((each) => errorCode(each)?.endsWith('MODULE_NOT_FOUND'));

@@ -6,9 +6,7 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
 };
 
-/**
- * Tells all threads of the process the same. `performance.now()` begins anew in each of them.
- */
+/** A clock that reads the same in all threads. `performance.now()` has a separate origin in each thread. */
 export const sharedClock: Clock = {
   monotonicMs: () => Number(process.hrtime.bigint()) / 1e6,
   wallMs: () => Date.now(),

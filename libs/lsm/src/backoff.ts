@@ -27,7 +27,7 @@ export class Backoff {
     this.#waiting?.wake();
   }
 
-  /** An attempt has succeeded. */
+  /** Resets the backoff after a successful attempt. */
   reset(): void {
     this.#pauses = 0;
   }

@@ -37,7 +37,10 @@ export class CursorEntry implements PlacedEntry {
     this.keyLength = kept + length;
   }
 
-  /** Orders this key and `other[0, length)` by their bytes. Those before `start` are known to be equal. */
+  /**
+   * Orders this key and `other[0, length)` by their bytes. The bytes before `start` are known to be
+   * equal.
+   */
   compareKey(other: Uint8Array, length: number, start = 0): number {
     const { key, keyLength } = this;
     const common = Math.min(keyLength, length);
@@ -52,7 +55,7 @@ export class CursorEntry implements PlacedEntry {
   begins(other: Uint8Array, length: number): boolean {
     if (this.keyLength < length) return false;
     const { key } = this;
-    // Why backwards: neighbours have the same beginning.
+    // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= 0; at--) if (key[at] !== other[at]) return false;
     return true;
   }
@@ -61,7 +64,7 @@ export class CursorEntry implements PlacedEntry {
     return this.key.slice(0, this.keyLength);
   }
 
-  /** What the layer has for the key. A value is a view. */
+  /** Returns the entry's value (as a view), value reference or tombstone. */
   placed(): Placed {
     const { bytes, valueAt, valueLength } = this;
     if (valueLength < 0) return TOMBSTONE;
@@ -69,7 +72,7 @@ export class CursorEntry implements PlacedEntry {
     return bytes.subarray(valueAt, valueAt + valueLength);
   }
 
-  /** As `placed`, after `load`. */
+  /** Like `placed`, but loads a separated value first. */
   stored(): Stored {
     this.load();
     return this.placed() as Stored;

@@ -1,7 +1,7 @@
 /**
  * A position in one sorted layer, which moves in one direction. A new cursor is on its first entry,
- * or `done`. It makes no object for an entry: it describes each one in the same `CursorEntry`. A
- * write ends a cursor over the active memtable.
+ * or `done`. It reuses one `CursorEntry` instead of allocating an object per entry. A write
+ * invalidates a cursor over the active memtable.
  */
 import type { CursorEntry } from './cursor-entry.ts';
 import type { Stored } from './stored.ts';
@@ -11,8 +11,8 @@ export interface Cursor {
   /** The present entry, until `done`. */
   readonly entry: CursorEntry;
   /**
-   * `sharing` is used only when ascending. If it is not 0, the cursor passes all entries that share
-   * so many bytes with the present key, which must be at least so long.
+   * Moves to the next entry. When ascending, a non-zero `sharing` skips all entries that share that
+   * many leading bytes with the current key, which must be at least that long.
    */
   next(sharing?: number): void;
 }
@@ -22,6 +22,6 @@ export interface Layer {
   find(key: Uint8Array): Stored | undefined;
   /** Ascending, from the first key at or after `from`. */
   ascend(from: Uint8Array): Cursor;
-  /** Descending, from the last key below `before`. Undefined: from the last key. */
+  /** Descending, from the last key below `before`. Without `before`, from the last key. */
   descend(before: Uint8Array | undefined): Cursor;
 }

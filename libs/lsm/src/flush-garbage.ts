@@ -1,19 +1,23 @@
 /**
- * Says when flushed memtables are worth a garbage collection. V8 does not count shared memory, so the
- * last memtables of a load would stay in memory until the next load. While flushes follow each other
- * closely, the load causes collections by itself, unless small requests write much, as with index rows.
+ * Decides when flushed memtables are worth a garbage collection. V8 does not count shared memory,
+ * so the last memtables of a load would stay in memory until the next load. While flushes follow
+ * each other closely, the load causes collections by itself, unless small requests write much, as
+ * with index rows.
  */
 import type { Timer, Timers } from '@kvstore/std';
 
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
-/** Requests leave garbage in proportion to their size in the log. */
+/**
+ * Requests leave garbage in proportion to their size in the log. Above this ratio of memtable to
+ * log bytes, they cause too few collections.
+ */
 const MEMTABLE_PER_LOG_BYTES_MAX = 8;
 const QUIET_MS = 10_000;
 
 export class FlushGarbage {
   readonly #timers: Timers;
   readonly #onGarbage: () => void;
-  /** Of the memtables that were flushed since the last report. */
+  /** The total size of the memtables flushed since the last report. */
   #bytes = 0;
   #timer: Timer | undefined;
 

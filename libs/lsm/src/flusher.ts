@@ -23,9 +23,9 @@ import type { Manifest, ManifestEdit } from './version/manifest.ts';
 
 export interface SealedMemtable {
   readonly memtable: Memtable;
-  /** The last entry whose writes are in it. */
+  /** The last log entry whose writes are in the memtable. */
   readonly position: LogPosition;
-  /** Size of its entries in the log. */
+  /** Size of the memtable's entries in the log. */
   readonly logBytes: number;
   /** The state of the owner after that entry. */
   readonly owner: OwnerState;
@@ -39,7 +39,7 @@ export interface FlusherOptions {
   readonly label: string;
   readonly config: LsmConfig;
   readonly history: HistoryRules | undefined;
-  /** Higher than the ids of all segments so far. */
+  /** Returns an id higher than that of any earlier segment. */
   nextId(): number;
   /**
    * Called when `sealed` is durable, with its segment and perhaps a value file. An empty memtable
@@ -67,8 +67,7 @@ export class Flusher {
    */
   #written: readonly SegmentReader[] = [];
   /**
-   * The ids of the present segment and its value file. Another attempt has the same ones, and
-   * replaces the files.
+   * The ids of the present segment and its value file. A retry reuses them, and replaces the files.
    */
   #ids: { readonly segment: number; readonly values: number | undefined } | undefined;
 
@@ -77,7 +76,7 @@ export class Flusher {
     this.#backoff = new Backoff(options.timers);
   }
 
-  /** The failure because of which flushing is retried or has ended. */
+  /** The error that is causing a retry, or that has stopped flushing. */
   get error(): Error | undefined {
     return this.#error;
   }

@@ -49,7 +49,7 @@ function blockOf(count: number): Uint8Array {
   return writer.finish();
 }
 
-/** Why open-ended: the restarts are found from the end of the block. */
+/** The format is open-ended, because restart points are located from the end of the block. */
 hostileBytes('block', {
   samples: [blockOf(20), blockOf(1)],
   decode: walk,

@@ -2,14 +2,17 @@
  * What the engine must know of the keys that it stores, as plain data: worker threads get a copy,
  * and a function cannot be sent to them. The owner of the keys defines it.
  *
- * Three things are known: which beginning of a key the filters cover, which entries are versions of
- * an earlier time, and where the owner stores how far such history may be dropped.
+ * The rules say which prefix of a key the filters cover, which entries are versions of an earlier
+ * time, and where the owner stores how far such history may be dropped.
  */
 
 export interface KeyRules {
-  /** The first rule whose bytes a key begins with decides. A key without a rule counts in full. */
+  /**
+   * The first rule whose prefix matches a key applies. Without a matching rule, the filter covers
+   * the whole key.
+   */
   readonly filters: readonly FilterRule[];
-  /** Undefined: no entry is history, and nothing but overwritten entries is dropped. */
+  /** If undefined, no entry counts as history, and only overwritten entries are dropped. */
   readonly history?: HistoryRules | undefined;
 }
 
@@ -25,13 +28,13 @@ export interface FilterRule {
  */
 export interface HistoryRules {
   readonly versions: {
-    /** The first byte of their keys. They end with the complement of the revision. */
+    /** The first byte of version keys, which end with the complement of the revision. */
     readonly begins: number;
-    /** The first byte of a value that says that the key was removed at that revision. */
+    /** A value that starts with one of these bytes marks the key as removed at that revision. */
     readonly removed: readonly number[];
   };
   readonly changes: {
-    /** The first byte of their keys. The revision follows. No change is needed below the watermark. */
+    /** The first byte of change keys. The revision follows. No change is needed below the watermark. */
     readonly begins: number;
   };
   /** The entry that holds the state of the owner. It is written with each entry of the log. */
@@ -43,7 +46,7 @@ export interface HistoryRules {
     readonly levelAt: number;
     /** From this feature level on, every process can read levels, and files of format 2. */
     readonly levelOfFormat2: number;
-    /** From this feature level on, every process can read encrypted files. Undefined: like format 2. */
+    /** From this feature level on, every process can read encrypted files. Defaults to `levelOfFormat2`. */
     readonly levelOfEncryption?: number;
   };
 }
@@ -55,11 +58,12 @@ export const WHOLE_KEYS: KeyRules = { filters: [] };
 type FilterPrefixLengthWithin = (key: Uint8Array, length?: number) => number;
 
 /**
- * `filters` as a function. If a stored key begins with the filter prefix of another one, both must
- * have the same one; otherwise a read would skip segments that have the key.
+ * `filters` as a function. If a stored key begins with the filter prefix of another key, both must
+ * have the same filter prefix; otherwise a read would skip segments that have the key.
  */
 export function filterPrefixLengthOf({ filters }: KeyRules): FilterPrefixLengthWithin {
-  // Why by first byte: this is called for each read and write, and one rule is left for most keys.
+  // Index the rules by first byte: the function runs for every read and write, and most keys then
+  // have only one candidate rule.
   const byFirst = Array.from({ length: 256 }, (_, first) =>
     filters.filter(({ begins }) => begins.length === 0 || begins[0] === first),
   );

@@ -5,14 +5,14 @@
 import type { Timer, Timers } from '@kvstore/std';
 
 const LARGE_VALUE_BYTES = 128 * 1024;
-/** Less is not worth a flush. */
+/** A smaller burst is not worth a flush. */
 const BURST_BYTES_MIN = 16 * 1024 * 1024;
 const QUIET_MS = 3_000;
 
 export class LargeValueBurst {
   readonly #timers: Timers;
   readonly #onEnd: () => void;
-  /** Of large values since the last burst. */
+  /** The total size of the large values written since the last burst. */
   #bytes = 0;
   #timer: Timer | undefined;
 

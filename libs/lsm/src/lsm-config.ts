@@ -25,17 +25,17 @@ export interface LsmConfig {
   readonly poolBytes: number;
   /** `index_cache_size`: cache for block indexes and filters. */
   readonly indexCacheBytes: number;
-  /** `num_level_zero_tables`: with so many segments, level 0 is merged into the next level. */
+  /** `num_level_zero_tables`: with this many segments, level 0 is merged into the next level. */
   readonly levelZeroSegments: number;
   /** `level_size_multiplier`: how much larger a level may be than the one above it. */
   readonly levelSizeMultiplier: number;
-  /** `num_compactors`: into how many parts that run at the same time a large merge is divided. */
+  /** `num_compactors`: the number of concurrent parts into which a large merge is split. */
   readonly compactors: number;
   /** A compaction closes a segment when it has this many bytes. */
   readonly segmentBytes: number;
   /** `compression` of the blocks in levels that are rarely rewritten. */
   readonly compression: Compression;
-  /** `value_threshold`: values of so many bytes go to value files. */
+  /** `value_threshold`: values of at least this many bytes go to value files. */
   readonly valueThreshold: number;
   /**
    * `value_log_file_size`: a compaction ends a value file when it has this many bytes. A flush

@@ -270,7 +270,7 @@ describe('flushing', () => {
     expect(bench.segments.hurries).toBe(1);
     bench.releaseFlushes();
     await engine.flush();
-    // The second memtable was waited for just as much.
+    // The caller also waited for the second memtable, so its flush was hurried too.
     expect(bench.segments.hurries).toBeGreaterThan(1);
     await engine.close();
   });

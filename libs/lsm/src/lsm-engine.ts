@@ -1,14 +1,14 @@
 /**
  * The engine: a log-structured merge tree (O'Neil et al. 1996). The replicated log is its
- * write-ahead log. Entries end in order. After a crash `applied` equals `durable`, and the owner
- * applies the later entries again.
+ * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. After a crash
+ * `applied` equals `durable`, and the owner applies the later entries again.
  *
  * Invariants
  *   1. A memtable holds whole entries: it is sealed between two entries.
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
- *   4. At most `numMemtables` sealed memtables exist. While there are so many, a full memtable
- *      stays active. One that a heavy entry has made several times too large counts as several.
+ *   4. At most `numMemtables` sealed memtables exist. At that limit, a full memtable stays active.
+ *      One that a heavy entry has made several times too large counts as several.
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
@@ -49,11 +49,11 @@ export interface LsmOptions {
   readonly keys: KeyRules;
   /** Called when flushed memtables are worth a garbage collection. */
   readonly onGarbage?: (() => void) | undefined;
-  /** Called once. The process must stop after this failure. */
+  /** Called once, on a failure after which the process must stop. */
   readonly onFatal: (error: Error) => void;
 }
 
-/** A memtable holds whole entries, so any may be too large by this much. */
+/** A memtable holds whole entries, so it may exceed its limit by this much. */
 const ORDINARY_ENTRY_BYTES = 1024 ** 2;
 
 interface Waiter {
@@ -162,7 +162,7 @@ export class LsmEngine {
     };
   }
 
-  /** How many blocks and indexes were not in a cache. */
+  /** The number of cache misses for blocks and indexes. */
   get fileReads(): number {
     const { blocks, indexes } = this.#caches;
     return blocks.statistics.misses + indexes.statistics.misses;
@@ -175,7 +175,7 @@ export class LsmEngine {
     return this.#live.state;
   }
 
-  /** The live files, and replaced ones in plain text that are not deleted yet. */
+  /** The live files, plus replaced unencrypted files that are not deleted yet. */
   get files(): readonly SegmentMetadata[] {
     return [...this.live.segments, ...this.#live.retired.filter(isPlain)];
   }
@@ -188,8 +188,8 @@ export class LsmEngine {
   }
 
   /**
-   * True while the highest number of memtables wait to be flushed, or level 0 is far beyond its
-   * limit. The writer must wait then.
+   * True while the flush queue is full, or level 0 is far beyond its limit. The writer must wait
+   * then.
    */
   get stalled(): boolean {
     let sealed = 0;
@@ -222,8 +222,8 @@ export class LsmEngine {
   }
 
   /**
-   * The value of `first`, for prefixes in which each new key sorts before the older ones, and none
-   * is deleted.
+   * Like `first`, but returns only the value. Valid only for prefixes in which each new key sorts
+   * before the older ones, and none is deleted.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     assert(prefixLength <= from.length, 'prefix longer than its key');
@@ -240,8 +240,8 @@ export class LsmEngine {
   }
 
   /**
-   * The pairs of `scan`, in place. It reads one version until it is closed, also if a compaction
-   * replaces its segments meanwhile.
+   * Like `scan`, but without copying. The cursor reads one version until it is closed, even if a
+   * compaction replaces its segments.
    */
   cursor(bounds: KeyBounds): PairCursor {
     const { from, to, reverse = false } = bounds;
@@ -304,7 +304,7 @@ export class LsmEngine {
   /**
    * Resolves when no file is in plain text, and the manifest has only keys that `rewrap` leaves as
    * they are. The segment store must encrypt. Waits like `flush`, and for snapshots that hold files
-   * in plain text. False: the owner's state does not allow encryption yet.
+   * in plain text. Resolves to false if the owner's state does not allow encryption yet.
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     await this.flush();
@@ -362,11 +362,15 @@ export class LsmEngine {
     return (this.#lastSealed ?? this.durable).index < this.#applied.index;
   }
 
-  /** Unlike `flush`, it does not hurry: nothing waits for it. */
+  /**
+   * Flushes after a burst of large values. Unlike `flush` it does not hurry, because nothing waits
+   * for it.
+   */
   #flushBurst(): void {
     const target = this.#applied.index;
     this.#sealWhenPossible();
-    // Why no rejection is reported: the engine was closed, or `onFatal` has the error.
+    // A rejection can be ignored: either the engine was closed, or `onFatal` has received the
+    // error.
     this.#wait(() => this.durable.index >= target).then(
       () => this.#garbage.reportNow(),
       () => undefined,
@@ -441,8 +445,8 @@ export class LsmEngine {
 
   #ownerState(): OwnerState {
     const owner = ownerState(this.#options.keys, (key) => this.get(key));
-    // Why at any feature level: a new cluster takes writes before its level rises, and no older
-    // version has to read a store that began with a key.
+    // A store that began with a key is encrypted at any feature level: a new cluster takes writes
+    // before its level rises, and no older version has to read such a store.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
     return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }

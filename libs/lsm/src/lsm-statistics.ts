@@ -14,7 +14,7 @@ export interface LevelSize {
 export interface ValueFileStatistics extends LevelSize {
   /** Size of the values, uncompressed. */
   readonly valueBytes: number;
-  /** Size of those that are still needed. */
+  /** Size of the values that are still needed. */
   readonly neededBytes: number;
 }
 
@@ -32,12 +32,12 @@ export interface LsmStatistics {
   /** Whether writers wait for compactions. */
   readonly writeLimit: WriteLimit;
   readonly blockCache: CacheStatistics;
-  /** Bytes that it may hold now. */
+  /** The current size limit of the block cache, in bytes. */
   readonly blockCacheLimit: number;
   readonly indexCache: CacheStatistics;
-  /** The failure because of which flushing is retried or has ended. */
+  /** The error that is causing a flush retry, or that has stopped flushing. */
   readonly flushError: string | undefined;
-  /** The same for compaction. */
+  /** The error that is causing a compaction retry, or that has stopped compaction. */
   readonly compactionError: string | undefined;
 }
 

@@ -93,7 +93,7 @@ export class LsmStore {
     return this.#damage;
   }
 
-  /** Whether the stored data is no longer what was written. Then it must be rebuilt. */
+  /** Whether the error means that stored data is corrupt, and must be rebuilt. */
   isDamage(error: unknown): boolean {
     return isDamage(error);
   }
@@ -212,8 +212,8 @@ export class LsmStore {
       if (this.#damage === undefined) {
         await this.#engine.close();
       } else {
-        // Why discarded: closing would flush, and data that must not be served need not become
-        // durable.
+        // Discard instead of closing: closing would flush, and data that must not be served need
+        // not become durable.
         await this.#engine.discard();
         await closeFiles(this.#open);
       }
@@ -269,7 +269,7 @@ export class LsmStore {
     return marked;
   }
 
-  /** Makes the store empty. The old data is kept beside it, so that an operator can examine it. */
+  /** Makes the store empty. The old data is moved aside, so that an operator can examine it. */
   async setAside(why: Error): Promise<void> {
     await this.fence(why);
     return this.#replace(async () => {
@@ -327,8 +327,8 @@ export class LsmStore {
         return;
       } catch (error) {
         if (!(error instanceof DiskError && error.retryable)) throw error;
-        // Why another code: after a retryable error the replica would replace the store again, but
-        // no store is open.
+        // Report a non-retryable code: after a retryable error the replica would replace the store
+        // again, but no store is open.
         if (tries === REOPEN_TRIES) throw new DiskError('OTHER', error.message, error);
       }
       await new Promise<void>((resolve) => {
@@ -367,8 +367,7 @@ export class LsmStore {
 
   #failed(engine: LsmEngine, error: Error): void {
     const isGone = engine !== this.#engine || this.#replacing !== undefined;
-    // Why ignored: damage to data that is replaced, or not served, does not matter any more. A disk
-    // that cannot sync still does.
+    // Ignore damage to data that was replaced or is not served. A failed sync is still fatal.
     if ((isGone || this.#damage !== undefined) && isDamage(error)) return;
     this.#options.onFatal(error);
   }

@@ -8,18 +8,21 @@
  */
 import type { LsmConfig } from './lsm-config.ts';
 
-/** Reserved for a merge and a flush beside it, in memtables, as in a fixed budget. */
+/**
+ * The memory reserved for a merge and a concurrent flush, in multiples of the memtable size, as in
+ * a fixed budget.
+ */
 const MERGE_COPIES = 2;
 
 export interface WriteMemory {
-  /** Of the active memtable and the sealed ones. */
+  /** The total size of the active and sealed memtables. */
   readonly memtableBytes: number;
-  /** Of the memtable that is being flushed, or 0. Its file is built in memory. */
+  /** The size of the memtable that is being flushed, or 0. Its file is built in memory. */
   readonly flushingBytes: number;
   readonly isMerging: boolean;
 }
 
-/** The limit of the block cache while writes hold this much. */
+/** Returns the block cache's limit in bytes, given the memory that writes are using. */
 export function cacheLimit(config: LsmConfig, writes: WriteMemory): number {
   const fileBytes = writes.isMerging ? MERGE_COPIES * config.memtableBytes : writes.flushingBytes;
   const writeBytes = writes.memtableBytes + fileBytes;

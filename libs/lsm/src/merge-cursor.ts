@@ -2,22 +2,22 @@
  * Merges sorted cursors with a binary heap on (key, age). Of several entries with the same key,
  * only the newest is returned. Tombstones are returned, too; the reader hides them.
  *
- * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with what the
- * bounds have in common, and comparisons start after that.
+ * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with the common
+ * prefix of the bounds, and comparisons start after that.
  */
 import type { CursorEntry } from './cursor-entry.ts';
 import type { Cursor } from './cursor.ts';
 
 export interface MergeBounds {
-  /** Inclusive. */
+  /** The inclusive lower bound. */
   readonly from: Uint8Array;
-  /** Excluded. Undefined: no bound. */
+  /** The exclusive upper bound, or undefined for none. */
   readonly to: Uint8Array | undefined;
   readonly reverse: boolean;
 }
 
 interface Run {
-  /** Has the same `entry` from its first key to its last. */
+  /** The cursor reuses one `entry` object for all its keys. */
   readonly cursor: Cursor;
   readonly entry: CursorEntry;
   /** 0 is the newest layer. */
@@ -32,7 +32,10 @@ export class MergeCursor implements Cursor {
   /** Length of the common prefix of the bounds. */
   readonly #common: number;
 
-  /** `cursors` are ordered from the newest layer to the oldest. All have begun at the other bound. */
+  /**
+   * `cursors` are ordered from the newest layer to the oldest. Each must already be positioned at
+   * the starting bound.
+   */
   constructor(cursors: readonly Cursor[], { from, to, reverse }: MergeBounds) {
     this.#reverse = reverse;
     this.#end = reverse ? from : to;
@@ -57,8 +60,8 @@ export class MergeCursor implements Cursor {
 
   next(sharing = 0): void {
     const passed = this.#reverse ? 0 : sharing;
-    // The top moves last, because the others are compared with its key. If any of them has to move,
-    // a child of the top has to.
+    // Advance the heap's root last, because the other runs are compared with its key. If any run
+    // must advance, so must a child of the root.
     for (;;) {
       if (this.#isPassed(1, passed)) this.#advance(1, passed);
       else if (this.#isPassed(2, passed)) this.#advance(2, passed);
@@ -67,7 +70,10 @@ export class MergeCursor implements Cursor {
     this.#advance(0, passed);
   }
 
-  /** Whether the run at `place` is on the present key, or on one that is passed with it. */
+  /**
+   * Whether the run at heap index `place` is on the current key, or on a key that is skipped along
+   * with it.
+   */
   #isPassed(place: number, sharing: number): boolean {
     if (place >= this.#heap.length) return false;
     const { key, keyLength } = this.entry;
@@ -76,7 +82,7 @@ export class MergeCursor implements Cursor {
     return entry.keyLength === keyLength && entry.begins(key, keyLength);
   }
 
-  /** `place` is the top or one of its children. */
+  /** `place` is the index of the heap's root or of one of its children. */
   #advance(place: number, sharing: number): void {
     const heap = this.#heap;
     const run = heap[place] as Run;

@@ -3,7 +3,7 @@ import { InvariantError } from '@kvstore/std';
 import { SegmentError } from './segment/segment-error.ts';
 import { ManifestError } from './version/manifest-error.ts';
 
-/** Whether it is unknown what is on the disk, or the data or the code is wrong. */
+/** True if the error leaves the disk in an unknown state, or indicates corrupt data or a bug. */
 export function mustStop(error: Error): boolean {
   return (
     error instanceof SegmentError ||

@@ -1,5 +1,5 @@
 /**
- * What the state of the store's owner says to the engine (`KeyRules`): how far history may be
+ * The facts that the engine reads from its owner's state (`KeyRules`): how far history may be
  * dropped, and whether every process of the cluster can read the newest formats.
  */
 import { ByteReader } from '@kvstore/std';
@@ -15,7 +15,7 @@ export interface OwnerState {
   readonly mayEncrypt: boolean;
 }
 
-/** `get` reads the store at the moment that is asked for. */
+/** `get` must read the store as of the point whose state is wanted. */
 export function ownerState(
   { history }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,

@@ -9,14 +9,14 @@ import { SeparatedValue } from './stored.ts';
 
 export interface KeyValue {
   readonly key: Uint8Array;
-  /** One that is in a value file is read at its first use, which must come before the next write. */
+  /** A value in a value file is loaded on first access, which must happen before the next write. */
   readonly value: Uint8Array;
 }
 
 export interface KeyBounds {
-  /** Inclusive. */
+  /** The inclusive lower bound. */
   readonly from: Uint8Array;
-  /** Excluded. Undefined: no bound. */
+  /** The exclusive upper bound, or undefined for none. */
   readonly to?: Uint8Array | undefined;
   readonly reverse?: boolean;
 }
@@ -24,7 +24,7 @@ export interface KeyBounds {
 export interface ScanBounds extends KeyBounds {
   /** The pairs are read once, so their blocks are not worth a place in the block cache. */
   readonly isOnePass?: boolean;
-  /** Returns a length: later pairs that share so many bytes with this key are passed. */
+  /** Returns a prefix length. Later pairs that share a prefix of that length with `key` are skipped. */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface ScanBounds extends KeyBounds {
 export interface CursorLease {
   /** Whether nothing was written since the cursor was opened. */
   isCurrent(): boolean;
-  /** Lets go of the segments that the cursor reads. */
+  /** Releases the segments that the cursor reads. */
   release(): void;
 }
 
@@ -47,7 +47,7 @@ export class PairCursor {
     this.#lease = lease;
   }
 
-  /** The next pair, valid until the next call. Undefined: there is none, and the cursor is closed. */
+  /** The next pair, valid until the next call. At the end, closes the cursor and returns undefined. */
   next(sharing: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
     assert(this.#lease.isCurrent(), 'a scan goes on across a write');

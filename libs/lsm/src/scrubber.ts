@@ -8,14 +8,14 @@ import type { SegmentMetadata } from './segment/segment-metadata.ts';
 
 /** A large store is read at this rate. */
 const BYTES_PER_MS = 4 * 1024;
-/** A small one is read once in this time. */
+/** The minimum duration of a pass, which paces small stores. */
 const PASS_MS_MIN = 3_600_000;
 
 export interface ScrubberOptions {
   readonly timers: Timers;
   /** The live segments, in the same order each time. */
   readonly live: () => readonly SegmentMetadata[];
-  /** Rejects if the file is damaged. A segment that is removed meanwhile is not. */
+  /** Rejects if the file is damaged. A segment that is removed concurrently does not count as damaged. */
   readonly verify: (segments: readonly SegmentMetadata[]) => Promise<void>;
   readonly onDamage: (error: Error) => void;
 }
@@ -38,7 +38,7 @@ export class Scrubber {
     this.#timer?.cancel();
   }
 
-  /** After a file of so many bytes. */
+  /** Schedules the next check, after a file of size `bytes` was read. */
   #pause(bytes: number): void {
     const { timers, live } = this.#options;
     const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (live().length + 1));
@@ -46,7 +46,7 @@ export class Scrubber {
   }
 
   async #scrub(): Promise<void> {
-    // Why only now: during the pause, compactions remove segments, and their files are gone.
+    // Choose the segment only after the pause, during which compactions may have deleted files.
     const segment = this.#options.live().find(({ id }) => !this.#read.has(id));
     if (segment === undefined) this.#read.clear();
     else {

@@ -1,13 +1,16 @@
-/** Which values a flush or a merge takes out of its segment. */
+/** Decides which values a flush or a merge moves to a value file. */
 import type { LsmConfig } from './lsm-config.ts';
 import type { ValueOptions } from './segment/segment-writer.ts';
 
-/** A reference with its key takes about a third of this. */
+/**
+ * Values of older versions are separated from this size on. A reference with its key takes about a
+ * third of it.
+ */
 const HISTORY_VALUE_BYTES = 64;
-/** In memtables of full size: as much as this is worth a file of its own. */
+/** The amount of data that justifies a value file, as a fraction of a full memtable. */
 const WORTH_A_FILE = 1 / 16;
 
-/** `id` is that of the value file, and `bytes` the size of what may have older versions. */
+/** `id` is the id of the value file. `bytes` is the size of the data that may contain older versions. */
 export function valueOptions(config: LsmConfig, id: number, bytes: number): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
   const historyThreshold = isWorthFile(config, bytes)

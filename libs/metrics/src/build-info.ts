@@ -1,4 +1,7 @@
-/** Which node or gateway a process belongs to, and its version: to be joined with the other series of its port. */
+/**
+ * An info metric with the node or gateway that a process belongs to, and its version. Queries join
+ * it with the process's other series.
+ */
 import type { Labels, MetricRegistry } from './metric-registry.ts';
 
 export function observeBuild(registry: MetricRegistry, labels: Labels): void {

@@ -2,7 +2,7 @@
 
 export const HOUR_MINUTES = 60;
 export const MINUTE_MS = 60_000;
-/** Readers leave out the newest minute for a few seconds. */
+/** One extra minute is kept, because readers skip the newest minute for a few seconds. */
 const KEPT = HOUR_MINUTES + 1;
 
 export class HourHistory<Figures extends object> {
@@ -16,7 +16,7 @@ export class HourHistory<Figures extends object> {
     this.#minute = Math.floor(nowMs / MINUTE_MS);
   }
 
-  /** The oldest first. `atMs` is the beginning of a minute. */
+  /** The recorded minutes, oldest first. `atMs` is the beginning of a minute. */
   get minutes(): readonly (Figures & { readonly atMs: number })[] {
     return this.#minutes;
   }

@@ -1,4 +1,7 @@
-/** What a process reads from and writes to disks and the network. Linux reports it; elsewhere there are no series. */
+/**
+ * Metrics for the disk and network IO of a process. Only Linux reports these; elsewhere there are
+ * no series.
+ */
 import { readProc } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
@@ -21,7 +24,7 @@ function diskBytes(name: string): number | undefined {
   return line && Number(line[1]);
 }
 
-/** The file has a line of names, and below it one of their values. */
+/** The file has a line of names, followed by a line of their values. */
 function networkBytes(name: string): number | undefined {
   const [names, values] = linesOf('self/net/netstat').filter(([of]) => of === 'IpExt:');
   const value = values?.[names?.indexOf(name) ?? -1];

@@ -1,6 +1,6 @@
 /**
- * The metrics of two threads as those of one process. What both measure under the same labels is of the whole process:
- * counters and histograms add up. Of two gauges the larger one counts, unless they are additive.
+ * Merges the metrics of two threads into those of one process. For series with the same labels,
+ * counters and histograms are summed. Gauges take the larger value, unless they are additive.
  */
 import type { MetricFamily } from './metric-registry.ts';
 

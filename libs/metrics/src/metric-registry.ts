@@ -15,7 +15,7 @@ import { assert } from '@kvstore/std';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** A summary is observed: one series per quantile, with the label `quantile`. */
+/** A summary is read at scrape time, as one series per quantile, with the label `quantile`. */
 export type MetricKind = 'counter' | 'gauge' | 'histogram' | 'summary';
 
 export class Counter {
@@ -55,7 +55,7 @@ export class Histogram {
     this.#sum += value;
   }
 
-  /** Per bucket, not cumulative; one more than there are bounds. */
+  /** The count per bucket, not cumulative. There is one more bucket than there are bounds. */
   get counts(): readonly number[] {
     return Array.from(this.#counts);
   }
@@ -71,10 +71,10 @@ export interface Observation {
   readonly labels?: Labels;
 }
 
-/** As it was at a scrape. */
+/** A snapshot of a histogram at a scrape. */
 export interface HistogramValue {
   readonly bounds: readonly number[];
-  /** Per bucket, not cumulative; one more than there are bounds. */
+  /** The count per bucket, not cumulative. There is one more bucket than there are bounds. */
   readonly counts: readonly number[];
   readonly sum: number;
 }
@@ -116,7 +116,10 @@ export class MetricRegistry {
     return this.#stored(name, help, 'histogram', labels, () => new Histogram(bounds));
   }
 
-  /** A value read at each scrape; undefined: the series is left out of that scrape. */
+  /**
+   * Registers a value that is read at each scrape. If `read` returns undefined, the series is
+   * omitted from that scrape.
+   */
   gauge(name: string, help: string, read: () => number | undefined, labels: Labels = {}): void {
     this.observe('gauge', name, help, () => single(read(), labels));
   }

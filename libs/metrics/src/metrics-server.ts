@@ -17,18 +17,18 @@ const PATHS = ['/metrics', '/livez', '/readyz'];
 
 type ResourceMetrics = Parameters<PrometheusSerializer['serialize']>[0];
 
-/** Why the process is not alive or cannot serve requests now. Undefined: it is, and can. */
+/** Each check returns why the process is not live or not ready, or undefined if it is healthy. */
 export interface Health {
   readonly notLive: () => string | undefined;
   readonly notReady: () => string | undefined;
-  /** Asked for `/readyz?caught-up`, once it is ready. */
+  /** Called for `/readyz?caught-up`, once the process is ready. */
   readonly notCaughtUp?: () => Promise<string | undefined>;
 }
 
-/** Of a process that serves no requests of users: that it answers is all there is to know. */
+/** The health of a process that serves no user requests: it is healthy whenever it responds. */
 const ANSWERS: Health = { notLive: () => undefined, notReady: () => undefined };
 
-/** A registry, or several of the threads of a process. */
+/** A registry, or the combined registries of a process's threads. */
 export interface MetricSource {
   families(): readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
 }
@@ -43,7 +43,7 @@ export class MetricsServer {
     this.#health = health;
   }
 
-  /** Resolves with the bound port; throws `StartError` when it cannot be had. */
+  /** Resolves with the bound port; throws `StartError` if the port cannot be bound. */
   async listen(host: string, port: number): Promise<number> {
     const server = createServer((request, response) => {
       const [path = '', query] = request.url?.split('?') ?? [];
@@ -111,7 +111,7 @@ const DOUBLE = 1;
 const UNTIMED: [number, number] = [0, 0];
 
 async function serialize(families: readonly MetricFamily[]): Promise<string> {
-  // Why here: it would delay every start, and many processes are never scraped.
+  // Imported lazily: loading it would delay every start, and many processes are never scraped.
   const prometheus = await import('@opentelemetry/exporter-prometheus');
   const serializer = new prometheus.PrometheusSerializer('', false, undefined, true, true);
   const metrics = families.map(toMetric);

@@ -16,7 +16,7 @@ test('values older than a minute expire, even if nothing was recorded since', ()
   histogram.record(900, 5_000, true);
   expect(histogram.lastMinute(64_999)).toMatchObject({ count: 1, failed: 1 });
   expect(histogram.lastMinute(65_000).quantileUs(0.5)).toBeUndefined();
-  // The same slot.
+  // This time maps to the same slot.
   histogram.record(1, 66_000);
   expect(histogram.lastMinute(66_000)).toMatchObject({ count: 1, failed: 0, maxMs: 1 });
 });

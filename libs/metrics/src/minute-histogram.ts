@@ -4,18 +4,18 @@
  */
 
 export const MINUTE_SECONDS = 60;
-/** With the second that is not over yet. */
+/** One extra slot holds the current, incomplete second. */
 const SLOTS = MINUTE_SECONDS + 1;
 const SHORTEST_MS = 0.016;
 const PER_DOUBLING = 4;
-/** Up to 67 s. */
+/** The buckets cover durations up to 67 s. */
 const BUCKETS = 22 * PER_DOUBLING;
 
 export function secondOf(nowMs: number): number {
   return Math.floor(nowMs / 1_000);
 }
 
-/** Durations of some seconds, of one or several histograms. */
+/** Durations aggregated over several seconds, from one or more histograms. */
 export class Durations {
   readonly buckets = new Float64Array(BUCKETS);
   count = 0;
@@ -33,7 +33,7 @@ export class Durations {
     return this;
   }
 
-  /** In microseconds. Undefined without durations. */
+  /** Returns the quantile in microseconds, or undefined if nothing was recorded. */
   quantileUs(quantile: number): number | undefined {
     if (this.count === 0) return undefined;
     let left = Math.ceil(quantile * this.count);

@@ -1,9 +1,9 @@
-/** By how much counters have grown within the last minute, and what the process has used in it. */
+/** Tracks the growth of counters, and the process's resource usage, over the last minute. */
 import { hostname } from 'node:os';
 import type { ProcessUsage } from '@kvstore/contract';
 
 const SAMPLE_MS = 5_000;
-/** The oldest one is 55 to 60 s old. */
+/** The oldest sample is 55 to 60 s old. */
 const SAMPLES = 12;
 
 interface Sample<Name extends string> {
@@ -16,7 +16,10 @@ export class MinuteWindow<Name extends string> {
   readonly #read: () => Readonly<Record<Name, number>>;
   readonly #samples: Sample<Name>[];
 
-  /** Its timer keeps no process alive. `onSample` is called after each, for what is measured as often. */
+  /**
+   * The timer does not keep the process alive. `onSample` is called after each sample, for other
+   * measurements at the same interval.
+   */
   constructor(read: () => Readonly<Record<Name, number>>, onSample?: () => void) {
     this.#read = read;
     this.#samples = [this.#sample()];
@@ -26,7 +29,7 @@ export class MinuteWindow<Name extends string> {
     }, SAMPLE_MS).unref();
   }
 
-  /** A counter that restarted has not shrunk. */
+  /** A counter that was reset never yields negative growth. */
   growth(): { readonly of: Readonly<Record<Name, number>>; readonly process: ProcessUsage } {
     const [before, now] = [this.#samples[0] as Sample<Name>, this.#sample()];
     const of: Record<Name, number> = { ...now.counters };

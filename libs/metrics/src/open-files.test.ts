@@ -1,4 +1,4 @@
-/** An operator is told once when connections have taken the last file descriptors. */
+/** One warning is logged when connections have used up the file descriptors. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import type { LogFields } from '@kvstore/lifecycle/logs';

@@ -1,28 +1,29 @@
 /**
  * File descriptors of this process: metrics, and a log line when connections take the last ones.
  *
- * Why not by an error: when none is left, libuv accepts a connection and closes it at once, and Node hears nothing of it.
- * But the system always gives the lowest free number. So a connection whose number is next to the limit says that all
- * below are in use, without counting them.
+ * There is no error to catch: when no descriptor is left, libuv accepts a connection and closes it
+ * at once, and Node is never notified. But the system always gives the lowest free number. So a
+ * connection whose number is near the limit shows that all lower numbers are in use, without
+ * counting them.
  */
 import diagnostics from 'node:diagnostics_channel';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { listProc, readProc } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
-/** Each accepted connection of every server in this process. */
+/** The diagnostics channel that reports each connection accepted by any server in this process. */
 const ACCEPTED = 'net.server.socket';
-/** Files may take the last numbers, so the line comes a little earlier. */
+/** Warn this many descriptors before the limit, because files may take the last ones. */
 const MARGIN = 8;
 
 export interface OpenFilesOptions {
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
-  /** The limit of this process; undefined where the system does not report. */
+  /** Returns the process's limit of open files, or undefined if the system does not report it. */
   readonly limit?: () => number | undefined;
 }
 
-/** Returns the function that stops the watch. */
+/** Returns the function that stops the monitor. */
 export function monitorOpenFiles({
   metrics,
   log,
@@ -41,7 +42,7 @@ export function monitorOpenFiles({
   const accepted = (message: unknown): void => {
     const number = descriptorOf(message);
     if (max === undefined || number < max - MARGIN) return;
-    // It can be raised while the process runs.
+    // Read the limit again, because it can be raised while the process runs.
     max = limit();
     if (max !== undefined && number >= max - MARGIN) warn();
   };
@@ -49,7 +50,7 @@ export function monitorOpenFiles({
   return () => diagnostics.unsubscribe(ACCEPTED, accepted);
 }
 
-/** Node has no public name for it. */
+/** Node has no public API for a socket's file descriptor. */
 function descriptorOf(message: unknown): number {
   const { socket } = message as { socket?: { _handle?: { fd?: number } | null } };
   return socket?._handle?.fd ?? -1;
@@ -57,7 +58,7 @@ function descriptorOf(message: unknown): number {
 
 function openFiles(): number | undefined {
   const descriptors = listProc('self/fd');
-  // Less the one that reads the folder.
+  // Subtract the descriptor used to list the directory.
   return descriptors && descriptors.length - 1;
 }
 

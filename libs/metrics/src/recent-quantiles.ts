@@ -2,8 +2,8 @@
  * Quantiles of what a histogram has recorded lately. Reading them resets nothing that another reader still needs:
  * whatever was recorded shows for at least a minute, and to every reader that comes once a minute.
  *
- * The histogram is reset once a minute, when it is read: no timer wakes an idle process for it. Each quantile is
- * the larger one of the present stretch and of the one before.
+ * The histogram is reset once a minute, when it is read: no timer wakes an idle process for it.
+ * Each quantile is the maximum over the current and the previous interval.
  */
 import type { Observation } from './metric-registry.ts';
 
@@ -16,7 +16,7 @@ export interface RecordedHistogram {
 
 const QUANTILES = ['0.5', '0.99', '0.999'] as const;
 const STRETCH_MS = 60_000;
-/** Of fewer values a quantile says nothing. */
+/** Quantiles of fewer values than this are meaningless. */
 const COUNT_MIN = 100;
 
 interface Quantiles {

@@ -26,7 +26,7 @@ export class OperationMetrics {
     this.#create = (code) => registry.histogram(NAME, HELP, BOUNDS_SECONDS, { protocol, op, code });
   }
 
-  /** `startedMs` as `performance.now()` gave it. */
+  /** `startedMs` is a `performance.now()` timestamp. */
   record(code: RequestCode, startedMs: number, nowMs = performance.now()): void {
     let histogram = this.#byCode.get(code);
     if (histogram === undefined) {

@@ -1,21 +1,22 @@
 /**
- * What the process itself costs: CPU, memory, event-loop delay and utilisation, under the names that
- * Prometheus' own client libraries use. The delay is how long each iteration of the event loop takes, which is
- * what anything that arrives may have to wait; so nothing wakes an idle process to measure it.
+ * The resource usage of the process: CPU, memory, event-loop delay and utilisation, under the names
+ * that Prometheus' own client libraries use. The delay is how long each iteration of the event loop
+ * takes, and so how long a new request may have to wait. Measuring it this way never wakes an idle
+ * process.
  */
 import { monitorEventLoopDelay, performance as runtime } from 'node:perf_hooks';
 import { observeIo } from './io-metrics.ts';
 import type { Labels, MetricRegistry } from './metric-registry.ts';
 import { RecentQuantiles } from './recent-quantiles.ts';
 
-/** Of a process and its main thread. Returns the function that stops the sampling. */
+/** Registers the metrics of the process and its main thread. Returns the function that stops the sampling. */
 export function observeRuntime(registry: MetricRegistry): () => void {
   observeProcess(registry);
   observeIo(registry);
   return observeThread(registry);
 }
 
-/** Of the thread that calls it; `labels` distinguish it from the others of its process. */
+/** Registers the metrics of the calling thread. `labels` distinguish it from the process's other threads. */
 export function observeThread(registry: MetricRegistry, labels: Labels = {}): () => void {
   const delay = monitorEventLoopDelay({ samplePerIteration: true });
   delay.enable();

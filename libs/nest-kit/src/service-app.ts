@@ -29,7 +29,7 @@ export class ServiceApp {
     return new ServiceApp(app);
   }
 
-  /** A provider of the application. */
+  /** Returns a Nest provider of the application. */
   get<T>(token: symbol | (new (...dependencies: never[]) => T)): T {
     return this.#app.get<T>(token, { strict: false });
   }

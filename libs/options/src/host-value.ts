@@ -1,4 +1,7 @@
-/** What a server listens on: an address or a name, without a port. An IPv6 address may come in its brackets. */
+/**
+ * The option type for a host to listen on: an address or a name, without a port. An IPv6 address
+ * may be in brackets.
+ */
 import { isIP } from 'node:net';
 import { withoutBrackets } from '@kvstore/std';
 

@@ -2,16 +2,19 @@
 import { type OptionType, secret } from './option-type.ts';
 
 export interface OptionRow<T> {
-  /** Name in the file and base of the flag and the variable: `http_port`. */
+  /**
+   * The name in the configuration file, such as `http_port`. The flag and the environment variable
+   * are derived from it.
+   */
   readonly key: string;
-  /** The mapping of `kvstore.yaml` that holds it, as `a.b` if it is within another; undefined: the top level. */
+  /** The option's section in `kvstore.yaml`, written `a.b` if nested. Undefined for the top level. */
   readonly section: string | undefined;
-  /** Its name in that mapping, if it differs from the key. */
+  /** The option's name in its section, if it differs from the key. */
   readonly nameInSection?: string;
   readonly type: OptionType<T>;
-  /** As a user would write it; undefined: no default, the option may stay unset. */
+  /** The default as a user would write it. Undefined if the option has no default and may stay unset. */
   readonly default: string | undefined;
-  /** Never on a command line, where every process of the machine can read it. */
+  /** A secret is never accepted on the command line, where every process of the machine can read it. */
   readonly secret: boolean;
   readonly doc: string;
 }

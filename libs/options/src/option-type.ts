@@ -8,7 +8,7 @@ import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
 export interface OptionType<T> {
-  /** As the reference shows it, e.g. `port` or `size`. */
+  /** The type's name in the reference, e.g. `port` or `size`. */
   readonly label: string;
   readonly read: (given: unknown) => T | Invalid;
 }
@@ -28,7 +28,7 @@ export function optionType<T>(
   parse: (text: string) => T | undefined,
 ): OptionType<T> {
   const read = (given: unknown): T | Invalid => {
-    // Why the hint: `data_dir: ~` is meant to be the home folder.
+    // The message mentions `~`, because users write `data_dir: ~` to mean the home folder.
     if (given === null) return new Invalid('it is empty for YAML, as ~ is without quotes');
     if (!isScalar(given)) return new Invalid('expected one value');
     return parse(String(given)) ?? new Invalid(`expected ${expected}`);
@@ -40,7 +40,7 @@ function isScalar(given: unknown): given is string | number | boolean {
   return typeof given === 'string' || typeof given === 'boolean' || Number.isFinite(given);
 }
 
-/** One text with commas, or a list of YAML. */
+/** Accepts a comma-separated string or a YAML list. */
 export function listType(
   label: string,
   expected: string,
@@ -89,7 +89,7 @@ function parsedJson(text: string): unknown {
   }
 }
 
-/** The loader puts the home folder in place of `~`. */
+/** The loader expands `~` to the home folder. */
 export const path = text('path');
 
 export const host = optionType('address', HOST_EXPECTED, hostValue);
@@ -118,10 +118,10 @@ export function byteSize(min: number, max: number): OptionType<number> {
   });
 }
 
-/** In milliseconds. */
+/** A duration, parsed to milliseconds. */
 export const duration = optionType('duration', 'a duration such as 250ms or 2s', parseDuration);
 
-/** In milliseconds. */
+/** A duration of at least one second, parsed to milliseconds. */
 export const period = optionType('duration', 'a duration of at least 1s, such as 12h', (value) => {
   const ms = parseDuration(value);
   return ms !== undefined && ms >= 1_000 ? ms : undefined;
@@ -139,7 +139,10 @@ export function oneOf<const T extends string>(choices: readonly T[]): OptionType
   );
 }
 
-/** For an option of others that has one value here. `reason` says why, and what to do. */
+/**
+ * The type of an option taken over from other products that can only be true here. `reason` says
+ * why, and what to do.
+ */
 export function alwaysTrue(reason: string): OptionType<true> {
   return optionType('true', `true: ${reason}`, (value) => (value === 'true' ? true : undefined));
 }
@@ -202,7 +205,7 @@ export const keyPrefix = optionType(
   (value) => (value !== '' && Buffer.byteLength(value) <= 1024 ? value : undefined),
 );
 
-/** Of a receiver of OTLP. A user and password in it would end up in logs. */
+/** The URL of an OTLP receiver. A user and password are refused, because they would end up in logs. */
 export const receiverUrl = optionType(
   'url',
   'an address like http://127.0.0.1:4318, without user and password',
@@ -263,7 +266,7 @@ export const proxyHeaders = listType('header,…', `some of ${PROXY_HEADERS.join
   return names.every((each) => PROXY_HEADERS.some((known) => known === each)) ? names : undefined;
 }) as OptionType<readonly (typeof PROXY_HEADERS)[number][]>;
 
-/** Those of TLS 1.3 that every OpenSSL has, the fastest first. */
+/** The TLS 1.3 cipher suites that every OpenSSL has, the fastest first. */
 export const CIPHER_SUITES = [
   'TLS_AES_128_GCM_SHA256',
   'TLS_AES_256_GCM_SHA384',
@@ -285,7 +288,7 @@ export const auditEvents = listType('event,…', `some of ${AUDIT_EVENTS.join(',
   list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined,
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
-/** In milliseconds. */
+/** A duration from one second to one day, parsed to milliseconds. */
 export const interval = optionType('duration', 'a duration from 1s to 1d', (value) => {
   const ms = parseDuration(value) ?? 0;
   return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;
@@ -298,7 +301,10 @@ export const secret = optionType('secret', `at least ${SECRET_LENGTH_MIN} charac
   value.length >= SECRET_LENGTH_MIN ? value : undefined,
 );
 
-/** Its file can be named before there is one, so that a change needs the file alone. */
+/**
+ * A secret that may be empty. Its file can then be configured in advance, so that a rotation only
+ * has to change the file.
+ */
 export const secretOrNone = optionType(
   'secret',
   `at least ${SECRET_LENGTH_MIN} characters, or none`,

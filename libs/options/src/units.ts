@@ -21,7 +21,7 @@ export function parseDuration(text: string): number | undefined {
 
 const TIME = /^(\d{4}-\d\d-(\d\d))[Tt ](\d\d:\d\d(?::\d\d(?:[.]\d+)?)?(?:[Zz]|[+-]\d\d:?\d\d))$/;
 
-/** Milliseconds since 1970, of a time with its zone in ISO 8601. */
+/** Parses an ISO 8601 time with a zone into Unix milliseconds. */
 export function parseTime(text: string): number | undefined {
   const [, date, day, clock] = TIME.exec(text.trim()) ?? [];
   const time = Date.parse(`${date}T${clock}`);

@@ -6,11 +6,17 @@ import { hostPort, httpOrigin, parseHttpOrigin, shellWord } from '@kvstore/std';
 
 interface CertifiedOrigin {
   readonly origin: string;
-  /** Makes curl connect to this server wherever the name leads. Empty, or with a space after it. */
+  /**
+   * A curl option that connects to this server whatever the name resolves to. Either empty or
+   * followed by a space.
+   */
   readonly curlOption: string;
 }
 
-/** `origin` reaches the server from its machine. It stays unless the certificate names only other hosts. */
+/**
+ * `origin` reaches the server from its machine. It is returned unchanged unless the certificate
+ * names only other hosts.
+ */
 export function certifiedOrigin(origin: string, certFile: string | undefined): CertifiedOrigin {
   const address = parseHttpOrigin(origin);
   const host = address && certFile && certifiedHost(certFile, address.host);

@@ -15,7 +15,7 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
   /** Limits the whole exchange, until its reader has finished. */
   readonly timeoutMs?: number;
-  /** Limits the time without a byte, so that a slow link still works. */
+  /** An idle timeout: limits the time between bytes, so that a slow link still works. */
   readonly silenceMs?: number;
 }
 
@@ -86,7 +86,7 @@ export async function exchange<Answer>(
   }
 }
 
-/** Why not imported: a command of the command line loads only the one that it needs. */
+/** Loaded on demand, so that a CLI command loads only the module that it needs. */
 export function moduleOf(protocol: RequestOptions['protocol']) {
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
 }
@@ -110,7 +110,7 @@ export function textAnswer(bytesMax = ANSWER_BYTES_MAX): Reader<TextAnswer> {
   });
 }
 
-/** For a receiver that acknowledges by its status. A body that breaks off is no failure. */
+/** Discards the body, for a receiver that acknowledges by status code. A truncated body is not an error. */
 export function discardBody(response: IncomingMessage): Promise<IncomingMessage> {
   return new Promise((resolve) => response.on('close', () => resolve(response)).resume());
 }

@@ -28,7 +28,7 @@ async function listen(server: Server, scheme = 'http'): Promise<URL> {
   return new URL(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`);
 }
 
-/** It answers with the name in the client's certificate. */
+/** Starts a server that answers with the name in the client's certificate. */
 function serverOf(authority: Authority): Promise<URL> {
   const { cert, key } = authority.issue('server', { name: 'server', names: 'IP:127.0.0.1' });
   const chain = Buffer.concat([cert, authority.ca]);

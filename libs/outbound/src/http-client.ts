@@ -19,19 +19,20 @@ import { type ReadTls, tlsOptions } from './tls-files.ts';
 export interface HttpClientOptions {
   readonly tls?: ReadTls | undefined;
   /**
-   * By default `refusedAddress` applies, and plain HTTP stays on this machine. `plain` lets it leave.
-   * `any` checks only what a proxy would get, for a program that can reach no more than its user.
+   * By default `refusedAddress` applies, and plain HTTP stays on this machine. `plain` allows plain
+   * HTTP to other machines. `any` checks only addresses passed to a proxy, for a program that can
+   * reach no more than its user.
    */
   readonly allow?: 'plain' | 'any';
   /** Keeps idle connections until `close`. */
   readonly keepAlive?: boolean;
-  /** To one server. Further requests wait. */
+  /** The maximum number of connections per server. Further requests wait. */
   readonly connectionsMax?: number;
 }
 
 export class HttpClient {
   readonly #options: HttpClientOptions;
-  /** By protocol. */
+  /** One agent per protocol. */
   readonly #agents = new Map<string, Agent>();
 
   constructor(options: HttpClientOptions = {}) {
@@ -55,12 +56,15 @@ export class HttpClient {
     }
   }
 
-  /** For a library that makes its own requests. The caller checks the URL: the agent sees only names that it resolves. */
+  /**
+   * Returns the agent, for a library that makes its own requests. The caller checks the URL: the
+   * agent sees only names that it resolves.
+   */
   agentOf(protocol: string): Agent {
     return this.#agents.get(protocol) ?? this.#addAgent(protocol);
   }
 
-  /** Closes each connection as soon as it is idle. Requests under way go on. */
+  /** Closes each connection as soon as it is idle. Requests in flight continue. */
   drain(): void {
     for (const agent of this.#agents.values()) {
       agent.maxFreeSockets = 0;

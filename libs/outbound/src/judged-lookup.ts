@@ -1,6 +1,6 @@
 /**
- * Resolves names for connections and checks their addresses. The connection goes to the address that was judged,
- * so a name that changes in between leads nowhere else.
+ * Resolves names for connections and checks their addresses. The connection goes to the address
+ * that was checked, so a DNS change in between cannot redirect it.
  */
 import type { LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
@@ -16,12 +16,15 @@ export interface JudgedLookup {
   readonly resolve?: (name: string) => Promise<readonly LookupAddress[]>;
 }
 
-/** Its message is for operators: it has an address of their network. */
+/** The message is for operators only, because it contains an address in their network. */
 export class AddressRefused extends Error {
   override readonly name = 'AddressRefused';
 }
 
-/** At least one. Rejects if the name cannot be resolved, and with `AddressRefused` if any of its addresses is refused. */
+/**
+ * Resolves to at least one address. Rejects if the name cannot be resolved, and with
+ * `AddressRefused` if any of its addresses is refused.
+ */
 export async function judgedAddresses(
   name: string,
   { isLocal, resolve = resolveName }: JudgedLookup,
@@ -42,8 +45,8 @@ export async function judgedAddresses(
 }
 
 /**
- * For a library that takes no `lookup`, and so resolves the name once more by itself. Rejects only with
- * `AddressRefused`: the library reports a name that cannot be resolved.
+ * Checks a host for a library that takes no `lookup`, and so resolves the name once more by itself.
+ * Rejects only with `AddressRefused`: the library reports a name that cannot be resolved.
  */
 export async function judgeHost(host: string, resolve?: JudgedLookup['resolve']): Promise<void> {
   const refused = refusedHost(host);

@@ -1,7 +1,8 @@
 /**
- * Judges addresses that operators name before anything connects to them. This process may reach more than
- * those who configure it: without the judgement, an option could make it ask the metadata server of a cloud for
- * the credentials of the machine. Private networks are allowed, because identity providers run there.
+ * Checks configured addresses before anything connects to them. This process may reach more than
+ * those who configure it: without the check, an option could make it ask the metadata server of a
+ * cloud for the credentials of the machine. Private networks are allowed, because identity
+ * providers run there.
  */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { isLoopback, withoutBrackets } from '@kvstore/std';
@@ -12,7 +13,7 @@ export interface Target {
   readonly scheme: string;
   /** A name, or an IP address in its usual form and without brackets. */
   readonly host: string;
-  /** Empty: the usual one. */
+  /** Empty for the scheme's default port. */
   readonly port: string;
   readonly hasCredentials: boolean;
 }
@@ -21,7 +22,8 @@ export interface Target {
 export function targetOf(text: string): Target | undefined {
   const url = URL.parse(text);
   if (url === null) return undefined;
-  // Why: `URL` brings forms like 0x7f.1 to 127.0.0.1 for the web only, and the system does for every connection.
+  // `URL` normalizes forms like 0x7f.1 to 127.0.0.1 only for web schemes, but the system does so
+  // for every connection.
   const web = URL.parse(`http://${url.hostname}`);
   if (web === null || url.hostname === '') return undefined;
   return {
@@ -33,8 +35,8 @@ export function targetOf(text: string): Target | undefined {
 }
 
 /**
- * Why `url` may not be named, as the rest of a sentence that begins with what it is. Undefined: it may.
- * Without `mayBePlain`, what is not encrypted may stay within this machine only.
+ * Returns why `url` is refused, as a phrase that follows its description, or undefined if it is
+ * allowed. Without `mayBePlain`, unencrypted connections are allowed only within this machine.
  */
 export function refusedAddress(
   url: string,
@@ -53,8 +55,9 @@ export function refusedAddress(
 }
 
 /**
- * The same for the host of a server that is not named by an HTTP URL. A name is judged when it is resolved.
- * `0.0.0.0` and `::` are allowed: servers print them as their address, and they lead to this machine.
+ * Like `refusedAddress`, for the host of a server that is not named by an HTTP URL. A name is
+ * checked when it is resolved. `0.0.0.0` and `::` are allowed: servers print them as their address,
+ * and they lead to this machine.
  */
 export function refusedHost(host: string): string | undefined {
   const usual = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;
@@ -62,7 +65,7 @@ export function refusedHost(host: string): string | undefined {
   return refusedResolved(usual);
 }
 
-/** The same for an IP address that a name resolves to. */
+/** Like `refusedAddress`, for an IP address that a name resolves to. */
 export function refusedResolved(ip: string): string | undefined {
   const [address = ''] = ip.split('%');
   if (isIP(address) === 0) return 'is not an IP address';
@@ -81,7 +84,7 @@ const REFUSED = [
     ranges: rangesOf(
       ['169.254.0.0', 16],
       ['fe80::', 10],
-      // Amazon, Google and Alibaba.
+      // The metadata servers of Amazon, Google and Alibaba.
       ['fd00:ec2::254', 128],
       ['fd20:ce::254', 128],
       ['100.100.100.200', 32],
@@ -100,10 +103,13 @@ function rangesOf(...ranges: readonly (readonly [string, number])[]): BlockList 
   return list;
 }
 
-/** Mapped (`::ffff:`), by NAT64 (`64:ff9b::`), and the old compatible form, as `URL` writes them. */
+/**
+ * IPv6 addresses that embed IPv4: mapped (`::ffff:`), NAT64 (`64:ff9b::`), and the old compatible
+ * form, as `URL` writes them.
+ */
 const IPV4_WITHIN = /^(?:::ffff:|64:ff9b::|::)([\da-f]{1,4}):([\da-f]{1,4})$/;
 
-/** The IPv4 address that an IPv6 address leads to. Others, and names, stay. */
+/** Returns the IPv4 address embedded in an IPv6 address. Other addresses and names are returned unchanged. */
 function ipv4Within(host: string): string {
   if (!isIPv6(host)) return host;
   const normal = withoutBrackets(new URL(`http://[${host}]`).hostname);

@@ -15,14 +15,16 @@ export interface DialOptions {
 }
 
 /**
- * After this time Node.js abandons an address for the next one. Its default of 250 ms is less than a round trip
- * between some continents. Why not more: a dial of NATS has two seconds for all addresses.
+ * After this time Node.js abandons an address for the next one. Its default of 250 ms is less than
+ * a round trip between some continents. It cannot be longer, because a NATS connection attempt has
+ * two seconds for all addresses.
  */
 const ATTEMPT_MS = 1_000;
 
 const lookups = {
   usable: new SharedLookups((name) => askSystem(name, ADDRCONFIG), publishNameEvent),
-  // Why no events: these names go to a proxy, behind which a silent resolver is normal.
+  // These look-ups report no events: the names go to a proxy, and behind a proxy DNS timeouts are
+  // normal.
   all: new SharedLookups((name) => askSystem(name, 0)),
 };
 
@@ -63,7 +65,7 @@ export function setDialDefaults(): void {
   dns.lookup = new Proxy(dns.lookup, {
     apply(system, _, args: [string, LookupOptions | undefined]) {
       const [, options] = args;
-      // Listeners and datagrams ask with other options.
+      // Only outgoing connections use these options. Listeners and datagram sockets use others.
       const isDial = options?.all === true && options.hints === ADDRCONFIG && !options.family;
       Reflect.apply(isDial ? lookup : system, undefined, args);
     },

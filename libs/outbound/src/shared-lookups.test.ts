@@ -28,7 +28,7 @@ async function lookUp(name: string): Promise<Addresses> {
   throw Object.assign(new Error(code), { code, syscall: 'getaddrinfo' });
 }
 
-/** Returns the address or the error that a connection has got after this time. */
+/** Returns the address or the error that a connection has got after `ms`. */
 async function dial(name: string, ms = 0): Promise<string | undefined> {
   let outcome: string | undefined;
   lookups.resolve(name).then(

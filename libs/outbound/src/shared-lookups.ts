@@ -3,9 +3,10 @@
  * default, and cannot cancel one, so the look-ups of abandoned connections would pile up before those of healthy names.
  *
  * Invariants
- *   1. A name has at most one look-up under way, and a pause follows each failure.
+ *   1. A name has at most one look-up in flight, and a pause follows each failure.
  *   2. Names that have timed out are asked again one at a time, which leaves a slot to the others.
- *   3. A prompt answer is always used, also that the name does not exist. The last addresses only stand in for a missing one.
+ *   3. A prompt answer is always used, even "no such name". Cached addresses are used only if no
+ *      answer arrives.
  */
 import type { LookupAddress } from 'node:dns';
 import { systemCodeOf } from '@kvstore/std';
@@ -25,7 +26,7 @@ interface NameState {
   hasTimedOut: boolean;
 }
 
-/** A connection waits this long for an answer before it takes the last addresses. */
+/** A connection waits this long for an answer before it falls back on the cached addresses. */
 const PROMPT_MS = 500;
 const PAUSE_MS = 250;
 const PAUSE_AFTER_TIMEOUT_MS = 2_000;

@@ -15,9 +15,9 @@ import { refusedReplacement } from './certificates/validity.ts';
 import { PolledFiles, type ReadFile } from './polled-files.ts';
 import { trustAnchorsIn } from './trust-anchors.ts';
 
-/** All in PEM. */
+/** The contents of the TLS files, in PEM. */
 export interface TlsFiles {
-  /** Undefined: the authorities that Node.js trusts. */
+  /** Defaults to the authorities that Node.js trusts. */
   readonly ca?: string | Buffer | undefined;
   /** `ca` may also hold the server's own certificate, as between two stores. */
   readonly allowsPinning?: boolean;
@@ -78,7 +78,10 @@ export function reloading<Files extends TlsFiles>(
   };
 }
 
-/** Why `ca` by itself: OpenSSL skips what it cannot parse there, and would then trust no certificate. */
+/**
+ * `ca` is validated separately: OpenSSL skips what it cannot parse there, and would then trust no
+ * certificate.
+ */
 function usable<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;
   if (ca !== undefined && !hasWholeCertificates(String(ca))) {
@@ -101,7 +104,7 @@ function hasWholeCertificates(pem: string): boolean {
   }
 }
 
-/** For `node:tls`, and for libraries that pass their options to it. */
+/** Returns the options for `node:tls`, and for libraries that pass their options to it. */
 export function tlsOptions({ ca, cert, key, allowsPinning = false }: TlsFiles) {
   const anchors = ca && trustAnchorsIn(String(ca));
   return { ca: anchors, cert, key, allowPartialTrustChain: allowsPinning };

@@ -1,10 +1,10 @@
 /**
- * The certificates of a `ca_file` as OpenSSL needs them. It ends a chain only at a self-signed root
- * or at a certificate that is marked as trusted, so an intermediate authority without its root gets
- * that mark (`openssl x509 -addtrust`). Its root and its siblings stay untrusted.
+ * The certificates of a `ca_file` as OpenSSL needs them. OpenSSL ends a chain only at a self-signed
+ * root or at a certificate that is marked as trusted, so an intermediate authority without its root
+ * gets that mark (`openssl x509 -addtrust`). Its root and its siblings stay untrusted.
  *
  * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
- * trusts a certificate that is no authority.
+ * trusts a certificate that is not a CA.
  */
 import { X509Certificate } from 'node:crypto';
 
@@ -16,9 +16,9 @@ const PURPOSES = [
   ['1.3.6.1.5.5.7.3.2', '06082b06010505070302'],
 ] as const;
 
-/** In PEM, for the option `ca` of `node:tls`. */
+/** Returns the certificates in PEM, for the option `ca` of `node:tls`. */
 export function trustAnchors(certificates: readonly X509Certificate[]): string {
-  // Why the expiry: OpenSSL does not check it for a marked certificate.
+  // Check the expiry here, because OpenSSL does not check it for a certificate marked as trusted.
   const needsMark = (certificate: X509Certificate): boolean =>
     certificate.ca &&
     Date.parse(certificate.validTo) > Date.now() &&
@@ -26,7 +26,10 @@ export function trustAnchors(certificates: readonly X509Certificate[]): string {
   return certificates.map((each) => (needsMark(each) ? trusted(each) : String(each))).join('');
 }
 
-/** The same for the text of a file. One that has marks already, or cannot be parsed, is left to OpenSSL. */
+/**
+ * Like `trustAnchors`, for the text of a file. A file that has marks already, or cannot be parsed,
+ * is left to OpenSSL.
+ */
 export function trustAnchorsIn(pem: string): string {
   const blocks = pem.match(CERTIFICATE);
   if (blocks === null || pem.includes('BEGIN TRUSTED CERTIFICATE')) return pem;

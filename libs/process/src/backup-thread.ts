@@ -21,9 +21,9 @@ export interface BackupThreadData extends ThreadData {
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   readonly nodes: readonly NodeId[];
-  /** Undefined: the members are asked for it. */
+  /** If undefined, the thread asks the members for the cluster id. */
   readonly clusterId: string | undefined;
-  /** The cluster of the node's own data. Members of any other one are not believed. */
+  /** The cluster of the node's own data. Members of any other cluster are ignored. */
   readonly clusterTag: number | undefined;
   readonly dataPath: string;
 }
@@ -37,7 +37,7 @@ export interface BackupHost extends Pick<
   'secret' | 'localTag' | 'nodes' | 'lanes' | 'dataPath' | 'directory'
 > {
   readonly clusterId: string | undefined;
-  /** Reaches only other processes, to detect one with the service's name. */
+  /** A bus that reaches only other processes, used to detect another process with the service's name. */
   readonly outside: Bus;
   /** Whether the process continues when the service exits. Default: it exits too. */
   readonly mayEnd?: boolean;
@@ -92,7 +92,7 @@ export class BackupThread {
     return this.#steps.opened.promise;
   }
 
-  /** Lets the service do its work, and resolves when it does. */
+  /** Tells the service to start working, and resolves once it has started. */
   begin(): Promise<void> {
     this.#thread.post({ kind: 'begin' });
     return this.#steps.serves.promise;
@@ -102,7 +102,7 @@ export class BackupThread {
     return this.#thread.stop();
   }
 
-  /** Undefined: the thread does not answer in time. */
+  /** Resolves to undefined if the thread does not answer in time. */
   async trouble(): Promise<DestinationTrouble | 'none' | undefined> {
     const answer = await this.#thread.ask((id) => ({ kind: 'trouble', id }));
     return answer as DestinationTrouble | 'none' | undefined;

@@ -14,7 +14,7 @@ const FLAGS = [
   '--minimum-invocations-after-ic-update=50',
 ];
 
-/** For all threads of this process. Call it after the start, whose code runs only once. */
+/** Applies to all threads of this process. Call it after startup, because startup code runs only once. */
 export function compileEarly(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
 }

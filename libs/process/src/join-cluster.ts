@@ -36,7 +36,7 @@ export interface ClusterConnection {
   readonly lanes: Lanes & { readonly tls: ReadTls | undefined };
   readonly metrics: MetricRegistry;
   readonly subjects: Subjects;
-  /** Frames of this process in this start. */
+  /** Returns the frame codec for this incarnation of the process. */
   frames(incarnation: number): FrameCodec;
 }
 
@@ -44,7 +44,10 @@ export interface NatsClusterConnection extends ClusterConnection {
   readonly lanes: NatsLanes;
 }
 
-/** For a process of one service. Throws `StartError`. What it opens is closed by `shutdown`. */
+/**
+ * Connects a process that runs a single service. Throws `StartError`. `shutdown` closes everything
+ * that is opened here.
+ */
 export async function joinCluster(
   start: ServiceStart,
   of: ProcessName,
@@ -62,7 +65,7 @@ export async function connectToNats(
   { config, log, shutdown }: ServiceStart,
   { group, role, name, ...options }: ConnectionOptions,
 ): Promise<NatsClusterConnection> {
-  // Why here: a node without nats-servers does not load their client.
+  // Imported lazily, so that a node without nats-servers does not load the NATS client.
   const { connectLanes, observeLanes } = await import('./network/nats-lanes.ts');
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   const metrics = new MetricRegistry();

@@ -1,6 +1,7 @@
 /**
- * What every service of a node is given by its composition root: who it is, and the ports it lives
- * on. One object, so that a module's factory takes one argument and nothing is looked up globally.
+ * The context that every service of a node receives from its composition root: its identity and the
+ * ports that it depends on. One object, so that a module's factory takes one argument and nothing
+ * is looked up globally.
  */
 import type { FrameSecret, Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
 import type { RotatingKeyring } from '@kvstore/encryption';
@@ -15,20 +16,23 @@ export interface NodeContext {
   readonly node: NodeId;
   /** Grows with every start of this data directory. */
   readonly incarnation: number;
-  /** This member has taken part before: missing files are damage. */
+  /** This member has participated in the cluster before, so missing files count as damage. */
   readonly established: boolean;
   readonly directory: DataDirectory;
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The members that found the group; or, when this node is not among them, whom it asks. */
+  /** The founding members of the group. A node that is not among them asks them about the cluster. */
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;
-  /** Set for a consensus whose lanes go through nats-servers. Only then do its remedies name them. */
+  /**
+   * Set for a consensus whose lanes go through nats-servers. Only then do its error messages
+   * mention nats-servers.
+   */
   readonly hasNats?: boolean;
   /** Where a leader publishes its lease for gateways in this process. */
   readonly leaseBoard?: LeaseBoard;
-  /** Set if the process has a storage beside the consensus. */
+  /** Set if the process has both a storage and a consensus. */
   readonly storageLanes?: StorageLanes;
   /** Absent without encryption at rest. */
   readonly keyring?: RotatingKeyring | undefined;
@@ -36,12 +40,15 @@ export interface NodeContext {
   readonly disk: Disk;
   /** The same directory as an absolute path, for libraries that open files themselves. */
   readonly dataPath: string;
-  /** Runs once `monitorDisk` has it. A service adds the files that it depends on to `directoryCheck`. */
+  /**
+   * The disk probe, which starts when it is passed to `monitorDisk`. A service adds the files that
+   * it depends on to `directoryCheck`.
+   */
   readonly probe?: DiskProbe;
   readonly directoryCheck?: DirectoryCheck;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** The disk failed or an invariant broke: the process must stop without acknowledging more. */
+  /** Called when the disk failed or an invariant broke: the process must stop without acknowledging more. */
   readonly onFatal: (error: unknown) => void;
 }

@@ -15,8 +15,8 @@ export function gatewayNameOf(node: string): string {
 }
 
 /**
- * The configuration of a process with a member and a gateway, when `gateway_name` is not set. Why not with a NATS account: its
- * permissions name the gateway, so the default that it was made for stays.
+ * Derives the gateway's name from the node's, for a process that has both and no `gateway_name`.
+ * With a NATS account the default name is kept, because the account's permissions refer to it.
  */
 export function withGatewayOfNode<
   Named extends Pick<Config, 'nodeId' | 'gatewayName' | 'peers' | 'natsUser'>,
@@ -25,7 +25,7 @@ export function withGatewayOfNode<
   return { ...config, gatewayName: gatewayNameOf(config.nodeId) };
 }
 
-/** Who founds the cluster, or who is asked about it by a node that is not among them. */
+/** The founding members of the cluster. A node that is not among them asks them about the cluster. */
 export function initialNodes({
   initialCluster,
 }: Pick<Config, 'initialCluster'>): readonly NodeId[] {

@@ -27,10 +27,13 @@ export interface MemberOptions {
   readonly group: string;
   /** Folder of the node below `data_dir`. */
   readonly folder: string;
-  /** Folder below it that this process alone writes, with lock and identity; '' is all of it. */
+  /**
+   * The subfolder that only this process writes, which holds its lock and identity. '' means the
+   * whole `folder`.
+   */
   readonly part: string;
   readonly nodes: readonly NodeId[];
-  /** Read, or made, once the directory is locked; given the disk of `data_dir`. */
+  /** Reads or generates the secret once the directory is locked. `root` is the disk of `data_dir`. */
   readonly secret: (root: Disk) => Promise<FrameSecret>;
   readonly localTag?: NodeContext['localTag'];
   readonly lanes: Lanes;

@@ -1,4 +1,4 @@
-/** Restarts a process that has no disk of the cluster, when the store that it follows is replaced. */
+/** Restarts a process that stores no cluster data, when the store that it follows is replaced. */
 import type { Shutdown } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
 
@@ -15,7 +15,7 @@ export function restartForNewStore(shutdown: Shutdown): void {
 /** Keeps the pid, so a service manager sees no exit. Returns only where Node.js cannot do that. */
 function reExec(): void {
   if (process.platform === 'win32') return;
-  // Why not `process.argv`: it lacks the flags of Node.js, and the command line changes it.
+  // Why not `process.argv`: it lacks the flags of Node.js, and the CLI changes it.
   const { header } = process.report.getReport() as { header: { commandLine: string[] } };
   process.execve?.(process.execPath, header.commandLine, process.env);
 }

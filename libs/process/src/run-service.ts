@@ -58,9 +58,12 @@ export interface ServiceStart {
   readonly shutdown: Shutdown;
   /** Absent without encryption at rest, and in a gateway, which stores nothing. */
   readonly keyring?: RotatingKeyring | undefined;
-  /** Set in each thread with a gateway, if the node has several. */
+  /** Set in each thread with a gateway, if the node has several gateway threads. */
   readonly thread?: GatewayThread | undefined;
-  /** Set in the main thread of such a node: the links for the threads that it starts. */
+  /**
+   * Set in the main thread of a node with several gateway threads: the links for the threads that
+   * it starts.
+   */
   readonly threadLinks?: readonly ThreadLinks[];
 }
 
@@ -112,7 +115,7 @@ export function runService(
     if (warning !== undefined) log.event('warn', warning);
     configureOutbound(config, log);
     SecretMonitor.start(outcome.secretFiles, log);
-    // Why otherwise after the start: see `tuneHeaps`.
+    // With enough memory, the heaps are tuned after startup instead: see `tuneHeaps`.
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
@@ -125,7 +128,7 @@ export function runService(
     await start({ config, otel, set, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);
     compileEarly();
-    // Why not a consensus process: its pause would delay heartbeats.
+    // A consensus process skips this, because the GC pause would delay heartbeats.
     if (isNode || !parts.includes('consensus')) shrinkAfterStart();
   });
 }

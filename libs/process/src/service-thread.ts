@@ -20,7 +20,7 @@ import { stopOn } from './stop-on.ts';
 /** The `workerData` of every service thread. */
 export interface ThreadData extends Pick<ServiceStart, 'config' | 'memory'> {
   readonly ports: Readonly<Record<string, PortEnd>>;
-  /** Only a gateway thread has them. */
+  /** The links to the other gateway threads. Set only for a gateway thread. */
   readonly links?: ThreadLinks;
 }
 
@@ -35,7 +35,7 @@ export interface ThreadAnswer {
   readonly result: unknown;
 }
 
-/** For requests that the thread answers locally. */
+/** The timeout for requests that the thread answers locally. */
 const REPLY_TIMEOUT_MS = 1_000;
 /** Two semi-spaces of 8 MiB, and as much for large objects. */
 const HEAP_LIMITS = { maxYoungGenerationSizeMb: 24 };
@@ -46,7 +46,7 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
   readonly #asked = new Map<number, (result: unknown) => void>();
   #lastId = 0;
   #isStopping = false;
-  /** Set by a process that serves without this thread. */
+  /** Set by a process that can keep serving without this thread. */
   mayEnd = false;
   #hasEnded = false;
 
@@ -123,11 +123,11 @@ export async function threadStart(data: ThreadData): Promise<ServiceStart> {
   return { ...start, keyring: await openKeyring(start.config, start.log) };
 }
 
-/** The same for a service that stores nothing, and so needs no keys. */
+/** Like `threadStart`, for a service that stores nothing, and so needs no keys. */
 export function statelessThreadStart({ config, memory }: ThreadData): ServiceStart {
   const log = serviceLogger(config);
   process.on('uncaughtException', stopOn(log));
-  // Why not info lines: the main thread already logs the shutdown.
+  // Info lines are dropped, because the main thread already logs the shutdown.
   const faults = {
     event: (...[level, ...line]: Parameters<typeof log.event>) => {
       if (level !== 'info') log.event(level, ...line);

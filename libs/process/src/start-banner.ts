@@ -18,7 +18,7 @@ export interface Addresses {
   /** The address from this machine, if the node listens on all addresses. */
   readonly nearRest: string;
   readonly grpc: string;
-  /** Undefined: there is no etcd port. */
+  /** Undefined if there is no etcd port. */
   readonly etcd?: string | undefined;
   readonly metrics: string;
 }

@@ -34,7 +34,7 @@ export class Candidate {
     return this.count(this.#state.config.id, true);
   }
 
-  /** The vote for itself is durable. The first call requests the votes of the others. */
+  /** Called when the candidate's own vote is durable. The first call requests the votes of the others. */
   ask(): VoteResult {
     if (this.#hasAsked) return 'pending';
     this.#hasAsked = true;
@@ -54,7 +54,10 @@ export class Candidate {
   }
 }
 
-/** Only in a durable term: voters with a torn tail rely on the sender never returning to an earlier one. */
+/**
+ * Sends pre-vote requests, but only if the term is durable: voters with a torn tail rely on the
+ * sender never returning to an earlier one.
+ */
 export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
   if (!state.hardState.isTermDurable) return;
   const { index: lastIndex, term: lastTerm } = state.log.last;

@@ -17,7 +17,7 @@ import type { Ready } from './ready.ts';
 const ELECTION_TICKS = 5;
 const EVENTS = 4_000;
 const UNDER_WAY_MAX = 100;
-/** Most deliveries pick among the oldest few; the rest are late by any measure. */
+/** Most deliveries pick among the oldest few; the rest are arbitrarily late. */
 const OLDEST = 6;
 const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? 1);
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? amount(10, 300));
@@ -27,15 +27,15 @@ interface Faults {
   readonly duplicatePercent: number;
   readonly reorders: boolean;
   readonly crashes: boolean;
-  /** The end of a log is gone after a crash, also what was acknowledged; of one replica at a time. */
+  /** A crash may lose the end of a log, including acknowledged entries. Affects one replica at a time. */
   readonly damages: boolean;
   readonly partitions: boolean;
-  /** What is sent on a cut link arrives after the cut, as from the buffers of a reconnecting client. */
+  /** Messages sent on a cut link arrive once it heals, as from the buffers of a reconnecting client. */
   readonly clogs: boolean;
   readonly slowDisks: boolean;
   /** For a replica that is cut off, time passes at a fifth of its pace, as in a paused process. */
   readonly slowClocks: boolean;
-  /** Not faults, but they make everything harder. */
+  /** Membership changes are not faults, but they make everything harder. */
   readonly changes: boolean;
   readonly transfers: boolean;
   readonly cuts: boolean;
@@ -50,7 +50,10 @@ class Simulation {
   #slow: SimulatedReplica | undefined;
   #underWay: Message[] = [];
   #clogged: Message[] = [];
-  /** Every storage holds this much: all that was cut off any log. Replicas are told with time. */
+  /**
+   * The index that every storage has reached, which covers all that was cut off any log. Replicas
+   * learn it gradually.
+   */
   #stored = logIndex(0);
   #bodies = 0;
   #contexts = 0;
@@ -65,7 +68,8 @@ class Simulation {
       duplicatePercent: often() ? random.below(30) : 0,
       reorders: often(),
       crashes: often(),
-      // No changes with damages: a cluster of two voters elects no leader without the damaged one.
+      // Damage is not combined with membership changes, because a cluster of two voters elects no
+      // leader without the damaged one.
       damages: voterCount > 2 && spares === 0 && often(),
       partitions: often(),
       clogs: often(),
@@ -164,7 +168,7 @@ class Simulation {
     if (this.#faults.transfers) replica.node?.transferLeadership(this.#pick().id);
   }
 
-  /** Up to what a storage of this replica could have applied. */
+  /** Cuts the log, at most up to what this replica's storage could have applied. */
   #cutLog(replica: SimulatedReplica): void {
     if (!this.#faults.cuts || replica.node === undefined || replica.writes.length > 0) return;
     const { baseIndex, commitIndex, durableIndex } = replica.node.status();
@@ -195,7 +199,7 @@ class Simulation {
     if (this.#faults.slowClocks) this.#slow = victim;
   }
 
-  /** 0: both ways, 1: nothing comes in, 2: nothing goes out. */
+  /** `direction`: 0 blocks all messages, 1 incoming ones, 2 outgoing ones. */
   #isolate({ id }: SimulatedReplica, direction: number): void {
     for (const other of this.#replicas) {
       if (direction !== 2) this.#cut.add(`${other.id}->${id}`);
@@ -238,7 +242,7 @@ class Simulation {
     this.#underWay.push(...ready.messages);
   }
 
-  /** Faults end: a leader is elected, logs become equal, every read is answered. */
+  /** Ends all faults, and asserts that a leader is elected, logs converge and every read is answered. */
   #mustRecover(): void {
     this.#heal();
     for (const replica of this.#replicas) if (replica.node === undefined) replica.start();
@@ -354,9 +358,9 @@ class Simulation {
 
 type Seen = Invariants['seen'];
 
-/** What cannot happen in a cluster whose membership never changes. */
+/** Events that cannot happen in a cluster whose membership never changes. */
 const ONLY_WITH_CHANGES = ['configurations', 'installs', 'transfers'];
-/** What is not done to a cluster whose membership changes. */
+/** Events that are not simulated in a cluster whose membership changes. */
 const ONLY_WITHOUT_CHANGES = ['damages', 'repairs'];
 
 describe.each([
@@ -384,7 +388,7 @@ describe.each([
   });
 });
 
-/** Anti-vacuity: over many seeds, everything that is checked also occurred. */
+/** Guards against a vacuous test: over many seeds, everything that is checked also occurred. */
 function mustHaveHappened(
   total: Readonly<Record<string, number>>,
   voters: number,

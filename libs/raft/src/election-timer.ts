@@ -1,9 +1,10 @@
 /**
- * Time as an election sees it, in ticks (thesis 3.4, 4.2.3, 6.4).
+ * The election timer, in ticks (thesis 3.4, 4.2.3, 6.4).
  *
- * One counter runs since the timer was reset, by a leader, a granted vote or a change of role. It decides when to
- * campaign. The other runs since a leader was last heard, or since the start, before which one may have been heard.
- * While it is below one minimum election timeout, this replica does not help to replace that leader.
+ * One counter runs since the timer was reset, by a leader, a granted vote or a change of role. It
+ * decides when to campaign. The other runs since the last message from a leader, or since startup,
+ * because such a message may have arrived just before. While it is below one minimum election
+ * timeout, this replica does not help to replace that leader.
  */
 import type { Random } from '@kvstore/std';
 
@@ -13,7 +14,7 @@ export class ElectionTimer {
   #elapsed = 0;
   #sinceLeader = 0;
   #timeout: number;
-  /** Campaigns only after every replica that is not reluctant had time to. */
+  /** A reluctant replica campaigns only after all other replicas have had time to do so. */
   isReluctant = false;
 
   constructor(electionTicks: number, random: Random) {
@@ -39,7 +40,7 @@ export class ElectionTimer {
     this.#timeout = 2 * this.#ticksMin + this.#draw();
   }
 
-  /** The leader of this term was heard. */
+  /** Called when a message arrives from the leader of this term. */
   heardLeader(): void {
     this.#elapsed = 0;
     this.#sinceLeader = 0;
@@ -49,7 +50,7 @@ export class ElectionTimer {
     return this.#elapsed >= this.#limit;
   }
 
-  /** True for one minimum election timeout after a leader was heard, and after the start. */
+  /** True for one minimum election timeout after a message from a leader, and after startup. */
   get protectsLeader(): boolean {
     return this.#sinceLeader < this.#ticksMin;
   }

@@ -15,7 +15,7 @@ export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
   readonly kind: EntryKind;
-  /** Chain up to and including this entry. */
+  /** The hash chain up to and including this entry. */
   readonly chain: Chain;
   readonly body: Uint8Array;
 }
@@ -23,12 +23,12 @@ export interface Entry {
 /** Counted for every entry on top of its body, so that a byte bound also limits empty bodies. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 
-/** What an entry counts for in every byte bound of the core. */
+/** The size of an entry for all byte limits of the core. */
 export function entryBytes(entry: Entry): number {
   return entry.body.length + ENTRY_OVERHEAD_BYTES;
 }
 
-/** The first entries of `entries`: one, then as many more as fit into `bytesMax`. */
+/** Returns the leading entries that fit in `bytesMax`, but always at least one. */
 export function fitting(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
   let bytes = 0;
   for (const [at, entry] of entries.entries()) {

@@ -14,7 +14,10 @@ export class Follower {
   readonly kind = 'follower';
   readonly #state: ReplicaState;
   #leader: NodeId | undefined;
-  /** The log equals the leader's up to here, and the acceptance waits for the disk. 0: none waits. */
+  /**
+   * The log equals the leader's up to here, and the acceptance waits for the disk. 0 if no
+   * acceptance is pending.
+   */
   #owedAcceptance = logIndex(0);
 
   constructor(state: ReplicaState, leader: NodeId | undefined) {
@@ -77,7 +80,7 @@ export class Follower {
     answerHeartbeat(this.#state, request.from, request.round);
   }
 
-  /** The term, or more of the log, became durable. */
+  /** Sends the pending acceptance. Called when the term or more of the log has become durable. */
   sendOwed(): void {
     const { hardState, log } = this.#state;
     if (this.#owedAcceptance === 0 || this.#leader === undefined) return;
@@ -98,7 +101,7 @@ export class Follower {
   }
 }
 
-/** The request is of an older term and void. The response's term tells that leader that it was deposed. */
+/** Rejects a request from an older term. The response's term tells that leader that it was deposed. */
 export function answerLateAppend(state: ReplicaState, to: NodeId, rejectedIndex: LogIndex): void {
   const hint = { hintIndex: logIndex(0), hintTerm: term(0) };
   answerAppend(state, to, { kind: 'rejected', rejectedIndex, ...hint });

@@ -16,7 +16,7 @@ function leader(setup: ConstructorParameters<typeof DrivenNode>[0] = {}): Driven
   return node;
 }
 
-/** A leader of term 1 whose opening entry is on all three, and committed. */
+/** A leader of term 1 whose opening entry is on all three replicas, and committed. */
 function settledLeader(setup: ConstructorParameters<typeof DrivenNode>[0] = {}): DrivenNode {
   const node = leader(setup);
   for (let n = 2; n <= node.ids.length; n++) node.accept(n, node.node.status().lastIndex);
@@ -408,7 +408,7 @@ describe('linearizable reads (§6.4)', () => {
 });
 
 describe('a leader is quiescent', () => {
-  /** A tick whose heartbeats are answered by these. */
+  /** Runs a tick whose heartbeats are answered by the nodes in `answering`. */
   const beat = (node: DrivenNode, ...answering: readonly number[]): boolean => {
     const round = node
       .tick()

@@ -45,7 +45,7 @@ export class Leader {
   #transfer: Transfer | undefined;
   #tick = 0;
   #tickedAtMs: number;
-  /** Number of the newest heartbeats. */
+  /** The number of the latest heartbeat round. */
   #round = 0;
 
   constructor(state: ReplicaState, tickedAtMs: number) {
@@ -64,8 +64,8 @@ export class Leader {
   }
 
   /**
-   * Returns false when no majority was heard for one minimum election timeout. The others may have elected
-   * another leader by then, and requests to this one would wait in vain.
+   * Returns false when no majority has responded for one minimum election timeout. The others may
+   * have elected another leader by then, and requests to this one would wait in vain.
    */
   tick(nowMs: number): boolean {
     this.#tick++;
@@ -121,7 +121,10 @@ export class Leader {
     this.#steering.onCommit();
   }
 
-  /** A configuration in which this leader does not vote is committed: it has to step down. */
+  /**
+   * True once a configuration in which this leader does not vote is committed. The leader then has
+   * to step down.
+   */
   get isDismissed(): boolean {
     const { config, log, membership } = this.#state;
     const { index, configuration } = membership.latest;
@@ -148,8 +151,8 @@ export class Leader {
   }
 
   /**
-   * Nothing is in progress, and every active follower has all entries and has answered the newest heartbeats. Until
-   * the next request this leader only needs to show that it is alive.
+   * True if nothing is in progress, and every active follower has all entries and has answered the
+   * newest heartbeats. Until the next request this leader only needs to show that it is alive.
    */
   get isQuiescent(): boolean {
     const { log } = this.#state;
@@ -181,7 +184,7 @@ export class Leader {
     );
   }
 
-  /** Contexts of all reads that still wait, on stepping down. */
+  /** Called on stepping down. Returns the contexts of all pending reads. */
   abandonReads(): readonly number[] {
     return this.#reads.abandon();
   }
@@ -192,7 +195,8 @@ export class Leader {
     if (progress === undefined) return false;
     const { log } = this.#state;
     if (result.kind === 'rejected') {
-      // The leader's half of the term skip: none of its terms above the hint's can agree.
+      // The leader's side of skipping by term: its entries with a term above the hint's cannot
+      // match.
       const agreed = log.lastAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, agreed);
     } else if (result.matchIndex <= log.last.index && progress.acknowledged(result.matchIndex)) {
@@ -228,7 +232,7 @@ export class Leader {
     return this.#replication.hasWork || this.#canStartReads;
   }
 
-  /** Puts all of that work into the outbox. */
+  /** Puts the pending appends, loads and read rounds into the outbox. */
   work(): void {
     if (this.#canStartReads) {
       this.#reads.start(this.#round + 1, this.#state.log.commitIndex);

@@ -36,7 +36,7 @@ export function isWellFormed(message: Message): boolean {
   }
 }
 
-/** In front of the log both are 0; inside it neither is. */
+/** Index and term are both 0 before the first entry, and both non-zero within the log. */
 function isPlace(index: number, term: number): boolean {
   return isCount(index) && isCount(term) && (index === 0) === (term === 0);
 }
@@ -66,7 +66,7 @@ function isBase({ base, term }: BaseRequest): boolean {
   return isValidConfiguration(configuration);
 }
 
-/** No type guard, so that the list keeps its declared type. */
+/** Deliberately not a type guard, so that the list keeps its declared type. */
 function isList(value: unknown): boolean {
   return Array.isArray(value);
 }

@@ -12,7 +12,10 @@ interface Addressed {
   readonly term: Term;
 }
 
-/** Asks whether the receiver would vote for the sender in `term`. Changes nothing there (thesis 9.6). */
+/**
+ * Asks whether the receiver would vote for the sender in `term`. Does not change the receiver's
+ * state (thesis 9.6).
+ */
 export interface PreVoteRequest extends Addressed {
   readonly kind: 'pre-vote-request';
   readonly lastIndex: LogIndex;
@@ -66,7 +69,10 @@ export interface AppendResponse extends Addressed {
       };
 }
 
-/** The leader's log no longer has the entries that the follower needs. Answered like an append that ends there. */
+/**
+ * Sent when the leader's log no longer has the entries that the follower needs. Answered like an
+ * append that ends at the base.
+ */
 export interface BaseRequest extends Addressed {
   readonly kind: 'base-request';
   readonly base: LogBase;
@@ -88,7 +94,7 @@ export interface HeartbeatRequest extends Addressed {
 
 export interface HeartbeatResponse extends Addressed {
   readonly kind: 'heartbeat-response';
-  /** That of the request; 0 if the request was of an older term. */
+  /** The round of the request; 0 if the request was of an older term. */
   readonly round: number;
 }
 

@@ -36,7 +36,7 @@ const small: [string, Bounds][] = [
   ],
 ];
 
-/** The only one that ends at `statesMax`. */
+/** The only search that is cut short at `statesMax`. */
 const unfinished = '2 elections, 2 proposals, a crash and a fault, as far as it goes';
 
 const large: [string, Bounds][] = [

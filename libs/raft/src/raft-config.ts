@@ -1,6 +1,6 @@
 /**
- * What a replica is built from: its settings, and what its disk held. Both are checked here once, so that the
- * rest of the core may rely on them.
+ * The inputs of a replica: its settings, and what its disk held. Both are checked here once, so
+ * that the rest of the core may rely on them.
  */
 import {
   assert,
@@ -27,7 +27,7 @@ export interface RaftConfig {
   readonly electionTicks: number;
   /** Heartbeat interval in ticks, below `electionTicks`. */
   readonly heartbeatTicks: number;
-  /** The shortest time between two ticks, on the caller's monotonic clock. Leases depend on it, and nothing else. */
+  /** The shortest time between two ticks, on the caller's monotonic clock. Only leases depend on it. */
   readonly tickMs: number;
   /**
    * How long a voter of higher priority has to keep up with this leader before leadership moves to it. 0: never.
@@ -53,9 +53,9 @@ export interface RaftConfig {
 }
 
 /**
- * What was on disk. The `base` of a log that was never cut is LOG_START with the founding configuration, or with
- * NO_CONFIGURATION if the replica waits to be admitted. An empty log has `last` at the base, no spans and no
- * configurations.
+ * The state that was read from disk. The `base` of a log that was never cut is LOG_START with the
+ * founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted. An empty
+ * log has `last` at the base, no spans and no configurations.
  */
 export interface RestoredState {
   readonly hardState: HardState;
@@ -66,8 +66,9 @@ export interface RestoredState {
    */
   readonly repairTerm: Term;
   /**
-   * How far the log may have reached before its last torn tail was cut off: the replica's term at that time, and the
-   * highest index that the tail can have held. Undefined: no tail was ever cut off. See `torn-tail.ts`.
+   * How far the log may have reached before its last torn tail was cut off: the replica's term at
+   * that time, and the highest index that the tail can have held. Undefined if no tail was ever cut
+   * off. See `torn-tail.ts`.
    */
   readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;

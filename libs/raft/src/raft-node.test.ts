@@ -41,7 +41,7 @@ function heartbeat(node: DrivenNode, n: number, of: number, commit = 0, round = 
   return { kind: 'heartbeat-request', ...node.from(n), term: term(of), commitIndex, round };
 }
 
-/** Past the protection of whatever leader there may have been, not yet at its own timeout. */
+/** A node whose leader protection period has passed, but whose own election timeout has not. */
 function unprotected(setup: ConstructorParameters<typeof DrivenNode>[0] = {}): DrivenNode {
   const node = new DrivenNode({ random: { below: (bound) => bound - 1 }, ...setup });
   node.tick(ELECTION_TICKS);

@@ -63,12 +63,15 @@ export class RaftNode {
     this.#configurationTaken = this.#state.membership.configuration;
   }
 
-  /** One tick has passed; `nowMs` is the caller's monotonic time. Missed ticks are not made up for. */
+  /** Advances time by one tick; `nowMs` is the caller's monotonic time. Missed ticks are not made up for. */
   tick(nowMs: number): void {
     this.#roles.tick(nowMs);
   }
 
-  /** A message arrived: from anyone, in any order, any number of times. The core owns it now. */
+  /**
+   * Handles a message, which may come from any sender, out of order or duplicated. The core takes
+   * ownership of it.
+   */
   step(message: Message): void {
     this.#roles.step(message);
   }
@@ -84,8 +87,8 @@ export class RaftNode {
   }
 
   /**
-   * Begins to hand leadership over to `to`. Proposals are refused until another leader is heard, or until
-   * an election timeout has passed, after which this replica keeps leading.
+   * Begins to hand leadership over to `to`. Proposals are refused until another leader makes
+   * contact, or until an election timeout has passed, after which this replica keeps leading.
    */
   transferLeadership(to: NodeId): TransferStarted {
     return this.#roles.leading?.transferTo(to) ?? 'not-leader';
@@ -118,49 +121,54 @@ export class RaftNode {
   }
 
   /**
-   * Until its end no other replica can lead, so linearizable reads need no round: they wait for its index. Undefined
-   * while this replica has none. The caller checks the time, and forgets what it took from here before it sends any of
-   * the next `Ready`.
+   * The leader's lease, or undefined if this replica has none. No other replica can lead before it
+   * expires, so linearizable reads need no heartbeat round and only wait for its index. The caller
+   * checks the expiry, and discards its copy before sending anything from the next `Ready`.
    */
   get lease(): HeldLease | undefined {
     return this.#roles.leading?.lease;
   }
 
   /**
-   * Whether `node`, this replica or another one, should lead only when no other replica can, as with a full disk. Such a
-   * leader hands over to a voter that keeps up, and leadership does not move to such a voter by itself.
+   * Sets whether `node`, this replica or another one, should lead only when no other replica can,
+   * as with a full disk. Such a leader hands over to a voter that keeps up, and leadership does not
+   * move to such a voter by itself.
    */
   setReluctant(node: NodeId, isReluctant: boolean): void {
     this.#roles.setReluctant(node, isReluctant);
   }
 
-  /** The storage of member `node` holds everything up to `index` durably. */
+  /** Reports that the storage of member `node` holds everything up to `index` durably. */
   storageDurable(node: NodeId, index: LogIndex): void {
     this.#state.membership.storageDurable(node, index);
   }
 
   /**
-   * The `Ready.append` or `Ready.install` that ended at `index` of `term`, and every earlier one, is
-   * durable. Reports of entries that were overwritten meanwhile are ignored.
+   * Reports that the `Ready.append` or `Ready.install` that ended at `index` of `term`, and every
+   * earlier one, is durable. Reports of entries that were overwritten meanwhile are ignored.
    */
   persisted(index: LogIndex, term: Term): void {
     if (this.#state.log.persisted(index, term)) this.#roles.onLogDurable();
   }
 
-  /** A `Ready.hardState` is durable. */
+  /** Reports that a `Ready.hardState` is durable. */
   hardStatePersisted(state: HardState): void {
     this.#state.hardState.persisted(state);
     this.#roles.onHardStateDurable();
   }
 
-  /** Whether this replica leads, hears the follower `to`, and has sent it the entries up to `index`. */
+  /**
+   * Whether this replica leads, is in contact with the follower `to`, and has sent it the entries
+   * up to `index`.
+   */
   hasSent(to: NodeId, index: LogIndex): boolean {
     return this.#roles.leading?.hasSent(to, index) ?? false;
   }
 
   /**
-   * The leader of `leaderTerm` has committed its entry at `index` of `term`. It works like an empty append that is not
-   * answered. Returns false, without effect, unless this replica is in that term and holds that entry.
+   * Reports that the leader of `leaderTerm` has committed its entry at `index` of `term`. It works
+   * like an empty append that is not answered. Returns false, without effect, unless this replica
+   * is in that term and holds that entry.
    */
   learnCommitted(leaderTerm: Term, index: LogIndex, term: Term): boolean {
     const { hardState, log } = this.#state;
@@ -176,9 +184,10 @@ export class RaftNode {
   }
 
   /**
-   * The driver is about to cut its log at the beginning, up to `position`. That has to be above the base, and not
-   * above the cut point of the group, `durableIndex` or a `commitIndex` that was already handed out. Make the
-   * result durable before anything is deleted. `note` is opaque to the core.
+   * Called before the driver compacts its log up to `position`. The position has to be above the
+   * base, and not above the cut point of the group, `durableIndex` or a `commitIndex` that was
+   * already handed out. Make the result durable before anything is deleted. `note` is opaque to the
+   * core.
    */
   cutLog(position: LogPosition, note: Uint8Array): LogBase {
     const base = this.#state.log.cut(position, note);
@@ -202,14 +211,14 @@ export class RaftNode {
   }
 
   /**
-   * This replica leads and nothing is in progress. The caller may then delay its next tick, if the followers know
-   * for how long and delay theirs for longer.
+   * True if this replica leads and nothing is in progress. The caller may then delay its next tick,
+   * if the followers know for how long and delay theirs for longer.
    */
   get isQuiescent(): boolean {
     return this.#roles.leading?.isQuiescent ?? false;
   }
 
-  /** Everything there is to do, handed out once. */
+  /** Returns all pending work for the driver. Each item is handed out once. */
   ready(): Ready {
     const { outbox, hardState, log, membership } = this.#state;
     this.#roles.leading?.work();
@@ -275,14 +284,17 @@ export class RaftNode {
     return this.#state.log.entryAt(index);
   }
 
-  /** Entries in memory from `from` on: one, then as many more as fit. None when `from` is not in memory. */
+  /**
+   * Returns in-memory entries starting at `from`: the first one, and as many more as fit. Empty if
+   * `from` is not in memory.
+   */
   entriesFrom(from: LogIndex, maxBytes: number): readonly Entry[] {
     return this.#state.log.entriesFrom(from, maxBytes);
   }
 
   /**
-   * The rest of the state that decides what this replica does next, beside its log and `status`. For diagnosis,
-   * and for models that have to distinguish states.
+   * The rest of the state that decides what this replica does next, besides its log and `status`.
+   * For diagnosis, and for models that have to distinguish states.
    */
   inspect(): readonly unknown[] {
     return [this.#state.timer.inspect(), this.#roles.inspect()];
@@ -313,7 +325,7 @@ export class RaftNode {
     };
   }
 
-  /** Invariants across the parts, before anything leaves. O(members). */
+  /** Checks the invariants across the parts before a `Ready` is handed out. O(members). */
   #check(): void {
     const { log, hardState } = this.#state;
     assert(log.last.term <= hardState.term, 'an entry of a term that was never entered');

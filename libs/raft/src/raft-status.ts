@@ -1,4 +1,4 @@
-/** Answers of the core to calls. What it wants done is in `ready.ts`. */
+/** The return types of calls to the core. The work that it asks the driver to do is in `ready.ts`. */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 import type { ConfigurationAt } from './membership/configuration.ts';
 import type { Role } from './ready.ts';
@@ -51,13 +51,14 @@ export interface MemberStatus {
   readonly votes: boolean;
   /** The member's log is durable and equal to the leader's up to here. */
   readonly matchIndex: LogIndex;
-  /** Heard within the last minimum election timeout. */
+  /** Whether the member has responded within the last minimum election timeout. */
   readonly recentlyActive: boolean;
   /** See `RaftNode.setReluctant`. */
   readonly isReluctant: boolean;
   /**
-   * For how long a voter has kept up with this leader, as priorities count it: from `yieldTicks` on it may be given the
-   * leadership. Undefined when it does not keep up, and of learners and the leader.
+   * For how long a voter has kept up with this leader, as priorities count it: from `yieldTicks` on
+   * it may be given the leadership. Undefined when it does not keep up, and for learners and the
+   * leader.
    */
   readonly keptUpTicks: number | undefined;
 }
@@ -66,11 +67,11 @@ export interface MemberStatus {
 export interface DroppedMessages {
   /** Includes appends with damaged entries or with a configuration that cannot be read. */
   readonly malformed: number;
-  /** Sent to another replica, or from this one. */
+  /** Messages addressed to another replica, or that name this replica as their sender. */
   readonly misaddressed: number;
   /** Responses from nodes that are not members. */
   readonly strangers: number;
-  /** From members whose removal is committed. */
+  /** Messages from members whose removal is committed. */
   readonly removed: number;
 }
 
@@ -88,11 +89,11 @@ export interface RaftStatus {
   readonly isUnderRepair: boolean;
   /** Entries in memory that are not yet committed or not yet durable on this replica. */
   readonly uncommittedBytes: number;
-  /** In force here. It is committed when its index is. */
+  /** The configuration in effect on this replica. It is committed once its index is. */
   readonly configuration: ConfigurationAt;
   /**
-   * Up to here a quorum of the storages reported by `storageDurable` holds everything durably. Never above the commit
-   * index. A leader publishes its own in its marks.
+   * Up to here a quorum of the storages reported by `storageDurable` holds everything durably.
+   * Never above the commit index. A leader publishes its cut point in its marks.
    */
   readonly cutPoint: LogIndex;
   /**
@@ -102,6 +103,6 @@ export interface RaftStatus {
   readonly changePoint: LogIndex;
   readonly transferringTo: NodeId | undefined;
   readonly dropped: DroppedMessages;
-  /** On a leader: one for every member, itself included. */
+  /** On a leader: the status of every member, itself included. */
   readonly progress: readonly MemberStatus[];
 }

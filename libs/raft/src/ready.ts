@@ -1,6 +1,6 @@
 /**
- * What the core wants done, in the order in which the driver must do it. A `Ready` is handed out
- * once: the driver owns it and has to carry out all of it.
+ * The work that the core asks for, in the order in which the driver must do it. A `Ready` is handed
+ * out once: the driver owns it and has to carry out all of it.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 import type { Entry } from './entry.ts';

@@ -1,9 +1,10 @@
 /**
- * Failures that other systems had, each by the name of its report: what this core does instead. Those
- * that take a whole cluster to show are scripts: openraft#1796 (`pre-vote-longer-log.txt`),
- * canonical/raft#279 (`pre-vote-restarted.txt`), openraft#2080 (`partial-partition.txt`), raft-dev's
- * single-server flaw, copycat#23 and openraft#2051 (`change-before-own-commit.txt`), etcd#18055
- * (`base-twice.txt`), etcd#20418 (`read-index-stale.txt`), etcd#10166 is an assertion below.
+ * Tests that this core avoids bugs found in other systems. Each test is named after the bug report.
+ * Cases that need a whole cluster are scripts: openraft#1796 (`pre-vote-longer-log.txt`),
+ * canonical/raft#279 (`pre-vote-restarted.txt`), openraft#2080 (`partial-partition.txt`),
+ * raft-dev's single-server flaw, copycat#23 and openraft#2051 (`change-before-own-commit.txt`),
+ * etcd#18055 (`base-twice.txt`), etcd#20418 (`read-index-stale.txt`), etcd#10166 is an assertion
+ * below.
  */
 import { InvariantError, LOG_START, logIndex, nodeId, term, type NodeId } from '@kvstore/std';
 import { DrivenNode, ELECTION_TICKS } from '../testdata/driven-node.ts';

@@ -16,7 +16,10 @@ export interface ReplicaState {
   readonly hardState: HardStateCell;
   readonly timer: ElectionTimer;
   readonly outbox: Outbox;
-  /** Should lead only when no other replica can, this replica included. Nodes that are not members do no harm here. */
+  /**
+   * The nodes that should lead only if no other replica can. The set may include this replica, and
+   * non-members are harmless.
+   */
   readonly reluctant: Set<NodeId>;
 }
 

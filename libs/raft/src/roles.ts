@@ -133,14 +133,14 @@ export class Roles {
     return true;
   }
 
-  /** More of the log is durable. */
+  /** Called when more of the log has become durable. */
   onLogDurable(): void {
     if (this.#role.kind === 'leader') this.#role.maybeCommit();
     if (this.#role.kind === 'follower') this.#role.sendOwed();
     this.#leaveIfDismissed();
   }
 
-  /** A hard state is durable, maybe not the current one. */
+  /** Called when a hard state has become durable, which may not be the current one. */
   onHardStateDurable(): void {
     const { hardState, log } = this.#state;
     if (this.#role.kind === 'follower' && this.#role.owedAcceptance <= log.durableIndex) {
@@ -161,7 +161,7 @@ export class Roles {
     return voters.length === 1 && voters[0] === config.id;
   }
 
-  /** No member was ever removed, so no other leader can still hold a lease. */
+  /** True for a sole voter if no member was ever removed. Then no other leader can still hold a lease. */
   get #wasAlwaysAlone(): boolean {
     return this.#isSoleVoter && this.#state.membership.configuration.removed.length === 0;
   }
@@ -214,9 +214,9 @@ export class Roles {
   }
 
   /**
-   * The timeout passed. A sole voter needs no pre-vote; others first ask whether they could win. A candidate
-   * whose own vote is not durable yet has sent no requests and keeps waiting: another term would only queue
-   * another write behind a slow disk.
+   * Called when the election timeout expires. A sole voter needs no pre-vote; others first ask
+   * whether they could win. A candidate whose own vote is not durable yet has sent no requests and
+   * keeps waiting: another term would only queue another write behind a slow disk.
    */
   #campaign(): void {
     if (this.#role.kind === 'candidate' && !this.#state.hardState.isVoteDurable) return;
@@ -225,8 +225,9 @@ export class Roles {
   }
 
   /**
-   * Of a replica that may not campaign, once per timeout: a voter with a torn tail waits to hear where every log ends.
-   * Pre-vote requests carry that, and their responses are not counted.
+   * Called once per timeout on a replica that may not campaign, because a voter with a torn tail
+   * needs to know where every log ends. Pre-vote requests carry that, and their responses are not
+   * counted.
    */
   #reportLogEnd(askers: readonly NodeId[]): void {
     requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...askers]));
@@ -272,7 +273,7 @@ export class Roles {
     this.#becomeFollower(this.#term, undefined);
   }
 
-  /** Of a response: a later term makes this replica a follower; an earlier one makes the response void. */
+  /** A response with a later term makes this replica a follower. One with an earlier term is ignored. */
   #isForThisTerm(response: Message): boolean {
     if (response.term > this.#term) this.#becomeFollower(response.term, undefined);
     return response.term === this.#term;

@@ -1,7 +1,8 @@
 /**
- * What a replica owes to entries that it truncated from its log as a torn write. It cannot distinguish a write that never
- * finished from an acknowledged one that was damaged later (Alagappan et al., FAST'18). So it takes part in
- * elections as if it still had them (`DESIGN.md`, "A torn tail").
+ * Protects entries that a replica truncated from its log as a torn write. The replica cannot
+ * distinguish a write that never finished from an acknowledged one that was damaged later
+ * (Alagappan et al., FAST'18). So it takes part in elections as if it still had them (`DESIGN.md`,
+ * "A torn tail").
  *
  * Invariant: a log is accepted only if it holds every entry that was committed with this replica's
  * acknowledgement. Either of these proves that:
@@ -16,21 +17,24 @@ export interface LogEnd {
 }
 
 export class TornTail {
-  /** Undefined: no tail was ever cut off. */
+  /** How far the torn tail may have reached. Undefined if no tail was ever cut off. */
   readonly #end: LogEnd | undefined;
-  /** Where the logs of other replicas end, since no leader of the tail's term can add to them. */
+  /**
+   * The log ends that other replicas reported in a later term, when no leader of the tail's term
+   * could extend them any more.
+   */
   readonly #reported = new Map<NodeId, LogEnd>();
 
   constructor(end: LogEnd | undefined) {
     this.#end = end;
   }
 
-  /** `node` has durably entered `term`, and its log ends at `end`. */
+  /** Records that `node` has durably entered `term`, and its log ends at `end`. */
   report(node: NodeId, term: number, end: LogEnd): void {
     if (this.#end !== undefined && term > this.#end.term) this.#reported.set(node, end);
   }
 
-  /** Whether a log that ends at `end` has what may have been committed of the tail. */
+  /** Whether a log that ends at `end` contains every entry of the torn tail that may have been committed. */
   isCoveredBy(end: LogEnd, otherVoters: readonly NodeId[]): boolean {
     if (this.#end === undefined || reaches(end, this.#end)) return true;
     return otherVoters.every((voter) => {

@@ -1,13 +1,14 @@
 /**
- * One attempt to hand leadership over (thesis 3.10). The target is caught up, then told to campaign at
- * once. The leader refuses proposals until another leader is heard or one election timeout has passed.
+ * One attempt to hand leadership over (thesis 3.10). The target is caught up, then told to campaign
+ * at once. The leader refuses proposals until another leader makes contact or one election timeout
+ * has passed.
  */
 import type { NodeId } from '@kvstore/std';
 
 export class Transfer {
   readonly to: NodeId;
   readonly #endsAtTick: number;
-  /** The target was told; it may act on that at any later time. */
+  /** Whether the target was sent `timeout-now`. It may act on that at any later time. */
   isSent = false;
 
   constructor(to: NodeId, endsAtTick: number) {

@@ -2,7 +2,7 @@
  * Responses to candidates (thesis 3.4, 3.6.1, 9.6). They do not depend on this replica's role or configuration:
  * a candidate may know a newer one.
  *
- * Invariant: a grant leaves when the vote is durable, and never after the term has moved on.
+ * Invariant: a grant is sent only when the vote is durable, and never after the term has moved on.
  */
 import type { NodeId, Term } from '@kvstore/std';
 import type { PreVoteRequest, VoteRequest } from './message.ts';
@@ -17,7 +17,7 @@ export class Voter {
     this.#state = state;
   }
 
-  /** Changes neither term, vote nor timer. `leader` is the one known in this term. */
+  /** Changes neither term, vote nor timer. `leader` is the leader known in this term. */
   answerPreVote(request: PreVoteRequest, leader: NodeId | undefined): void {
     const { hardState, outbox } = this.#state;
     const granted = request.term >= hardState.term && this.#couldVoteFor(request, leader);
@@ -29,7 +29,7 @@ export class Voter {
     });
   }
 
-  /** The request is of this replica's term. */
+  /** Handles a vote request, which must have this replica's term. */
   vote(request: VoteRequest, leader: NodeId | undefined): void {
     if (!this.#couldVoteFor(request, leader)) return this.answer(request.from, false);
     const { hardState, timer } = this.#state;
@@ -43,7 +43,7 @@ export class Voter {
     this.#state.outbox.send({ kind: 'vote-response', ...addressTo(this.#state, to), granted });
   }
 
-  /** The vote of this term is durable. */
+  /** Sends the pending grant. Called when the vote of this term has become durable. */
   sendOwed(): void {
     const { owed } = this;
     this.#owedGrant = undefined;

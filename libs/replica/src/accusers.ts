@@ -11,8 +11,9 @@ export class Accusers {
   #chain: Chain | undefined;
 
   /**
-   * `node` sent such an entry to a replica at `chain`. Returns whether the replica's data is wrong: two nodes have said so,
-   * or the only one that can be asked (`nodes`: how many there are).
+   * Records that `node` sent an entry that does not continue `chain`. Returns true if the replica's
+   * own data is wrong: two nodes have sent such an entry, or the only node has. `nodes` is the
+   * number of consensus nodes.
    */
   accuse(node: NodeId, chain: Chain, nodes: number): boolean {
     if (chain !== this.#chain) this.#nodes.clear();

@@ -1,16 +1,18 @@
 /**
- * Answers that may take long, one after another. Entries and other requests need the same thread, so a turn of the event
- * loop begins answers only for a short time. The others wait for later turns, in order.
+ * Runs potentially slow answers one after another. Entries and other requests need the same thread,
+ * so a turn of the event loop begins answers only for a short time. The others wait for later
+ * turns, in order.
  */
 import type { Clock, Timers } from '@kvstore/std';
 import { TurnTime } from './turn-time.ts';
 
-/** Gives one answer, which is told when it began. */
+/** Produces one answer. `startMs` is the time at which it started. */
 type Answer = (startMs: number) => void;
 
 /**
- * Turns without answers after one that used up its time. Other requests take several turns each, and would otherwise wait in
- * every one. When there are no other requests, the turns pass at once.
+ * How many event-loop turns run no answers after a turn has used up its time. Other requests take
+ * several turns each, and would otherwise wait in every one. When there are no other requests, the
+ * turns pass at once.
  */
 const RESTING_TURNS = 8;
 const WAITING_MAX = 1024;
@@ -29,12 +31,12 @@ export class AnswerQueue {
     return this.#waiting.length === 0 && !this.#time.isUp;
   }
 
-  /** Only while `isFree`. */
+  /** Runs an answer immediately. Allowed only while `isFree`. */
   now(answer: Answer): void {
     this.#time.spend(answer);
   }
 
-  /** At the end of this turn, or in a later one. False: too many wait. */
+  /** Queues an answer for the end of this turn or a later turn. Returns false if the queue is full. */
   later(answer: Answer): boolean {
     if (this.#waiting.length >= WAITING_MAX) return false;
     this.#waiting.push(answer);

@@ -1,12 +1,13 @@
 /**
- * Says when an answer with several reads has to end. A read from a cache takes little more than a look at the clock, so only
- * every few reads are followed by one. After a slow read, each one is.
+ * Decides when an answer with several reads has run out of time. A cached read costs little more
+ * than reading the clock, so the clock is checked only every few reads. After a slow read, it is
+ * checked every time.
  */
 import type { Clock } from '@kvstore/std';
 import { SLICE_MS } from './turn-time.ts';
 
 const READS_PER_LOOK_MAX = 4;
-/** So many reads from a cache take less. One from a disk takes more. */
+/** The cached reads between two clock checks take less than this. A single disk read takes more. */
 const FAST_MS = 0.1;
 
 export class AnswerTime {

@@ -20,7 +20,7 @@ export class DivergedError extends Error {
   readonly retryable = false;
 }
 
-/** What an entry says, decoded. */
+/** The decoded body of an entry. */
 export interface EntryContent {
   readonly stamp: LogTimeMs;
   readonly batches: readonly Batch[];
@@ -33,7 +33,7 @@ export function contentOf({ body }: LogEntry): EntryContent {
 }
 
 export interface Applied {
-  /** In the order of `result`. */
+  /** The entry's batches, in the same order as their outcomes in `result`. */
   readonly batches: readonly Batch[];
   readonly result: AppliedResult;
 }
@@ -54,8 +54,8 @@ export class Applier {
   }
 
   /**
-   * Throws `DivergedError`, or `FeatureLevelError` for an entry of a newer build. `content`: of this very entry, if it was
-   * decoded before.
+   * Throws `DivergedError`, or `FeatureLevelError` for an entry of a newer build. Pass `content` if
+   * this same entry was already decoded.
    */
   apply(entry: LogEntry, content?: EntryContent): Applied {
     const before = this.#store.applied;

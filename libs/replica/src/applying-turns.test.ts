@@ -1,4 +1,4 @@
-/** How many entries a replica applies in one turn of the event loop, when each takes its time. */
+/** Tests how many entries a replica applies per event loop turn when applying is slow. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   appendCommand,
@@ -37,7 +37,7 @@ const consensus = new FrameCodec({
 const CLUSTER_TAG = 1;
 const COUNT = 20;
 
-/** Entries that continue one another, each with these batches. */
+/** Builds a chain of consecutive entries with the given batches. */
 function logOf(entries: readonly (readonly Uint8Array[])[]): readonly LogEntry[] {
   let at = LOG_START.chain;
   return entries.map((batches, i) => {
@@ -74,7 +74,7 @@ let time: VirtualTime;
 let bus: MemoryBus;
 let replica: Replica;
 let store: SlowReplicaStore;
-/** What the log of consensus has. */
+/** The entries in the consensus log. */
 let committed: readonly LogEntry[];
 const failures: unknown[] = [];
 
@@ -121,7 +121,10 @@ function publish(entries: readonly LogEntry[]): void {
   }
 }
 
-/** Passes turns until all is applied. Returns how many entries each turn has applied that applied any. */
+/**
+ * Runs turns until everything is applied. Returns the number of entries applied per turn, ignoring
+ * turns without any.
+ */
 async function appliedPerTurn(): Promise<Set<number>> {
   const counts = new Set<number>();
   let before = store.applied.index;

@@ -12,7 +12,7 @@ const frames = new FrameCodec({
   sender: { role: 'storage', name: 'node-1', incarnation: 1 },
 });
 
-/** A storage that tells how it stands, by virtual time. */
+/** A storage that sends beacons, on virtual time. */
 class Scene {
   applied = 1;
   readonly time = new VirtualTime();
@@ -46,7 +46,7 @@ class Scene {
     this.beacons.publish();
   }
 
-  /** Lets time pass, with a mark every `markMs`, and returns what was told meanwhile. */
+  /** Lets time pass, with a mark every `markMs`, and returns the beacons sent meanwhile. */
   async pass(
     ms: number,
     markMs = Number.POSITIVE_INFINITY,

@@ -1,7 +1,7 @@
 /**
- * Publishes the state of this storage. A beacon goes out in answer to marks, for which this process and the receivers wake
- * in any case, and earlier when something changes that others wait for. While a leader rests, beacons are rare. While no
- * leader is heard, a timer replaces the marks.
+ * Publishes the state of this storage. A beacon goes out in answer to marks, for which this process
+ * and the receivers wake in any case, and earlier when something changes that others wait for.
+ * While a leader rests, beacons are rare. While no marks arrive, a timer triggers the beacons.
  */
 import {
   type Beacon,
@@ -26,13 +26,16 @@ export interface BeaconsOptions {
   readonly failed: (error: unknown) => void;
 }
 
-/** Minimum between two beacons with changes. */
+/** The minimum interval between two beacons with changes. */
 const CHANGED_MS = 250;
-/** The same while more has expired than one entry removes. */
+/** The minimum interval while more keys have expired than one entry can remove. */
 const BEHIND_MS = 20;
-/** Between two unchanged beacons. They are repeated for processes that missed one or have just started. */
+/**
+ * The interval between two unchanged beacons. They are repeated for processes that missed one or
+ * have just started.
+ */
 const SAME_MS = 750;
-/** The same while a leader rests: with every third mark. */
+/** The interval between unchanged beacons while the leader rests: every third mark. */
 const RESTING_MS = 2_800;
 
 export class Beacons {
@@ -41,7 +44,7 @@ export class Beacons {
   /** Content and time of the last beacon. */
   #sent = '';
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  /** Until then the leader may be silent, as it has said. */
+  /** The time until which the leader has announced that it may be silent. */
   #restsUntilMs = Number.NEGATIVE_INFINITY;
   #isBehind = false;
   #stopped = false;
@@ -60,23 +63,26 @@ export class Beacons {
     this.#next.cancel();
   }
 
-  /** A mark came. The leader rests for `restMs`; 0: it does not rest. */
+  /** Called for each mark. `restMs` is how long the leader will rest, or 0. */
   answerMark(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
     this.#look(restMs > 0 ? RESTING_MS : SAME_MS);
   }
 
-  /** Another storage looks for a snapshot and may not know the state of this one. */
+  /** Called when another storage looks for a snapshot and may not know the state of this one. */
   asked(): void {
     this.#look(CHANGED_MS);
   }
 
-  /** There may be changes that no mark asks for. */
+  /** Called when the state may have changed between marks. */
   changed(): void {
     this.#look(SAME_MS);
   }
 
-  /** An entry is applied, and left something that is expired. The leader adds the next one when it hears so. */
+  /**
+   * Called when expired items remain after an entry was applied. The beacon prompts the leader to
+   * append another entry.
+   */
   behind(): void {
     this.#isBehind = true;
     this.#look(SAME_MS);
@@ -90,7 +96,7 @@ export class Beacons {
     try {
       beacon = { ...state, nextDue: nextDue(), wallMs: clock.wallMs() };
     } catch (error) {
-      // If the storage is fenced because of it, that sends a beacon of its own.
+      // If this error fences the storage, the fencing sends a beacon of its own.
       failed(error);
       return;
     }
@@ -119,13 +125,13 @@ export class Beacons {
     return this.#sentAtMs + (this.#isBehind ? BEHIND_MS : CHANGED_MS);
   }
 
-  /** Sets the timer for the next beacon, in case that no mark comes before. */
+  /** Sets the timer for the next beacon, in case no mark arrives first. */
   #arm(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
     const sameAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + SAME_MS;
     const dueMs = this.#summary() === this.#sent ? sameAtMs : this.#changeDueMs;
-    // Why a pause when it is overdue: a beacon that could not be sent is tried again, but not at once.
+    // An overdue beacon is one that could not be sent, so it is retried after a pause.
     this.#next.set(dueMs > nowMs ? dueMs : nowMs + CHANGED_MS);
   }
 }

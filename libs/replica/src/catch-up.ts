@@ -1,10 +1,10 @@
 /**
  * Closes the gap between what this replica has applied and what it knows to be committed.
  *
- * Live entries may get lost. When the target is above what is applied and nothing was applied for `PATIENCE_MS`, entries are
- * pulled: from the consensus of the own node, then of the others in turn, then from the archive. After a full round without
- * success there is a pause. After two such rounds, if consensus says that its log begins above the needed entry, a snapshot
- * is requested.
+ * Live entries may get lost. When the target is above what is applied and nothing was applied for
+ * `PATIENCE_MS`, entries are pulled: from the consensus of the local node, then of the others in
+ * turn, then from the archive. After a full round without success there is a pause. After two such
+ * rounds, if consensus says that its log begins above the needed entry, a snapshot is requested.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -21,7 +21,8 @@ export interface CatchUpOptions {
   /** Applies entries of `node`, or of the archive if undefined, in order. Resolves when there is room for more. */
   readonly offer: (entries: readonly LogEntry[], node: NodeId | undefined) => Promise<void>;
   /**
-   * The log was compacted and begins at `firstIndex`, above the needed entry. Resolves after one attempt to get a snapshot.
+   * Called when the log was compacted and begins at `firstIndex`, above the needed entry. Resolves
+   * after one attempt to get a snapshot.
    */
   readonly overtaken: (firstIndex: LogIndex) => Promise<void>;
   readonly onFatal: (error: unknown) => void;
@@ -39,7 +40,7 @@ export class CatchUp {
   #pulling = false;
   #source = 0;
   #stopped = false;
-  /** Rounds in a row that found the log cut. */
+  /** The number of consecutive rounds in which the needed entry was already compacted. */
   #cutRounds = 0;
   /** Epoch of the archive, from the newest mark. 0: there is none. Undefined: no mark has come yet. */
   #epoch: number | undefined;
@@ -54,7 +55,7 @@ export class CatchUp {
     return this.#target;
   }
 
-  /** Entries up to `index` are committed, and this replica has to apply them. */
+  /** Records that entries up to `index` are committed, and this replica has to apply them. */
   need(index: LogIndex): void {
     if (index > this.#target) this.#target = index;
     if (this.#target <= this.#options.applied() || this.#armedAt !== undefined || this.#pulling) {
@@ -63,7 +64,7 @@ export class CatchUp {
     this.#arm(PATIENCE_MS);
   }
 
-  /** A mark named the archive's newest epoch. */
+  /** Records the archive's newest epoch, as named by a mark. */
   heardEpoch(epoch: number): void {
     this.#epoch = Math.max(epoch, this.#epoch ?? 0);
   }
@@ -77,7 +78,8 @@ export class CatchUp {
       const reply = await pulls.pull(node, start, 1);
       if (reply === undefined) continue;
       if (reply.entries[0]?.index === start) return start;
-      // Why not the start: a member that has just joined answers that, too, but has no entries yet.
+      // Ignore a `firstIndex` equal to `start`: a member that has just joined reports that too, but
+      // has no entries yet.
       const { firstIndex } = reply;
       if (firstIndex > start && (first === undefined || firstIndex < first)) first = firstIndex;
     }
@@ -138,8 +140,9 @@ export class CatchUp {
   }
 
   /**
-   * Why a snapshot is not requested at once: a consensus process that has the entry may just have started, and not know yet
-   * that it is committed. And if this storage has just started, no mark may have told yet where the archive is.
+   * A snapshot is not requested after the first failed round: a consensus process that has the
+   * entry may just have started, and not know yet that it is committed. And if this storage has
+   * just started, it may not have learned the archive's epoch from a mark yet.
    */
   async #endRound(cutAt: LogIndex | undefined): Promise<void> {
     if (this.#options.archive !== undefined && this.#epoch === undefined) return;

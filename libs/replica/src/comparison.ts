@@ -1,17 +1,20 @@
 /**
- * Compares the data of the storages, slice by slice, all the time. A storage that applied the right log wrongly, or whose data
- * changed without a wrong checksum, is found by nothing else.
+ * Continuously compares the data of the storages, slice by slice. Nothing else detects a storage
+ * that applied the log incorrectly, or whose data changed without breaking a checksum.
  *
- * The storage beside the leader asks the others for their sums. Where one differs, it tells all of them to look. Then every
- * storage compares this slice itself, and decides only about itself: it gives up its data if that differs from a majority's.
- * So no storage can be accused by another one that is wrong.
+ * The storage on the leader's node asks the others for their checksums. If one differs, it notifies
+ * all of them. Each storage then compares that slice itself (a "look"), and decides only about
+ * itself: it discards its data if that differs from the majority's. So a faulty storage cannot get
+ * a correct one rebuilt.
  *
  * Invariants
- *   1. A storage gives up its data only after two own looks in a row that say so, the second at a later revision if one comes.
- *   2. A member that does not answer counts for no side. While it could decide, no storage gives up its data.
- *   3. Where no majority has the same data, all storages stop. Those that have stopped remind the others for a while. One that
- *      was started later does not heed them: an operator has chosen it.
- *   4. At most one pass and one look run here, and both are slow: `SliceSums` bounds their share of the thread.
+ *   1. A storage discards its data only after two consecutive looks of its own, the second at a
+ *      later revision if there is one.
+ *   2. A silent member counts for neither side. While it could tip the result, no data is
+ *      discarded.
+ *   3. If no majority has the same data, all storages stop, and keep reminding the others for a
+ *      while. A storage started later ignores the reminders, because an operator has chosen it.
+ *   4. At most one pass and one look run at a time. `SliceSums` limits their share of the thread.
  */
 import {
   type Bus,
@@ -44,13 +47,13 @@ export interface ComparisonOptions extends SliceSumsOptions {
   readonly clusterTag: () => number | undefined;
   /** Number of members, this one included. */
   readonly members: () => number;
-  /** The other members whose storages were heard lately. */
+  /** The other members whose storages have sent a beacon recently. */
   readonly peers: () => readonly NodeId[];
-  /** Between two passes over the whole state. */
+  /** The pause between two passes over the whole state. */
   readonly restMs: number;
   /** Whether this storage serves nothing because no majority has the same data. */
   readonly hasNoMajority: () => boolean;
-  /** The data here must not be served any more. */
+  /** Called when this storage's data must no longer be served. */
   readonly onWrong: (why: Error) => void;
   readonly onNotice: ((notice: ReplicaNotice) => void) | undefined;
 }
@@ -58,7 +61,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
 interface Look {
   readonly revision: Revision;
   readonly standing: Standing;
-  /** Whether a member answered with another sum. */
+  /** Whether a member answered with a different checksum. */
   readonly differs: boolean;
   readonly next: Uint8Array | undefined;
 }
@@ -66,34 +69,40 @@ interface Look {
 export interface ComparisonCounters {
   /** Slices that a majority of the members has compared. */
   slices: number;
-  /** Slices of which some member had another sum. */
+  /** Slices for which some member had a different checksum. */
   differences: number;
   /** When the last pass over the whole state ended, by the wall clock. 0: none yet. */
   passedAtMs: number;
 }
 
 export const REST_MS = 30_000;
-/** Before each slice. For the state without revisions it also says how fast entries come. */
+/**
+ * The pause before each slice. For state without revisions, it is also used to measure how fast
+ * entries arrive.
+ */
 const LEAD_MS = 100;
 const SLICE = { pairs: 10_000, bytes: 1024 * 1024 };
-/** Summed in one step. */
+/** A slice of the state without revisions is small, because it is summed in one step. */
 const SLICE_WITHOUT_REVISION = { pairs: 250, bytes: 64 * 1024 };
 /**
- * The oldest part of the history is not compared: it could be dropped before the sum is complete. This is its share, as a
- * divisor.
+ * The oldest part of the history is not compared: it could be dropped before the sum is complete.
+ * That part is 1 / `LEFT_OUT` of the history.
  */
 const LEFT_OUT = 8;
-/** A storage that does not answer in this time, and so many times that of the last own sum, counts as silent. */
+/** A peer's timeout is `LATE_MS` plus `LATE_TIMES` times the duration of the last local checksum. */
 const LATE_MS = 2_500;
 const LATE_TIMES = 4;
-/** Until the pass continues without a slice. */
+/** The number of attempts per slice before the pass skips it. */
 const TRIES_MAX = 5;
-/** Looks that must agree before a storage gives up its data. */
+/** The number of comparisons that must agree before a storage discards its data. */
 const LOOKS = 2;
-/** While it has no majority, a storage reminds the others so often, and with such pauses. */
+/**
+ * How many reminders a storage sends to the others while there is no majority, and the pause
+ * between them.
+ */
 const REMINDERS = 20;
 const REMINDER_MS = 3_000;
-/** For which the second look waits for another revision. */
+/** How long the second look waits for a new revision. */
 const NEWS_MS = 2_000;
 
 export class Comparison {
@@ -103,12 +112,12 @@ export class Comparison {
   #isBesideLeader = false;
   #isPassing = false;
   #isLooking = false;
-  /** How long the last own sum took. */
+  /** How long the last local checksum took. */
   #ownMs = 0;
   readonly #startedAtMs: number;
   /** When this storage found that there is no majority. */
   #aloneAtMs = 0;
-  /** Ends pauses early. */
+  /** Callbacks that end the current pauses early. */
   readonly #pauses = new Set<() => void>();
   #stopped = false;
 
@@ -123,7 +132,10 @@ export class Comparison {
     for (const end of this.#pauses) end();
   }
 
-  /** A mark came. The storage beside the leader compares; after a change of leaders it is another one. */
+  /**
+   * Called for each mark. Only the storage on the leader's node runs passes, so that job moves with
+   * the leadership.
+   */
   heardLeader(isBeside: boolean): void {
     this.#isBesideLeader = isBeside;
     if (this.#isPassing || !this.#compares) return;
@@ -243,7 +255,10 @@ export class Comparison {
     }
   }
 
-  /** Some storage may have missed to look, and none compares any more if the one beside the leader has stopped. */
+  /**
+   * Repeats the notification: a storage may have missed it, and no more passes run once the storage
+   * on the leader's node has stopped.
+   */
   async #remind(from: Uint8Array, at: Revision): Promise<void> {
     for (let times = 0; times < REMINDERS && this.#options.hasNoMajority(); times++) {
       this.#notifyPeers(from, at);
@@ -310,7 +325,8 @@ export class Comparison {
     return {
       kind: 'sum',
       clusterTag: tag,
-      // Why ahead: it must reach the others before they have applied this entry.
+      // Choose a future index, because the request must reach the others before they apply that
+      // entry.
       index: isExact ? logIndex(index + Math.max(0, index - before)) : index,
       revision: now,
       oldest: revision(oldest + leftOut),

@@ -14,16 +14,19 @@ import {
 import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 
 export interface ConsensusPullsOptions {
-  /** The nodes to begin with, the own one first. Marks name the members later. */
+  /** The initial nodes to pull from, the local one first. Later, marks supply the members. */
   readonly nodes: readonly NodeId[];
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
-  /** The own cluster. Answers of another one are ignored. */
+  /** The tag of this cluster. Replies from other clusters are ignored. */
   readonly clusterTag: () => number | undefined;
 }
 
-/** A lost pull costs this much. If the disk was only slow, a later pull is answered all the same. */
+/**
+ * A lost pull delays catching up by this much. If the disk was only slow, a later pull is answered
+ * all the same.
+ */
 const PULL_TIMEOUT_MS = 200;
 
 export class ConsensusPulls {
@@ -36,18 +39,18 @@ export class ConsensusPulls {
     this.#nodes = options.nodes;
   }
 
-  /** The own node first. */
+  /** The nodes to pull from, the local one first. */
   get nodes(): readonly NodeId[] {
     return this.#nodes;
   }
 
-  /** A mark named the members, whose consensus processes can be asked. */
+  /** Updates the nodes to pull from with the members named by a mark. */
   heardMembers(members: readonly NodeId[]): void {
     const own = this.#options.nodes.slice(0, 1);
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];
   }
 
-  /** See `Readers`. */
+  /** Notifies the leader that this storage has readers. See `Readers`. */
   reportReaders(leader: NodeId): void {
     const { bus, frames, subjects } = this.#options;
     const body = encodePull({ from: logIndex(0), maxBytes: 0 });

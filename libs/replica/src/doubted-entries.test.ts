@@ -32,7 +32,7 @@ const [OURS, THEIRS] = [1, 2];
 const codec = (node: NodeId): FrameCodec =>
   new FrameCodec({ ...identity, sender: { role: 'consensus', name: node, incarnation: 1 } });
 
-/** `count` entries that continue one another; another `of`, another history. */
+/** A chain of `count` entries. Different values of `of` give different histories. */
 function logOf(count: number, of: number): LogEntry[] {
   const entries: LogEntry[] = [];
   let at = LOG_START.chain;
@@ -50,7 +50,7 @@ let bus: MemoryBus;
 let replica: Replica;
 let failures: unknown[];
 let entriesPerPull: number;
-/** What each node's consensus answers to pulls, and of which cluster it says that it is. */
+/** The entries and the cluster tag with which each node's consensus answers pulls. */
 let logs: Map<NodeId, { readonly entries: readonly LogEntry[]; readonly clusterTag: number }>;
 
 beforeEach(() => {

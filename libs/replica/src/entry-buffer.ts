@@ -8,7 +8,7 @@ import { type LogIndex, logIndex } from '@kvstore/std';
 const ENTRIES_MAX = 1024;
 const BYTES_MAX = 16 * 1024 * 1024;
 
-/** An entry on its way to be applied; pulled ones have no routes. */
+/** An entry that waits to be applied. Pulled entries have no routes. */
 export interface Arrived {
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];

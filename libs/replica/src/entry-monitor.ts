@@ -1,12 +1,18 @@
-/** The port by which a process learns of the entries that may end it. If a monitor throws, the store must be discarded. */
+/**
+ * The port by which a process observes entries that might crash it. If a monitor throws, the store
+ * must be discarded.
+ */
 import type { WorkObserver } from '@kvstore/state-machine';
 import type { LogIndex } from '@kvstore/std';
 
 export interface EntryMonitor extends WorkObserver {
-  /** An entry is about to be applied. Returns true to get its estimated work first, by `onHeavy`. */
+  /**
+   * Called before an entry is applied. Return true to receive its estimated work first, through
+   * `onHeavy`.
+   */
   begin(index: LogIndex): boolean;
-  /** Applying the entry has thrown. */
+  /** Called when applying the entry has thrown. */
   failed(error: unknown): void;
-  /** The entries up to this one will not be applied again. */
+  /** Called when the entries up to `index` are durable, and will not be applied again. */
   durable(index: LogIndex): void;
 }

@@ -1,12 +1,14 @@
 /**
- * When the next entry is applied. It is applied as a whole, because reads see only whole entries. So a turn of the event loop
- * begins entries only while it has time.
+ * Decides when the next entry is applied. An entry is applied as a whole, because reads see only
+ * whole entries. So a turn of the event loop begins entries only while it has time.
  *
- * Applying reads the newest version of each key that the entry names, up to a thousand. When they come from the disk, they
- * are read ahead, in as many turns as that takes: then applying finds them in a cache. A few keys of a long entry show where
- * the others come from. What is read ahead decides nothing.
+ * Applying reads the newest version of each key that the entry names, up to a thousand. When they
+ * come from the disk, they are read ahead, in as many turns as that takes: then applying finds them
+ * in a cache. For a large entry, a few sampled keys show whether the rest are cached. Reading ahead
+ * never affects the result.
  *
- * Time alone is no sign of the disk: on a busy machine any entry may take long, and reading ahead would add to the load.
+ * Slowness alone does not prove disk reads: on a busy machine any entry may take long, and reading
+ * ahead would add to the load.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
@@ -15,21 +17,21 @@ import { type Applied, contentOf, type EntryContent } from './applier.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { SLICE_MS, TurnTime } from './turn-time.ts';
 
-/** An entry was slow if it took so long, and so long for each of its commands. */
+/** An entry counts as slow if it reaches both thresholds: the total time, and the time per command. */
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * So many entries after a slow one are read ahead. Reading what is in a cache costs them up to a quarter more, so an entry
- * that needed no file counts once for each of its commands.
+ * This many entries after a slow one are read ahead. Reading what is in a cache costs them up to a
+ * quarter more, so an entry that needed no file counts once for each of its commands.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
-/** With fewer of them, the first slow entry is applied as it is: it takes a few hundredths of a second. */
+/** An entry with fewer keys is not sampled first: even from disk, it takes only tens of milliseconds. */
 const MANY_KEYS = 100;
-/** So many keys take more. */
+/** An entry with `MANY_KEYS` keys is larger than this. */
 const MANY_KEYS_BYTES = 4_096;
 const PROBED_KEYS = 8;
-/** So many keys from a cache take less, one from a disk may take more. */
+/** Reading `PROBED_KEYS` cached keys takes less than this. A single disk read may take more. */
 const SLOW_PROBE_MS = 0.4;
 
 interface UserKey {
@@ -41,17 +43,20 @@ export class EntryPace {
   readonly #clock: Clock;
   readonly #store: Pick<ReplicaStore, 'fileReads'>;
   readonly #turn: TurnTime;
-  /** How many entries more are read ahead. */
+  /** How many more entries to read ahead. */
   #toReadAhead = 0;
   /** `fileReads` of the store after the previous entry. */
   #earlierFileReads = 0;
   /** The entry that is being read ahead, named by its chain, and its keys that were not read yet. */
   #reading: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
-  /** So that applying does not decode it again. Why by the object: what others say about an entry may be wrong. */
+  /**
+   * Cached so that applying need not decode the entry again. Matched by object identity, because
+   * the chain that a sender claims may be wrong.
+   */
   #decoded: { readonly entry: LogEntry; readonly content: EntryContent } | undefined;
 
-  /** `onRenewed`: there is time for entries again. */
+  /** `onRenewed` is called when there is time to apply entries again. */
   constructor(
     store: Pick<ReplicaStore, 'fileReads'>,
     clock: Clock,
@@ -70,7 +75,7 @@ export class EntryPace {
     return this.#turn.spend((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
-  /** `apply` gets what the entry says, if it was decoded here. */
+  /** The `apply` callback receives the entry's content if it was already decoded here. */
   apply(entry: LogEntry, apply: (content?: EntryContent) => Applied): Applied {
     const content = this.#decoded?.entry === entry ? this.#decoded.content : undefined;
     this.#reading = undefined;
@@ -95,7 +100,8 @@ export class EntryPace {
   #readAhead(entry: LogEntry, machine: StateMachine, startMs: number): boolean {
     try {
       const { chain } = entry;
-      // Why not the object: the same entry may have come on the live lane and by a pull.
+      // Compare by chain, not by identity: the same entry may have arrived both on the live lane
+      // and by a pull.
       if (this.#reading?.chain !== chain) {
         const content = contentOf(entry);
         this.#decoded = { entry, content };
@@ -113,12 +119,12 @@ export class EntryPace {
       }
       return true;
     } catch {
-      // Applying the entry reports what is wrong with it or with the store.
+      // Ignore the error: applying the entry will report any fault of the entry or the store.
       return true;
     }
   }
 
-  /** Reads a few of the keys, as far apart as they are, until one is slow. */
+  /** Samples a few evenly spaced keys, and stops as soon as reading is slow. */
   #isSlowToRead(keys: readonly UserKey[], machine: StateMachine): boolean {
     if (keys.length < MANY_KEYS) return false;
     const { fileReads } = this.#store;

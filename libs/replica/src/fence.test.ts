@@ -1,4 +1,4 @@
-/** The states of a fence: what may be done in each, and on which ways it is left. */
+/** Tests the states of a fence: what each allows, and its transitions. */
 import { Fence } from './fence.ts';
 
 const [why, more] = [new Error('a block has a wrong checksum'), new Error('another one')];

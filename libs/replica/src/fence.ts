@@ -45,7 +45,7 @@ export class Fence {
     return this.#state;
   }
 
-  /** The damage because of which nothing is served until the rebuild. */
+  /** The damage that prevents serving until the data is rebuilt. */
   get why(): Error | undefined {
     return this.#state.kind === 'sound' ? undefined : this.#state.why;
   }
@@ -78,14 +78,14 @@ export class Fence {
     return this.#state.why;
   }
 
-  /** There is no snapshot, so the log is pulled, unless more damage was found. */
+  /** Called when no snapshot is available. Switches to pulling the log, unless more damage was found. */
   letPull(): void {
     if (this.#state.kind !== 'asking') return;
     assert(!this.#state.keeps, 'the log is applied to what is damaged');
     this.#state = { kind: 'pulling', why: this.#state.why };
   }
 
-  /** All that is committed has been applied. Returns whether that makes the data sound. */
+  /** Called when all committed entries are applied. Returns whether that makes the data sound. */
   caughtUp(): boolean {
     if (this.#state.kind !== 'pulling') return false;
     this.#state = SOUND;
@@ -101,7 +101,7 @@ export class Fence {
     this.#isReplacing = false;
   }
 
-  /** The store was replaced. Returns whether that makes the data sound. */
+  /** Called when the store was replaced. Returns whether that makes the data sound. */
   replaced(by: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;

@@ -59,7 +59,7 @@ function create(consensusNodes: readonly NodeId[], opened = new MemoryReplicaSto
     lanes: { data: bus, control: bus },
     store,
     clock: realClock,
-    // Long waits of the product pass at once here.
+    // Timers are capped at 20 ms, so that long waits pass quickly.
     timers: { ...realTimers, after: (ms, done) => realTimers.after(Math.min(ms, 20), done) },
     onFatal: (error) => failures.push(error),
     onNotice: (notice) => notices.push(notice),
@@ -70,7 +70,7 @@ afterEach(async () => {
   await bus.close();
 });
 
-/** What each consensus still has of a log of 2,000 entries. */
+/** Makes each consensus serve a log of 2,000 entries, starting at `firstIndex`. */
 function serveLog(firstIndex: number): void {
   for (const node of [n1, n2]) {
     const sender = { role: 'consensus', name: node, incarnation: 1 } as const;

@@ -1,4 +1,4 @@
-/** Who learns what an entry has done that was pulled before it came on _live_. */
+/** Tests who receives the outcomes of an entry that was pulled before it arrived on the _live_ lane. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   appendCommand,

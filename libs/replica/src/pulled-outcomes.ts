@@ -1,13 +1,14 @@
 /**
- * Outcomes of pulled entries, kept until the entries also arrive on _live_: only that names the gateways that wait for them.
+ * Keeps the outcomes of pulled entries until the same entries arrive on the live lane, because only
+ * live messages name the gateways that wait for them.
  *
- * A gateway asks for the outcomes of its batches that do not come. It cannot ask for those of a session's registration: it
- * would have to register another one.
+ * A gateway can query the missing outcomes of its batches, but not the outcome of a session's
+ * registration: it would have to register another session.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Applied } from './applier.ts';
 
-/** The last ones: a live message is late by a few entries. */
+/** Only the latest entries are kept, because a live message lags by just a few entries. */
 const KEPT_MAX = 16;
 
 export class PulledOutcomes {
@@ -18,7 +19,7 @@ export class PulledOutcomes {
     this.#kept = [...this.#kept.slice(1 - KEPT_MAX), { entry, applied }];
   }
 
-  /** Those of the same entry, once. */
+  /** Removes and returns the outcomes of this entry, if they are kept. */
   take({ index, chain }: LogEntry): Applied | undefined {
     const found = this.#kept.find(({ entry }) => entry.index === index && entry.chain === chain);
     if (found !== undefined) this.#kept = this.#kept.filter((each) => each !== found);

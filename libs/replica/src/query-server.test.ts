@@ -1,4 +1,4 @@
-/** When queries are run, against a state machine that takes its time. */
+/** Tests the scheduling of queries against a slow state machine. */
 import {
   decodeQueryReply,
   encodeQueryRequest,

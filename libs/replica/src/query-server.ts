@@ -34,7 +34,7 @@ interface Ready {
   readonly message: BusMessage;
   readonly request: QueryRequest;
   readonly awaited: Awaited;
-  /** From then on the gateway asks elsewhere. */
+  /** After this time, the gateway asks another storage. */
   readonly deadlineMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** How long a turn of the event loop answers reads, over a store that is as slow as a disk. */
+/** Tests how much time an event loop turn spends on reads, over a store that is as slow as a disk. */
 import {
   AnswerKind,
   decodeOutcomesFrame,
@@ -36,11 +36,11 @@ const codec = (role: 'gateway' | 'storage'): FrameCodec =>
     sender: { role, name: 'node-1', incarnation: 1 },
   });
 
-/** The one that the first command of the first entry registers. */
+/** The session that the first command of the first entry registers. */
 const SESSION = 1_024;
 const KEYS = Array.from({ length: 64 }, (_, i) => `key-${i}`);
 
-/** Whose looks at the clock are counted. */
+/** A virtual clock that counts how often it is read. */
 class WatchedTime extends VirtualTime {
   looks = 0;
 
@@ -85,7 +85,7 @@ class Harness {
   readonly machine = filledMachine(this.store);
   readonly failures: unknown[] = [];
   reachedRevision: Revision = this.machine.revision;
-  /** What was answered, in order, with the turn of the event loop. */
+  /** The answers in order, each with its event loop turn. */
   readonly answers: { turn: number; by: string; status: ReadStatus; values: string[] }[] = [];
   #turn = 0;
   /** Requests that arrive in the next turn. */
@@ -112,7 +112,7 @@ class Harness {
     };
   }
 
-  /** Asks as a gateway does: again for the rest, until all keys are answered. */
+  /** Reads as a gateway does: requests the remaining keys again until all are answered. */
   ask(by: string, keys: readonly string[], waitMs = 250): void {
     const reads = keys.map((key) => ({
       namespace: 'default',
@@ -156,7 +156,7 @@ class Harness {
     return answer;
   }
 
-  /** Asks for the outcomes of these batches. Each time, tells `heard` which of them were known. */
+  /** Asks for the outcomes of these batches. Calls `heard` with the known batches of each answer. */
   askOutcomes(batches: readonly number[], heard: (known: number[], turn: number) => void): void {
     const query = encodeOutcomesQuery({ session: SESSION, minIndex: logIndex(2), batches });
     this.#server.onOutcomesQuery({

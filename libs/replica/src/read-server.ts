@@ -2,8 +2,9 @@
  * Answers reads and outcome queries once the replica has applied what they wait for. Each is answered from the state between
  * two entries.
  *
- * Reads that are not in a cache come from the disk, and the thread waits for it. So an answer ends when its time is up, and
- * the gateway asks again for the rest. What is asked while a turn has no more time for answers waits for a later one.
+ * Reads that are not in a cache come from the disk, and the thread waits for it. So an answer ends
+ * when its time is up, and the gateway asks again for the rest. Once an event-loop turn has used up
+ * its time for answers, further requests wait for a later turn.
  */
 import {
   AnswerKind,
@@ -76,7 +77,7 @@ export class ReadServer {
   }
 
   #answerLater(message: BusMessage, batch: ReadBatch, awaited: Awaited): void {
-    // From then on the gateway asks elsewhere.
+    // After this time, the gateway asks another storage.
     const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
     const takes = this.#queue.later((startMs) => {
       const isWanted = startMs < deadlineMs && isReached(this.#served, awaited);
@@ -118,7 +119,8 @@ export class ReadServer {
   }
 
   #read(read: ReadOperation): ReadAnswer {
-    // Why: revision 0 means the present in an encoded read, so it must in a value, too.
+    // Revision 0 means "latest" in an encoded read, so it must mean the same in a read passed as an
+    // object.
     const at = read.atRevision === 0 ? undefined : read.atRevision;
     const found = this.#served.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {
@@ -155,7 +157,7 @@ export class ReadServer {
     if (query === undefined) return;
     const awaited = { index: query.minIndex, revision: revision(0) };
     const answer = (startMs: number): void => {
-      // Why again: it may have waited for its turn.
+      // Check again, because the query may have waited in the queue.
       if (isReached(this.#served, awaited)) this.#answerOutcomes(message, query, startMs);
       else this.#sendOutcomes(message, query, []);
     };
@@ -182,7 +184,10 @@ export class ReadServer {
     this.#sendOutcomes(message, query, found);
   }
 
-  /** Those of the first batches. Of the others it says that it is behind, and is asked again. */
+  /**
+   * Sends the outcomes found for the first batches. The rest are reported as `behind`, so the
+   * gateway asks again.
+   */
   #sendOutcomes(
     message: BusMessage,
     query: OutcomesQuery,

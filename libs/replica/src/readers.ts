@@ -11,7 +11,7 @@ import type { Clock, NodeId } from '@kvstore/std';
 import type { Awaited } from './waiters.ts';
 
 const REPORT_MS = 1_000;
-/** Eventual reads are frequent from this number of requests in `REPORT_MS` on. */
+/** Eventual reads count as frequent at this many requests per `REPORT_MS`. */
 export const FREQUENT_READS = 20;
 
 export class Readers {

@@ -19,10 +19,10 @@ export interface RebuildOptions {
   readonly onInstalled: (source: NodeId) => void;
 }
 
-/** Between two attempts, also while no storage has a sufficient snapshot. */
+/** The pause between two attempts, including while no storage has a sufficient snapshot. */
 const PAUSE_MS = 1_000;
 const FAILED_LATELY_MS = 10_000;
-/** How often an attempt asks one source. */
+/** The maximum number of transfers from one source within an attempt. */
 const TRANSFERS_MAX = 32;
 const INTERRUPTIONS: ReadonlySet<ReceiveOutcome> = new Set([
   ReceiveOutcome.lost,
@@ -63,7 +63,7 @@ export class Rebuild {
     this.#options.receiver.giveUp();
   }
 
-  /** The running attempt ends at its next step. */
+  /** Cancels the running attempt at its next step. */
   giveUp(): void {
     this.#options.receiver.giveUp();
   }

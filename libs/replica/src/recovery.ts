@@ -1,9 +1,11 @@
 /**
- * Rebuilds the data of a replica that was overtaken by the log or is fenced (`Fence` says what is allowed in which state).
+ * Rebuilds the data of a replica that has fallen behind the start of the log or is fenced (`Fence`
+ * says what is allowed in which state).
  *
- * A fenced store is marked first, so that a crash does not bring it back. Then the other storages are asked for a snapshot,
- * which replaces the data. If there is none, and the log is available from its first entry, the log is pulled instead.
- * Why the data stays until then: perhaps no other storage has all of it, and most of it can still be read.
+ * A fenced store is marked first, so that a crash does not bring it back. Then the other storages
+ * are asked for a snapshot, which replaces the data. If there is none, and the log is available
+ * from its first entry, the log is pulled instead. The old data is kept until then, because perhaps
+ * no other storage has all of it, and most of it can still be read.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -29,18 +31,21 @@ export interface RecoveryOptions {
   readonly marked: () => Mark | undefined;
   /** The first entry of the log that a consensus process or the archive still has. Undefined when none of them reports. */
   readonly firstIndex: () => Promise<LogIndex | undefined>;
-  /** Ends waiting reads and the transfer of snapshots from this storage: they have to ask elsewhere. */
+  /**
+   * Ends waiting reads and the transfer of snapshots from this storage: their requesters have to
+   * ask another storage.
+   */
   readonly withdraw: () => void;
-  /** The store was replaced, or was reset to its durable state because that failed. */
+  /** Called when the store was replaced, or was reset to its durable state after a failed replacement. */
   readonly renew: () => void;
-  /** The content of the beacon has changed. */
+  /** Called when the content of the beacon has changed. */
   readonly changed: () => void;
-  /** Missing entries may be pulled and applied again. */
+  /** Called when missing entries may be pulled and applied again. */
   readonly resume: () => void;
   readonly onNotice: ((notice: ReplicaNotice) => void) | undefined;
-  /** A failure that may call for a fence. */
+  /** Called with a failure that may require a fence. */
   readonly failed: (error: unknown) => void;
-  /** A failure after which the process must stop. */
+  /** Called with a failure after which the process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -55,10 +60,10 @@ export class Recovery {
   readonly #peers: StoragePeers;
   readonly #receiver: SnapshotReceiver;
   readonly #rebuild: Rebuild;
-  /** Master keys that were reported since the last installed snapshot. */
+  /** The master keys that were reported as missing since the last installed snapshot. */
   readonly #missingKeys = new Set<string>();
   #needs: LogIndex | undefined;
-  /** There may be files of an unfinished transfer, maybe of an earlier process. */
+  /** Whether files of an unfinished transfer may be left over, possibly from an earlier process. */
   #hasRests = true;
   #isRunning = false;
   #attendedAtMs: number | undefined;
@@ -108,7 +113,7 @@ export class Recovery {
     this.#peers.hear(node, beacon, this.#options.clock.monotonicMs());
   }
 
-  /** Other storages that were heard lately. */
+  /** Other storages that have sent a beacon recently. */
   get peers(): readonly NodeId[] {
     return this.#peers.heard(this.#options.clock.monotonicMs());
   }
@@ -118,12 +123,18 @@ export class Recovery {
     this.#rebuild.stop();
   }
 
-  /** The log begins at `firstIndex`, above the needed entry. Resolves after one attempt to get a snapshot. */
+  /**
+   * Called when the log begins at `firstIndex`, above the needed entry. Resolves after one attempt
+   * to get a snapshot.
+   */
   async overtaken(firstIndex: LogIndex): Promise<void> {
     await this.#rebuild.attempt(logIndex(firstIndex - 1));
   }
 
-  /** The data is damaged or not the leader's. `keeps`: the store holds data. */
+  /**
+   * Fences data that is damaged or has diverged from the leader's. `keeps` says whether the store
+   * holds data.
+   */
   fenceOff(why: Error, keeps: boolean): void {
     const { onNotice, onFatal, withdraw, changed } = this.#options;
     this.fence.fence(why, keeps);
@@ -132,12 +143,13 @@ export class Recovery {
     withdraw();
     changed();
     this.#rebuild.giveUp();
-    // Why not rebuilt: the other storages are no better, and most of them may not have noticed yet.
+    // Without a majority, nothing is rebuilt: the other storages are no better, and most of them
+    // may not have noticed yet.
     if (!isRebuilt) this.#options.store.fence(why).catch(onFatal);
     else if (!this.#isRunning) this.#run().catch(onFatal);
   }
 
-  /** The replica has applied all that it knows to be committed. */
+  /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
     if (!this.fence.pulls || this.#rebuild.isRunning) return;
     if (this.fence.caughtUp()) this.#becameSound();
@@ -165,12 +177,16 @@ export class Recovery {
     resume();
   }
 
-  /** Retries until the data is replaced. A storage that has just started has not heard the beacons of others yet. */
+  /**
+   * Retries until the data is replaced. A storage that has just started has not received the
+   * beacons of others yet.
+   */
   async #replaceAll(why: Error): Promise<void> {
     const { store, firstIndex, failed } = this.#options;
     for (let tries = 0; this.#isAsking; tries++) {
       const first = await firstIndex();
-      // Why again: the replica may have been fenced meanwhile, or an earlier attempt may have succeeded.
+      // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
+      // succeeded.
       if (!this.#isAsking) return;
       const isLogsTurn = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
       if (isLogsTurn) {

@@ -13,9 +13,9 @@ export interface ReplicaOptions {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** Tag of the founded cluster to which the data belongs. Undefined: not known yet. */
+  /** Tag of the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
-  /** Nodes from which entries can be pulled before the first mark, the own one first. */
+  /** Nodes from which entries can be pulled before the first mark, the local one first. */
   readonly consensusNodes: readonly NodeId[];
   /** Read when no consensus process has an entry any more. */
   readonly archive?: EntryArchive;
@@ -23,7 +23,7 @@ export interface ReplicaOptions {
   readonly store: ReplicaStore;
   /** Bytes of entries that wait for a gap to close, or for the store. Those that do not fit are pulled again. */
   readonly aheadBytesMax?: number;
-  /** Between two comparisons of the whole state with that of the other storages. `Infinity`: none. */
+  /** The pause between two full comparisons with the other storages. `Infinity` disables them. */
   readonly comparisonRestMs?: number;
   readonly entryMonitor?: EntryMonitor;
   readonly clock: Clock;
@@ -40,9 +40,12 @@ export type ReplicaNotice =
   | { readonly kind: 'foreign-data'; readonly leader: string }
   /** The data here is damaged or not the leader's. The storage serves nothing until it is rebuilt. */
   | { readonly kind: 'fenced'; readonly reason: string }
-  /** The storages differ, and no majority of them has the same data. None serves until an operator has chosen. */
+  /**
+   * The storages differ, and no majority of them has the same data. None serves until an operator
+   * has chosen which data to keep.
+   */
   | { readonly kind: 'no-majority'; readonly reason: string }
-  /** Some storage has other data than this one. All of them find out now which one is wrong. */
+  /** Another storage's data differs from this one's. All storages now check which one is wrong. */
   | { readonly kind: 'differing' }
   /** A snapshot of another storage has replaced the data here. */
   | { readonly kind: 'snapshot-installed'; readonly source: NodeId; readonly index: LogIndex }

@@ -16,11 +16,11 @@ export interface ReplicaStoreStatistics {
   readonly segments: number;
   readonly segmentBytes: number;
   readonly memtableBytes: number;
-  /** Of decoded blocks. */
+  /** The cache of decoded blocks. */
   readonly blockCache: CacheStatistics;
-  /** Bytes that it may hold now. */
+  /** The current size limit of the block cache, in bytes. */
   readonly blockCacheLimit: number;
-  /** Of block indexes and filters. */
+  /** The cache of block indexes and filters. */
   readonly indexCache: CacheStatistics;
   /** The segments of each level, from level 0 on. */
   readonly levels: readonly { readonly segments: number; readonly bytes: number }[];
@@ -33,7 +33,7 @@ export interface ReplicaStoreStatistics {
   };
   /** Size of all segments that were flushed since the store was opened. */
   readonly flushedBytes: number;
-  /** What compactions have done since then. */
+  /** Compaction totals since the store was opened. */
   readonly compaction: {
     readonly count: number;
     readonly readBytes: number;
@@ -58,20 +58,23 @@ export interface StoreSnapshot {
   readonly files: readonly number[];
   /** True also when the store was replaced. Then nothing can be read any more. */
   readonly isReleased: boolean;
-  /** Shorter than `length` only at the end of the file. Owned by the caller. */
+  /** The result is shorter than `length` only at the end of the file. The caller owns it. */
   read(file: number, offset: number, length: number): Promise<Uint8Array>;
-  /** No effect the second time. */
+  /** Calling it again has no effect. */
   release(): void;
 }
 
-/** A snapshot of another storage that is being received. When it is given up, the received pieces stay. */
+/** A snapshot of another storage that is being received. When it is abandoned, the received pieces stay. */
 export interface IncomingSnapshot {
   readonly position: LogPosition;
   /** `received`: bytes that were here already from an earlier attempt. */
   readonly files: readonly { readonly bytes: number; readonly received: number }[];
   /** Called in the order of offsets. The bytes belong to the store from then on. */
   write(file: number, offset: number, bytes: Uint8Array): Promise<void>;
-  /** Makes the file durable and verifies it. False: it does not match the manifest and must be sent again. */
+  /**
+   * Makes the file durable and verifies it. Resolves to false if it does not match the manifest and
+   * must be sent again.
+   */
   finish(file: number): Promise<boolean>;
   /**
    * Replaces all data of the store in one step, once every file is finished. Nothing may read or write the store meanwhile.
@@ -81,14 +84,14 @@ export interface IncomingSnapshot {
 }
 
 export interface ReplicaStore extends OrderedStore {
-  /** The last entry that was ended. After open it is the last one in a live segment. */
+  /** The last entry passed to `endEntry`. Right after opening, it is the last entry in a live segment. */
   readonly applied: LogPosition;
   /** The last entry whose effects survive a crash. */
   readonly durable: LogPosition;
   /** Called whenever a flush has made `durable` grow. */
   onDurable: () => void;
   readonly statistics: ReplicaStoreStatistics;
-  /** Changes whenever a read had to go to a file. Cheap to ask. */
+  /** Changes whenever a read had to go to a file. Cheap to read. */
   readonly fileReads: number;
   /**
    * Ends the entry at `position` and makes its writes one unit. `logBytes` is the size of its body. May seal the memtable,
@@ -111,15 +114,15 @@ export interface ReplicaStore extends OrderedStore {
   /** A snapshot of the durable data. */
   snapshot(): StoreSnapshot;
   /**
-   * Begins or resumes to receive a snapshot. Throws `DecodeError` for an invalid manifest, and `KeyUnavailableError` if its
-   * files cannot be decrypted here.
+   * Begins or resumes receiving a snapshot. Throws `DecodeError` for an invalid manifest, and
+   * `KeyUnavailableError` if its files cannot be decrypted here.
    */
   receive(manifest: Uint8Array): Promise<IncomingSnapshot>;
   /** Removes the pieces of snapshots that are not needed any more. */
   dropIncoming(): Promise<void>;
   /**
-   * Marks the store as fenced. Resolves when that is durable, so that no later start takes the data for sound. The data stays,
-   * and is kept aside when it is replaced.
+   * Marks the store as fenced. Resolves when that is durable, so that no later start trusts the
+   * data. The data stays, and is kept aside when it is replaced.
    */
   fence(why: Error): Promise<void>;
   /** Marks the data as sound. Resolves when that is durable. */

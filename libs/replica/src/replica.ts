@@ -1,18 +1,20 @@
 /**
  * The replica: one node's copy of the data of one group.
  *
- * It applies committed entries in order, from the live lane or, where that lost some, by pulling. It sends the outcomes of
- * batches whose home it is. It serves reads and outcome queries once it has applied what they wait for. It acknowledges
- * nothing and decides nothing. While its data cannot be trusted, `Fence` says what it may do, and `Recovery` replaces the
- * data.
+ * It applies committed entries in order, from the live lane or, if the lane lost some, by pulling
+ * them. It sends the outcomes of batches whose home it is. It serves reads and outcome queries once
+ * it has applied the entries that they depend on. It acknowledges nothing and decides nothing.
+ * While its data cannot be trusted, `Fence` says what it may do, and `Recovery` replaces the data.
  *
  * Invariants
- *   1. Entries are applied in log order, each once. Lower ones are dropped; those ahead of a gap are held.
+ *   1. Entries are applied in log order, each once. Entries already applied are dropped; those
+ *      after a gap are buffered.
  *   2. A read is answered from one state between two entries, at or above the index and revision that it waits for.
  *   3. A replica whose chain differs from the leader's, or whose store is damaged, serves nothing until it is rebuilt from
  *      the others. If there are no others, it stops.
- *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no entries. Under the marks
- *      of another cluster that has its node as a member, it serves nothing.
+ *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no
+ *      entries. If it receives marks of another cluster that has its node as a member, it serves
+ *      nothing.
  */
 import {
   type ApplyTimes,
@@ -70,13 +72,16 @@ const RECENT_MS = 60_000;
 export interface ReplicaCounters {
   entriesApplied: number;
   batchesApplied: number;
-  /** The work of the applied entries. */
+  /** Total work units of the applied entries. */
   work: number;
-  /** Commands that were applied within a minute of their stamp: the load of now, without what is replayed. */
+  /**
+   * Commands applied within a minute of their timestamp. This measures the current load and
+   * excludes replay.
+   */
   recentCommands: number;
   /** Entries that were not applied because they did not continue the chain. */
   entriesRefused: number;
-  /** Times that it fenced itself. */
+  /** Number of times this replica fenced itself. */
   fences: number;
 }
 
@@ -114,7 +119,7 @@ export class Replica {
   readonly #comparison: Comparison;
   readonly #subscriptions: BusSubscription[] = [];
   #clusterTag: number | undefined;
-  /** When the last mark of the own cluster came. */
+  /** When the last mark from this replica's cluster was received. */
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #mark: Mark | undefined;
   #foreign = false;
@@ -216,7 +221,10 @@ export class Replica {
     return this.#recovery.received;
   }
 
-  /** How the data here compares with that of the other storages. Only the storage beside the leader counts. */
+  /**
+   * Results of comparing this storage's data with the other storages. Only the storage on the
+   * leader's node updates the counters.
+   */
   get compared(): ComparisonCounters & { readonly peers: number } {
     return { ...this.#comparison.counters, peers: this.#comparedPeers.length };
   }
@@ -251,14 +259,15 @@ export class Replica {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
     this.#waiters.close();
     const { store } = this.#options;
-    // Why again: the first marking may not have finished, and the next start must know of the fence.
+    // Persist the fence again: the first attempt may not have finished, and the fence must survive
+    // a restart.
     if (this.#fence.why !== undefined) await store.fence(this.#fence.why);
     await store.close();
   }
 
   /**
-   * The store failed, or this replica has diverged from the log. If it can be rebuilt from others, it fences itself.
-   * Otherwise the process stops.
+   * Called when the store has failed or this replica has diverged from the log. The replica fences
+   * itself if it can be rebuilt from others. Otherwise the process stops.
    */
   failed(error: unknown): void {
     const { store } = this.#options;
@@ -302,27 +311,33 @@ export class Replica {
     return this.#stateMachine.logTime;
   }
 
-  /** That are alive. */
+  /** The number of live leases. */
   get leases(): number {
     return this.#stateMachine.leases;
   }
 
-  /** Finds the table of a feature. The caller must only read it, and not keep it: a snapshot replaces it. */
+  /**
+   * Returns the table of a feature. The caller must not modify or cache the table, because a
+   * snapshot replaces it.
+   */
   table<Table>(type: ClassOf<Table>): Table {
     return this.#stateMachine.table(type);
   }
 
-  /** While false, a table must not be asked for anything that it reads from the store. */
+  /** Whether the store may be read. While false, do not call table methods that read from the store. */
   get isReadable(): boolean {
     return this.#serves;
   }
 
-  /** Of values that consist of chunks. */
+  /** Totals for values that are stored in chunks. */
   get staged(): StagedTotals {
     return this.#stateMachine.staged;
   }
 
-  /** Adds the live sessions while the feature level can still rise, because that depends on them. */
+  /**
+   * Returns the status. It includes the live sessions while the feature level can still rise,
+   * because raising the level depends on them.
+   */
   statusWithSessions(): StorageStatus {
     const status = this.status();
     if (!this.#serves || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
@@ -375,7 +390,8 @@ export class Replica {
     const received = this.#frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
     const mark = received.body;
-    // Why: a node that is refused, as one without the master key is, must not have fetched the data.
+    // Why: a node that is refused membership, for example because it lacks the master key, must not
+    // have fetched the data.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
     if (!this.#isOurs(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
@@ -396,7 +412,10 @@ export class Replica {
     if (isNodeId(leader)) this.#readers.heardLeader(leader);
   }
 
-  /** Counts frames of another cluster. A new storage knows no cluster yet, so none is foreign to it. */
+  /**
+   * Whether a frame is from this cluster. Other frames are counted as foreign, unless this storage
+   * is new and does not know its cluster yet.
+   */
   #hasOwnTag(clusterTag: number): boolean {
     if (clusterTag === this.#clusterTag) return true;
     if (this.#clusterTag !== undefined) this.#frames.refuse(FrameRefusal.foreign);
@@ -409,7 +428,8 @@ export class Replica {
     if (received === undefined || node === undefined || !isNodeId(node)) return;
     if (!this.#hasOwnTag(received.body.clusterTag)) return;
     this.#recovery.heard(node, received.body);
-    // An unhealthy storage looks for a source of a snapshot. The own beacons come back here too, and do not count.
+    // An unhealthy storage looks for a snapshot source. This storage also receives its own beacons,
+    // which do not count.
     const isOther = node !== this.#options.node;
     if (isOther && !received.body.healthy && this.#serves) this.#beacons.asked();
   }
@@ -437,7 +457,10 @@ export class Replica {
     return this.#takes && this.#fence.serves;
   }
 
-  /** Beacons use the other lane, so they go out even when no request can reach this storage. */
+  /**
+   * Whether this storage serves and can receive requests. Beacons use the control lane, so they are
+   * sent even when no request can arrive.
+   */
   get #canBeAsked(): boolean {
     return this.#serves && this.#options.lanes.data.status === 'connected';
   }
@@ -455,7 +478,8 @@ export class Replica {
       return true;
     }
     this.#frames.refuse(FrameRefusal.foreign);
-    // Why: gateways ask only the members of their cluster, so this storage is no danger to another one.
+    // Why: gateways ask only the members of their cluster, so this storage is no danger to a
+    // cluster that it is not a member of.
     if (!members.includes(this.#options.node)) return false;
     if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) return false;
     if (!this.#foreign) this.#options.onNotice?.({ kind: 'foreign-data', leader });
@@ -463,11 +487,14 @@ export class Replica {
     return false;
   }
 
-  /** The entries come from the consensus of `node`, or from the archive if undefined. */
+  /**
+   * Applies entries pulled from the consensus process of `node`, or from the archive if `node` is
+   * undefined.
+   */
   async #offerPulled(entries: readonly LogEntry[], node: NodeId | undefined): Promise<void> {
     for (const entry of entries) {
       while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
-      // Why again: entries held meanwhile may have been applied.
+      // Check again: buffered entries may have been applied during the wait.
       const applied = this.#isNext(entry) ? this.#apply({ entry, routes: [] }, node) : undefined;
       if (applied !== undefined) this.#pulled.keep(entry, applied);
     }
@@ -490,7 +517,10 @@ export class Replica {
     else await new Promise<void>((resolve) => timers.endOfTurn(resolve));
   }
 
-  /** Applies held entries once their gap is closed, while the store accepts writes and this turn has time. */
+  /**
+   * Applies buffered entries once the gap before them is closed, as long as the store accepts
+   * writes and this event-loop turn has time left.
+   */
   #applyHeld(): void {
     const { store } = this.#options;
     while (this.#takes && !store.stalled) {
@@ -502,7 +532,7 @@ export class Replica {
       }
       this.#apply(next);
     }
-    // Why not while `#takes` is false: `Recovery` resumes then, not the store.
+    // While `#takes` is false, do not wait for the store: `Recovery` resumes applying.
     if (this.#resuming || !this.#takes) return;
     this.#resuming = true;
     store
@@ -514,7 +544,10 @@ export class Replica {
       .catch((error: unknown) => this.failed(error));
   }
 
-  /** `node` is set if the entry was pulled from its consensus. Returns undefined if it was not applied. */
+  /**
+   * Returns undefined if the entry was not applied. For a pulled entry, `node` is the consensus
+   * process that sent it.
+   */
   #apply({ entry, routes }: Arrived, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
     const startMs = this.#options.clock.monotonicMs();
@@ -527,7 +560,8 @@ export class Replica {
       return undefined;
     }
     this.#count(entry, applied, startMs);
-    // Why at once: until a heavy entry is durable, the monitor blames it for any end of the process.
+    // Flush immediately: until a heavy entry is durable, the entry monitor blames it for any
+    // process exit.
     if (this.#stateMachine.lastWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
@@ -558,8 +592,9 @@ export class Replica {
   }
 
   /**
-   * The entry does not continue the chain: either it is wrong, or the data here is. Why the entry is suspected first: a wrong
-   * live entry reaches every storage, and all of them would give up their data for it.
+   * Refuses an entry that does not continue the chain: either the entry or the local data is wrong.
+   * The entry is suspected first, because a wrong live entry reaches every storage, and all of them
+   * would discard their data.
    */
   #refuse(index: LogIndex, why: DivergedError, node: NodeId | undefined): void {
     this.counters.entriesRefused += 1;
@@ -621,7 +656,7 @@ export class Replica {
     });
   }
 
-  /** `keeps`: the store holds data, to which nothing more may be applied. */
+  /** `keeps` is true if the store holds data to which no more entries may be applied. */
   #fenceOff(why: Error, keeps: boolean): void {
     if (this.#stopped) return;
     this.counters.fences += 1;
@@ -653,7 +688,10 @@ export class Replica {
     };
   }
 
-  /** Other storages use one subject for all that they ask, which the permissions of every release allow. */
+  /**
+   * Storages send all their requests to each other on one subject, which the permissions of every
+   * release allow.
+   */
   #onStorageRequest(message: BusMessage): void {
     const isComparison = claimedKind(message.payload) === FrameKind.compareRequest;
     if (isComparison) this.#comparison.onRequest(message);
@@ -681,7 +719,7 @@ export class Replica {
     });
   }
 
-  /** The other members whose storages were heard lately. */
+  /** The other members whose storages sent a beacon recently. */
   get #comparedPeers(): readonly NodeId[] {
     const members = this.#mark?.members ?? [];
     return this.#recovery.peers.filter((node) => members.includes(node));
@@ -706,13 +744,13 @@ export class Replica {
               healthy: this.#canBeAsked,
               needs: this.#recovery.needs,
             },
-      // Why not always: a store that is damaged or being replaced must not be read.
+      // A store that is damaged or being replaced must not be read.
       nextDue: () => (this.#takes ? this.#stateMachine.nextDue : undefined),
       failed: (error) => this.#readFailed(error),
     });
   }
 
-  /** A read changes nothing. If it only lacked memory or file descriptors, it may be retried. */
+  /** A failed read changes nothing, so it may be retried if it only lacked memory or file descriptors. */
   #readFailed(error: unknown): void {
     if (!(error instanceof DiskError && error.retryable)) this.failed(error);
   }

@@ -1,4 +1,7 @@
-/** When reads may be answered: once the replica serves and has applied what they wait for. */
+/**
+ * Decides when a read may be answered: once the replica serves and has applied the entries that the
+ * read depends on.
+ */
 import { ReadStatus } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
@@ -6,19 +9,26 @@ import type { Awaited, Waiters } from './waiters.ts';
 
 export interface Served {
   serves(): boolean;
-  /** A new one after each replacement of the store. */
+  /** Returns a new instance after each replacement of the store. */
   stateMachine(): StateMachine;
   reached(): Awaited;
-  /** The replica has to apply everything up to `index`. */
+  /** Requests that the replica apply all entries up to `index`. */
   need(index: LogIndex): void;
-  /** Reports an exception that fails only the read that threw it. False: it is not of that kind, and `failed` must follow. */
+  /**
+   * Reports an exception that fails only the read that threw it. Returns false for any other
+   * exception, and the caller must then call `failed`.
+   */
   confine(error: unknown): boolean;
   failed(error: unknown): void;
 }
 
-/** Whether this storage can answer what waits for `awaited`. The store may have been replaced since it once could. */
+/**
+ * Whether this storage serves and has reached `awaited`. The result can become false again if the
+ * store is replaced.
+ */
 export function isReached(served: Served, awaited: Awaited): boolean {
-  // Why `serves`, even if `awaited` is reached: the data may be of another cluster, with keys and sessions of the same names.
+  // Check `serves` even if `awaited` is reached: the data may belong to another cluster, with keys
+  // and sessions of the same names.
   if (!served.serves()) return false;
   const now = served.reached();
   return awaited.index <= now.index && awaited.revision <= now.revision;

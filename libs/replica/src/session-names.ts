@@ -1,6 +1,7 @@
 /**
- * Where sessions come from, as far as their batches came by here: a session itself does not name its gateway. An
- * operator sees from them which gateways are still to be upgraded, and a gateway finds a session whose outcome it missed.
+ * Maps sessions to their gateways, based on the batches that this storage has seen, because a
+ * session does not name its gateway. Operators use the names to see which gateways still need an
+ * upgrade, and a gateway uses them to find a session whose outcome it missed.
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';
@@ -11,7 +12,10 @@ const SESSIONS_MAX = 1_024;
 export class SessionNames {
   readonly #known = new Map<number, LiveSession>();
 
-  /** Remembers the sessions of one entry's batches. Only the leader's storage and their homes are sure to get the routes. */
+  /**
+   * Remembers the sessions of one entry's batches. Only the leader's storage and the homes of the
+   * batches are guaranteed to receive the routes.
+   */
   note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
     for (const [place, { session, batchNo }] of batches.entries()) {
       const gateway = routes[place]?.gateway;

@@ -1,4 +1,4 @@
-/** When a storage tells the sum of a slice, and when it says nothing. */
+/** Tests when a storage reports the checksum of a slice, and when it does not. */
 import type { SumRequest } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { STATE_START, StateMachine } from '@kvstore/state-machine';

@@ -1,6 +1,7 @@
 /**
- * Sums slices of the state, for this storage and for others that compare theirs with it. The thread also applies entries and
- * answers reads. So a sum takes steps of a millisecond, and rests after each for as long as keeps its share of the thread.
+ * Computes checksums over slices of the state, for this storage and for others that compare their
+ * data with it. The same thread applies entries and answers reads, so a checksum is computed in
+ * steps of 1 ms, with pauses that limit its share of the thread's time.
  */
 import type { SumRequest } from '@kvstore/contract';
 import { hasNoRevision, type StateMachine, StateSum } from '@kvstore/state-machine';
@@ -18,14 +19,14 @@ export interface SliceSumsOptions {
 }
 
 const STEP_MS = 1;
-/** A sum works for this share of the time: 1 %. */
+/** The share of the thread's time that one checksum may use: 1 %. */
 const SHARE = 0.01;
 const REST_MS_MIN = 10;
-/** Why bounded: the step may have taken long because the machine was busy with other things. */
+/** The longest pause after a step. A step may be slow only because the machine was busy with other work. */
 const REST_MS_MAX = 1_000;
-/** Sums at the same time: of every other member of a large cluster, and the own one. */
+/** Maximum number of concurrent checksums: one for each member of a large cluster, including this one. */
 const SUMS_MAX = 8;
-/** For which a sum waits until its index is applied. */
+/** How long a checksum request waits for its index to be applied. */
 const WAIT_MS = 2_000;
 
 export class SliceSums {
@@ -36,7 +37,7 @@ export class SliceSums {
     this.#options = options;
   }
 
-  /** Undefined if this storage does not serve, is behind, or has moved on too far. Never rejects. */
+  /** Returns undefined if this storage does not serve, lags, or is too far ahead. Never rejects. */
   async sumOf(request: SumRequest): Promise<StateSum | undefined> {
     if (this.#running >= SUMS_MAX) return undefined;
     this.#running += 1;
@@ -82,7 +83,7 @@ export class SliceSums {
         }
       };
       if (index <= served.reached().index) done(true);
-      // Why the replica is not told that it needs this entry: it may not exist yet.
+      // Do not ask the replica to pull this entry, because it may not exist yet.
       else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done)) done(false);
     });
   }
@@ -96,7 +97,7 @@ export class SliceSums {
     return sum;
   }
 
-  /** `machine`: the state that the sum began with. */
+  /** `machine` is the state machine on which the checksum was started. */
   #canSum({ oldest }: SumRequest, machine: StateMachine): boolean {
     const { served } = this.#options;
     return (

@@ -6,8 +6,9 @@
  *      has applied.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
- *   4. A large snapshot that the log overtakes during its transfer is followed by a newer one of the same source, of which only
- *      the new files are fetched. Installing it would use up its files, and the next transfer would take as long again.
+ *   4. A large snapshot that the log overtakes during its transfer is followed by a newer one of
+ *      the same source, of which only the new files are fetched. Installing the older snapshot
+ *      would consume its files, and the next transfer would take as long again.
  */
 import {
   type Bus,
@@ -47,17 +48,17 @@ export const ReceiveOutcome = {
   behind: 'behind',
   /** The source does not serve, does not answer, or ended the transfer. */
   lost: 'lost',
-  /** No consensus process could confirm its chain, for now. */
+  /** No consensus process could confirm the snapshot's chain yet. */
   unconfirmed: 'unconfirmed',
-  /** Its chain is not the leader's. */
+  /** The snapshot's chain differs from the leader's. */
   diverged: 'diverged',
   /** The received data does not match the manifest. */
   damaged: 'damaged',
-  /** This storage has no space for it, or lacks other resources. */
+  /** This storage has no space for the snapshot, or lacks other resources. */
   noSpace: 'no-space',
-  /** It is encrypted with a master key that this process cannot use. */
+  /** The snapshot is encrypted with a master key that this process cannot use. */
   noKey: 'no-key',
-  /** This storage no longer needs it, or started another attempt. */
+  /** This storage no longer needs the snapshot, or started another attempt. */
   givenUp: 'given-up',
 } as const;
 export type ReceiveOutcome = (typeof ReceiveOutcome)[keyof typeof ReceiveOutcome];
@@ -70,13 +71,13 @@ export interface SnapshotReceiverOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly pulls: ConsensusPulls;
-  /** The newest mark: what is committed, and the chain at it. */
+  /** The commit index and chain from the latest mark. */
   readonly marked: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
-  /** Reports the first entry that will be needed from the log. Undefined: none any more. */
+  /** Reports the first entry that will be needed from the log, or undefined once none is needed. */
   readonly needs: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
   readonly replace: (step: () => Promise<void>) => Promise<void>;
-  /** From this size on, a snapshot is large. Smaller ones are quickly fetched again. */
+  /** The minimum size of a large snapshot (invariant 4). Smaller snapshots are quick to fetch again. */
   readonly largeBytes?: number;
   /** Called when an attempt ends with `no-key`. */
   readonly onMissingKey?: (source: NodeId, error: KeyUnavailableError) => void;
@@ -85,13 +86,16 @@ export interface SnapshotReceiverOptions {
 const OPEN_TIMEOUT_MS = 8_000;
 const PIECE_TIMEOUT_MS = 2_000;
 const PIECE_TRIES = 3;
-/** The last snapshot of an attempt is installed even if it is overtaken, because the archive may continue it. */
+/**
+ * Maximum number of snapshots per attempt. The last one is installed even if the log has overtaken
+ * it, because the archive may have the entries that follow.
+ */
 const ROUNDS_MAX = 8;
 const LARGE_BYTES = 64 * 1024 * 1024;
 /** A manifest is held in memory as a whole. */
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Ends an attempt, from wherever it is. */
+/** Thrown to end an attempt at any step. */
 class Ended extends Error {
   override readonly name = 'Ended';
   readonly outcome: ReceiveOutcome;
@@ -109,7 +113,7 @@ type Fetch = (file: number, offset: number, length: number) => Promise<Uint8Arra
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
-  /** Incremented to give up the running transfer, which compares it at each step. */
+  /** Incremented to cancel the running transfer, which checks the value at each step. */
   #generation = 0;
   /** Bytes of files received. */
   bytes = 0;
@@ -118,18 +122,21 @@ export class SnapshotReceiver {
     this.#options = options;
   }
 
-  /** The running transfer ends at its next step. */
+  /** Cancels the running transfer at its next step. */
   giveUp(): void {
     this.#generation += 1;
   }
 
-  /** The snapshot must reach `minIndex`, because the log begins above. Rejects when the process must stop. */
+  /**
+   * The snapshot must reach `minIndex`, because the log begins after that index. Rejects when the
+   * process must stop.
+   */
   async receive(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<ReceiveOutcome> {
     const generation = this.#generation;
     let transfer: number | undefined;
     try {
       for (let round = 1, from = minIndex; ; round++) {
-        // This also ends the transfer of the round before.
+        // Opening a transfer also ends the one from the previous round.
         const opened = await this.#open(source, clusterTag, from);
         const { position } = opened;
         transfer = opened.transfer;
@@ -170,7 +177,10 @@ export class SnapshotReceiver {
     if (isUseless || generation !== this.#generation) throw new Ended(ReceiveOutcome.givenUp);
   }
 
-  /** The lowest base of the logs that are compacted beyond `index`. Undefined if none is, or if one has the next entry. */
+  /**
+   * Returns the lowest base among the logs that are compacted past `index`. Returns undefined if
+   * there is no such log, or if any log still has the next entry.
+   */
   async #logBaseAbove(index: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, marked } = this.#options;
     if (marked()?.commitIndex === index) return undefined;
@@ -207,7 +217,8 @@ export class SnapshotReceiver {
 
   async #receiveFile(incoming: IncomingSnapshot, file: number, fetch: Fetch): Promise<void> {
     const { bytes, received } = incoming.files[file] as IncomingSnapshot['files'][number];
-    // Why a second time from 0: after a power cut the bytes that were received before may be damaged.
+    // If resuming fails, retry from offset 0: a power failure may have damaged the bytes received
+    // earlier.
     for (const from of received > 0 ? [received, 0] : [0]) {
       for (let at = from; at < bytes;) {
         const piece = await fetch(file + 1, at, bytes - at);
@@ -317,7 +328,7 @@ function outcomeOfRefusal(reason: SnapshotRefusal): ReceiveOutcome {
   }
 }
 
-/** Throws errors that are not the fault of a source. */
+/** Maps an error to an outcome. Rethrows errors that are not the fault of a source. */
 function outcomeOf(error: unknown): ReceiveOutcome {
   if (error instanceof Ended) return error.outcome;
   if (error instanceof BusError) return ReceiveOutcome.lost;

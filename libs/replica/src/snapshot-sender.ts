@@ -1,8 +1,8 @@
 /**
  * Sends snapshots of this storage to other storages. A receiver opens a transfer and reads pieces of its files.
  *
- * Bounded: two transfers, one per receiver. Each keeps its files for at most an hour, and ends when nothing was read for half
- * a minute. At most four reads run at a time.
+ * At most two transfers are open, one per receiver. Each keeps its files for at most an hour, and
+ * expires when nothing was read for half a minute. At most four reads run at a time.
  */
 import {
   type BusMessage,
@@ -29,13 +29,16 @@ export interface SnapshotSenderOptions {
 }
 
 export interface SentCounters {
-  /** Bytes of pieces. */
+  /** Bytes of snapshot data sent. */
   bytes: number;
   opened: number;
   refused: number;
-  /** Ended by the receiver. */
+  /** Transfers closed by the receiver. */
   closed: number;
-  /** Ended by this storage: nothing was read for too long, the transfer took too long, or the store was replaced. */
+  /**
+   * Transfers ended by this storage: nothing was read for too long, the transfer took too long, or
+   * the store was replaced.
+   */
   expired: number;
 }
 
@@ -51,7 +54,7 @@ const HELD_MS_MAX = 3_600_000;
 const IDLE_MS_MAX = 30_000;
 const READS_MAX = 4;
 const SWEEP_MS = 5_000;
-/** Shorter than the receiver's time-out, so that it gets an answer and asks again. */
+/** Shorter than the receiver's timeout, so that the receiver gets an answer and retries. */
 const FLUSH_WAIT_MS = 5_000;
 const TRANSFERS_PER_INCARNATION = 2 ** 20;
 
@@ -115,7 +118,7 @@ export class SnapshotSender {
     if (store.durable.index < minIndex && !(await this.#flushed(minIndex))) {
       return refused(SnapshotRefusal.behind);
     }
-    // Why again: both may have changed during the flush.
+    // Repeat both checks, because the state may have changed during the flush.
     if (!serves(clusterTag)) return refused(SnapshotRefusal.unavailable);
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
     const snapshot = store.snapshot();
@@ -163,7 +166,7 @@ export class SnapshotSender {
     try {
       return this.#piece(await snapshot.read(file - 1, offset, length));
     } catch (error) {
-      // Why not a failure of this storage: the store was replaced during the read.
+      // The store was replaced during the read, which is not a failure of this storage.
       if (snapshot.isReleased) return refused(SnapshotRefusal.unknown);
       throw error;
     } finally {

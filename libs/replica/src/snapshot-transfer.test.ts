@@ -45,13 +45,13 @@ let source: MemoryReplicaStore;
 let target: MemoryReplicaStore;
 let sender: SnapshotSender;
 let receiver: SnapshotReceiver;
-/** What the sender does every few seconds. */
+/** The sender's periodic sweep, which normally runs every few seconds. */
 let sweep: () => void;
 let nowMs: number;
 let serves: boolean;
 let needs: (LogIndex | undefined)[];
 let failures: unknown[];
-/** What consensus answers to a pull; it knows no more. */
+/** The whole log with which consensus answers pulls. */
 let log: LogEntry[];
 /** Changes the sender's answers. */
 let onReply: (request: SnapshotRequest, reply: SnapshotReply) => SnapshotReply | undefined;
@@ -148,7 +148,7 @@ afterEach(() => bus.close());
 const receive = (minIndex = 0): Promise<ReceiveOutcome> =>
   receiver.receive(SENDER, TAG, logIndex(minIndex));
 
-/** As another storage, or this one with something wrong. */
+/** Sends a request directly, to act as another storage or as a misbehaving receiver. */
 async function ask(request: SnapshotRequest, from = 'node-3'): Promise<SnapshotReply> {
   const frames = codec('storage', from);
   const frame = frames.seal(FrameKind.snapshotRequest, term(0), encodeSnapshotRequest(request));

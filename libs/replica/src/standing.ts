@@ -1,16 +1,22 @@
-/** How the data of a storage stands among that of all members, by the sums of one slice of it. */
+/**
+ * Decides, from the checksums of one slice, whether this storage's data agrees with the majority of
+ * the members.
+ */
 
 export type Standing =
   /** A majority of the members has the same data. */
   | 'majority'
   /** A majority agrees on other data. */
   | 'minority'
-  /** Every member has answered, or enough of them, and no majority has the same data. */
+  /** Enough members have answered to show that no majority has the same data. */
   | 'no-majority'
-  /** The members that did not answer decide. */
+  /** The result depends on the members that did not answer. */
   | 'undecided';
 
-/** `others`: the sums of the members that answered. `members`: how many there are, this one included. */
+/**
+ * `others` holds the checksums of the members that answered. `members` is the total number of
+ * members, including this one.
+ */
 export function standingOf(own: string, others: readonly string[], members: number): Standing {
   const majority = Math.floor(members / 2) + 1;
   const counts = new Map<string, number>();
@@ -22,7 +28,7 @@ export function standingOf(own: string, others: readonly string[], members: numb
   return largest + silent >= majority ? 'undecided' : 'no-majority';
 }
 
-/** This replica applied the right log and stores other data than a majority of the storages. */
+/** This replica applied the right log, but its data differs from that of a majority of the storages. */
 export class DifferingError extends Error {
   override readonly name = 'DifferingError';
   readonly code = 'REPLICA_DIFFERS';

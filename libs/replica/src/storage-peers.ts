@@ -1,4 +1,4 @@
-/** The other storages of the group, known by their beacons: which of them could send a snapshot. */
+/** Tracks the other storages of the group by their beacons, to find those that could send a snapshot. */
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { type LogIndex, type NodeId } from '@kvstore/std';
 
@@ -19,7 +19,7 @@ export class StoragePeers {
     if (node !== this.#own) this.#heard.set(node, { beacon, atMs: nowMs });
   }
 
-  /** Storages that were heard lately, whether they serve or not. */
+  /** Storages that sent a beacon recently, whether they serve or not. */
   heard(nowMs: number): readonly NodeId[] {
     this.#forget(nowMs);
     return [...this.#heard.keys()];

@@ -4,8 +4,8 @@
  *
  * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
  *
- * Short turns are not told apart: their times add up until half of a slice is used, and only then the end of a turn is
- * awaited. So a little work costs two looks at the clock, and no callback.
+ * Short turns are not tracked separately: their times add up, and an end-of-turn callback is
+ * scheduled only once half of a slice is used. So light work costs two clock reads and no callback.
  */
 import type { Clock, Timers } from '@kvstore/std';
 
@@ -14,9 +14,9 @@ export const SLICE_MS = 2;
 export interface TurnTimeOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** How many turns pass after one whose time is up, before this work continues. At least 1. */
+  /** How many turns the work pauses after using up its time slice. At least 1. */
   readonly restingTurns: number;
-  /** There is time again. */
+  /** Called when the time slice is renewed and the work may continue. */
   readonly onRenewed: () => void;
 }
 
@@ -29,12 +29,12 @@ export class TurnTime {
     this.#options = options;
   }
 
-  /** No piece may begin. `onRenewed` will be called. */
+  /** Whether the time slice is used up. If so, no piece may begin until `onRenewed` is called. */
   get isUp(): boolean {
     return this.#usedMs >= SLICE_MS;
   }
 
-  /** Does a piece of the work, which is told when it began. */
+  /** Runs and times one piece of work, passing it the start time. */
   spend<Result>(piece: (startMs: number) => Result): Result {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
@@ -46,7 +46,7 @@ export class TurnTime {
     }
   }
 
-  /** Calls `onRenewed` at the end of this turn, or later if its time is up. */
+  /** Calls `onRenewed` at the end of this turn, or later if the time slice is used up. */
   renew(): void {
     if (this.#isEnding) return;
     this.#isEnding = true;

@@ -16,7 +16,7 @@ interface Waiter {
 }
 
 const WAITERS_MAX = 4096;
-/** Revision waiters are refused once half of the places are taken: their revision may never arrive. */
+/** Revision waiters are refused once the queue is half full: their revision may never arrive. */
 const REVISION_WAITERS_MAX = 2048;
 const SWEEP_MS = 5;
 
@@ -31,7 +31,7 @@ export class Waiters {
     this.#timers = timers;
   }
 
-  /** False when too many wait already. Then `done` is not called. */
+  /** Returns false, and never calls `done`, if there are too many waiters. */
   add(awaited: Awaited, waitMs: number, done: (reached: boolean) => void): boolean {
     const max = awaited.revision > 0 ? REVISION_WAITERS_MAX : WAITERS_MAX;
     if (this.#waiting.length >= max) return false;
@@ -40,7 +40,7 @@ export class Waiters {
     return true;
   }
 
-  /** Called when the replica has moved on. */
+  /** Called when the replica's applied index or revision has advanced. */
   reached(at: Awaited): void {
     if (this.#waiting.length === 0) return;
     this.#settle(
@@ -49,7 +49,7 @@ export class Waiters {
     );
   }
 
-  /** Ends all waiting requests unsuccessfully: the replica stops or does not serve. */
+  /** Fails all waiting requests. Called when the replica stops or does not serve. */
   close(): void {
     this.#settle(() => true, false);
   }

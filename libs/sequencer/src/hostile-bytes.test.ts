@@ -1,4 +1,4 @@
-/** Every decoder of this lib, from bytes that no member should have sent or stored. */
+/** Feeds malformed bytes to every decoder of this lib. */
 import { join } from 'node:path';
 import { encodeConfigurationBody } from '@kvstore/contract';
 import { ByteReader, ByteWriter } from '@kvstore/std';

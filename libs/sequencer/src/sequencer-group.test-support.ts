@@ -1,6 +1,6 @@
 /**
- * Three sequencers over the memory bus on memory stores that survive a crash, with beacons that a test
- * tells in the place of storages.
+ * Three sequencers over the memory bus on memory stores that survive a crash, with beacons that the
+ * test sends instead of real storages.
  */
 import { MemoryBus } from '@kvstore/bus';
 import {
@@ -30,7 +30,7 @@ import {
 
 export const nodes = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')] as const;
 export const [n1, n2, n3] = nodes;
-/** What one entry without batches takes in a memory log. */
+/** The size of an entry without batches in a memory log. */
 export const ENTRY_BYTES = 79;
 const KEPT = 5;
 
@@ -83,7 +83,7 @@ export class Group {
     await sequencer.start(CLUSTER);
   }
 
-  /** What a power cut leaves of a node's stores. */
+  /** Simulates a power cut, and returns what is left of the node's stores. */
   async crash(node: NodeId): Promise<[MemoryLogStore, MemoryHardState]> {
     const { sequencer, log, hardStates } = this.of(node);
     const left: [MemoryLogStore, MemoryHardState] = [log.crash(), hardStates.crash()];

@@ -25,7 +25,7 @@ export interface SequencerOptions {
   readonly lanes: Lanes;
   readonly log: LogStore;
   readonly hardStates: HardStateStore;
-  /** Without it, a restart ends the hold of a backup service on the log. */
+  /** Without this store, a restart ends the hold of a backup service on the log. */
   readonly backupHold?: BackupHoldStore;
   /** The findings of test writes to the disk of the log. */
   readonly probe?: { readonly fault: DiskFault | undefined };
@@ -37,9 +37,12 @@ export interface SequencerOptions {
   readonly leaseBoard?: LeaseBoard;
   /** Set if the process also has a storage. Otherwise the data lane leads to all storages. */
   readonly storageLanes?: StorageLanes;
-  /** The disk failed or an invariant broke. Nothing more is acknowledged, and the process must stop. */
+  /**
+   * Called when the disk fails or an invariant is violated. Nothing more is acknowledged, and the
+   * process must stop.
+   */
   readonly onFatal: (error: unknown) => void;
-  /** Called for each frame that `sender` has sent as a member of another cluster with this name. */
+  /** Called for each frame that `sender` has sent as a member of another cluster of the same name. */
   readonly onOtherStore?: (sender: string) => void;
   /** Events for an operator, once per cause. */
   readonly onNotice?: (notice: SequencerNotice) => void;
@@ -58,8 +61,8 @@ export interface SequencerConfig {
   /** How long a voter of higher priority has to keep up with the leader before leadership moves to it. */
   readonly yieldTicks: number;
   /**
-   * Bytes of durable, committed entries in memory. Small, so that bodies are freed early: those that survive two
-   * collections are freed only by collections of the whole heap.
+   * Bytes of durable, committed entries in memory. Small, so that bodies are freed early: those
+   * that survive two garbage collections are freed only by collections of the whole heap.
    */
   readonly tailBytesMax: number;
   /** Number of entries by which the median voting storage may lag behind the commit index. */
@@ -69,13 +72,20 @@ export interface SequencerConfig {
   /** Bytes of log files that are always kept, for readers that lag a little. */
   readonly logReserveBytes: number;
   /**
-   * Bytes of log files that are kept for lagging followers, storages and archives. Above it they are overtaken: a follower
-   * is sent the base of the log, a storage takes a snapshot, and an archive begins a new epoch.
+   * Bytes of log files that are kept for lagging followers, storages and archives. Readers that lag
+   * further are overtaken: a follower is sent the base of the log, a storage takes a snapshot, and
+   * an archive begins a new epoch.
    */
   readonly logLagBytesMax: number;
-  /** The log is held for a backup service from the start, also if no hold is stored: earlier versions stored none. */
+  /**
+   * Whether to hold the log for a backup service from the start, even if no hold is stored. Earlier
+   * versions did not store holds.
+   */
   readonly expectsBackups: boolean;
-  /** Bytes of all log files. Above it proposals are refused: a majority of storages prevents a cut. */
+  /**
+   * The maximum size of all log files. Above it, proposals are refused. The log grows this large
+   * when a majority of storages prevents a cut.
+   */
   readonly logBytesMax: number;
   /** Interval of checks whether the log can be cut. */
   readonly cutPeriodMs: number;

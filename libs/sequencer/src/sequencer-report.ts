@@ -28,8 +28,8 @@ export interface SequencerCounters {
 /** Notices of a leader when wall clocks differ by more than a minute. */
 export type ClockNotice =
   /**
-   * A majority's clocks are ahead of log time. It follows at once, or slowly if that happens too
-   * often.
+   * A majority's clocks are ahead of log time. Log time catches up at once, or slowly if that
+   * happens too often.
    */
   | { readonly kind: 'clocks-ahead'; readonly aheadMs: number; readonly isFollowed: boolean }
   /** A majority's clocks were set back. Log time runs slower until they have caught up. */
@@ -42,7 +42,7 @@ export type MemberPart = 'consensus' | 'storage';
 
 export interface MemberChange {
   readonly node: NodeId;
-  /** 'joins': it does not vote yet. */
+  /** 'joins' means that the member was added but does not vote yet. */
   readonly change: 'joins' | 'votes' | 'removed' | { readonly priority: number };
 }
 
@@ -65,7 +65,7 @@ export type SequencerNotice =
     }
   /** This member has no leader, and these voters do not answer: without them there is no majority. */
   | { readonly kind: 'majority-lost'; readonly silent: readonly NodeId[] }
-  /** There is a leader again. `back`: who was silent and was heard since. */
+  /** There is a leader again. `back` lists the silent members that have responded since. */
   | {
       readonly kind: 'majority-back';
       readonly back: readonly NodeId[];
@@ -79,7 +79,7 @@ export type SequencerNotice =
       readonly part: MemberPart;
       readonly silentMs: number;
     }
-  /** It is heard again. */
+  /** A silent process has responded again. */
   | {
       readonly kind: 'heard-again';
       readonly node: NodeId;
@@ -100,7 +100,7 @@ export type SequencerNotice =
   | { readonly kind: 'commit-stalled'; readonly action: 'reconnect' | 'resign' }
   /** The disk of this leader made no progress for two election timeouts. It has given up leadership. */
   | { readonly kind: 'disk-stalled' }
-  /** The disk of this leader is full, and that of `to` is not known to be: leadership is handed over. */
+  /** This leader's disk is full, so it hands leadership over to `to`, whose disk is not known to be full. */
   | { readonly kind: 'disk-full-hands-over'; readonly to: NodeId }
   /**
    * This leader has priority `own`. A voter of higher priority is keeping up, and takes over after
@@ -124,15 +124,18 @@ export type SequencerNotice =
   /** A reader of the log lags so far that the entries it needs next were cut off. */
   | {
       readonly kind: 'overtaken';
-      /** 'snapshot': a storage that is receiving one. */
+      /** 'snapshot' means a storage that is receiving a snapshot. */
       readonly reader: 'archive' | 'backup' | 'consensus' | 'storage' | 'snapshot';
       readonly node: NodeId | undefined;
       readonly needs: LogIndex;
       readonly beginsAt: LogIndex;
     }
-  /** The log has reached its limit and cannot be cut, because a majority of storages does not hold enough yet. */
+  /**
+   * The log has reached its limit and cannot be cut, because a majority of storages has not flushed
+   * enough entries yet.
+   */
   | { readonly kind: 'log-full'; readonly bytes: number; readonly cutPoint: LogIndex }
-  /** The entries that a damaged log may have lost are back. This replica votes as before. */
+  /** The entries that a damaged log may have lost have been recovered. This replica votes as before. */
   | { readonly kind: 'log-repaired' }
   /** This replica was behind the base of its leader's log. The base has replaced its own log. */
   | { readonly kind: 'base-installed'; readonly index: LogIndex };

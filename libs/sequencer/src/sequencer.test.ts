@@ -1,4 +1,4 @@
-/** A sequencer alone, as the only voter, over the memory bus: what it makes of the beacons of storages. */
+/** Tests how a sequencer that is the only voter handles the beacons of storages, over the memory bus. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   type Beacon,
@@ -67,7 +67,7 @@ describe('the cut point of marks', () => {
     bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));
   }
 
-  /** Of the first mark of an entry that is committed after everything told so far. */
+  /** Returns the cut point in the first mark for an entry that is committed after all beacons sent so far. */
   async function nextCutPoint(): Promise<number> {
     const { lastIndex } = sequencer.status();
     sequencer.archive.beginEpoch();

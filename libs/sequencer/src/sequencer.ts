@@ -6,8 +6,8 @@
  * announce what is committed, and storages pull what they missed. All frames go through `wire.ts`.
  *
  * Invariants
- *   1. Nothing is published, answered or served above this replica's commit index. Before, that index is on the lease
- *      board of this process, if there is one (`lease-keeper.ts`).
+ *   1. Nothing is published, answered or served above this replica's commit index. That index is
+ *      first written to the lease board of this process, if there is one (`lease-keeper.ts`).
  *   2. An error of the log or the hard state that is not transient stops the process.
  */
 import {
@@ -106,7 +106,7 @@ export class Sequencer {
   readonly #proposer: Proposer;
   readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
-  /** Undefined: this process has no storage, and publishes each committed entry at once. */
+  /** Undefined if this process has no storage. Each committed entry is then published immediately. */
   readonly #liveLane: LiveLane | undefined;
   readonly #feed: StorageFeed;
   readonly #cutter: LogCutter;
@@ -119,7 +119,7 @@ export class Sequencer {
   readonly #silenceMonitor: SilenceMonitor;
   readonly #succession: SuccessionMonitor;
   readonly #markPace = new MarkPace();
-  /** Undefined: no gateway in this process reads by the lease. */
+  /** Undefined if no gateway in this process uses lease reads. */
   readonly #leases: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
@@ -130,7 +130,7 @@ export class Sequencer {
   #ticks = 0;
   #soft: SoftState;
   #commitIndex: LogIndex = logIndex(0);
-  /** Marks ask the storages to flush up to here. */
+  /** Marks ask the storages to flush up to this index. */
   #flushTo: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
   #onNews: (() => void) | undefined;
@@ -151,7 +151,8 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // Why not on arrival: the index also covers entries that were committed while a request was held.
+      // Notify the live lane now, not when a request arrives: the read index also covers entries
+      // that were committed while the request was held.
       for (const { gateway } of requests) this.#liveLane?.asked(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -207,7 +208,7 @@ export class Sequencer {
     this.counters.logRepairs = Number(isUnderRepair);
   }
 
-  /** The result of recovery, the log's size on disk, and why it cannot grow, if so. */
+  /** The result of recovery, the log's size on disk, and any error that keeps it from growing. */
   get log(): Pick<LogStore, 'recovered' | 'sizeBytes' | 'spaceError' | 'onSynced'> {
     return this.#options.log;
   }
@@ -217,12 +218,15 @@ export class Sequencer {
     return this.#commitTimer;
   }
 
-  /** The log was damaged, and entries that may be lost are not back yet. See `RestoredState.repairTerm`. */
+  /**
+   * Whether the log was damaged and the entries that it may have lost are not recovered yet. See
+   * `RestoredState.repairTerm`.
+   */
   get isUnderRepair(): boolean {
     return this.#isUnderRepair;
   }
 
-  /** This member has no leader and hears no majority. */
+  /** Whether this member has no leader and cannot reach a majority. */
   get isMajorityLost(): boolean {
     return this.#clusterMonitor.isMajorityLost;
   }
@@ -238,7 +242,7 @@ export class Sequencer {
     return this.#soft.role === Role.leader ? this.#clockMonitor : undefined;
   }
 
-  /** This node leads and sends heartbeats only once a second, because nothing is under way. */
+  /** Whether this node is an idle leader, which sends heartbeats only once a second. */
   get isResting(): boolean {
     return this.#ticker.restMs > 0;
   }
@@ -308,7 +312,7 @@ export class Sequencer {
     };
   }
 
-  /** Lists or changes the members. Only the leader answers; other nodes name it. */
+  /** Lists or changes the members. Only the leader answers; other nodes reply with the leader's name. */
   answerAboutMembers(question: MemberQuestion): Promise<MemberReply> {
     if (this.#clusterId === undefined || this.#stopped) {
       return Promise.resolve({ kind: 'not-leader', leader: undefined });
@@ -324,7 +328,10 @@ export class Sequencer {
     return this.#cutter.cutWithoutReserve(index, this.#options.clock.monotonicMs());
   }
 
-  /** Whether a backup service may still need an entry up to `index`. Default: one that the log no longer has. */
+  /**
+   * Whether a backup service may still need an entry up to `index`. By default, checks the entries
+   * that were already cut from the log.
+   */
   awaitsBackup(index = this.#raft.status().baseIndex): boolean {
     return this.#cutter.awaitsBackup(index, this.#options.clock.monotonicMs());
   }
@@ -334,7 +341,10 @@ export class Sequencer {
     this.#cutter.releaseBackupHold();
   }
 
-  /** While this node leads, its marks ask the storages to flush up to `index`. No effect until that is committed. */
+  /**
+   * While this node leads, its marks ask the storages to flush up to `index`. No effect if `index`
+   * is not committed yet.
+   */
   flushStorages(index: LogIndex): void {
     if (index <= this.#flushTo || index > this.#commitIndex) return;
     this.#flushTo = index;
@@ -361,7 +371,8 @@ export class Sequencer {
   *#positions(): Generator<PartPosition> {
     const nowMs = this.#options.clock.monotonicMs();
     for (const { node, matchIndex } of this.#raft.status().progress) {
-      // Why not `recentlyActive`: one late heartbeat would make a stuck log count as healthy again.
+      // `recentlyActive` is not used, because one late heartbeat would make a stuck log count as
+      // healthy again.
       const silentMs = nowMs - (this.#clusterMonitor.heardAtMs(node) ?? -Infinity);
       if (silentMs <= GRACE_MS) yield { node, part: 'consensus', index: matchIndex };
       const applied = this.#storages.appliedBy(node, nowMs);
@@ -504,7 +515,8 @@ export class Sequencer {
     this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
     this.#ticker.judge(this.#isCalm);
     if (this.#soft.leader === undefined) this.#probeLanes();
-    // Why: without a connection for entries it could still win votes, and would lead without committing anything.
+    // A follower whose data lane is down does not tick: it could still win an election, and would
+    // then lead without committing anything.
     if (this.#soft.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leases?.ticks(nowMs);
@@ -528,8 +540,8 @@ export class Sequencer {
   }
 
   /**
-   * Without a leader the nats-server may be what is missing. An idle connection would notice only after seconds, and an
-   * operator would read first that the members do not answer.
+   * Probes both connections, because a missing leader may mean that nats-server is down. An idle
+   * connection takes seconds to notice, so the log would first blame unresponsive members.
    */
   #probeLanes(): void {
     const { data, control } = this.#options.lanes;
@@ -537,7 +549,7 @@ export class Sequencer {
     control.probe();
   }
 
-  /** This node leads, and for the next rest it will only have to show that it is alive. */
+  /** Whether this node leads and has nothing to do during the next rest period except send heartbeats. */
   get #isCalm(): boolean {
     return (
       this.#raft.isQuiescent &&
@@ -553,7 +565,7 @@ export class Sequencer {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
-    // Why again: answers to heartbeats make the lease longer and leave nothing else to do.
+    // Publish again: heartbeat responses extend the lease without producing a `Ready`.
     this.#leases?.publish();
     this.#advancing = false;
     this.#checkRepair();
@@ -572,10 +584,10 @@ export class Sequencer {
   }
 
   #processReady(ready: Ready): void {
-    // Before any message announces the new commit index, or asks another member to lead.
+    // Publish before any message announces the new commit index, or asks another member to lead.
     this.#leases?.publish();
-    // Why before the entries: they may overwrite proposals of an earlier leadership that are still pending, which must not
-    // be answered as committed.
+    // Handle the role change first: the new entries may overwrite proposals of an earlier
+    // leadership that are still pending, which must not be answered as committed.
     if (ready.softState !== undefined) this.#become(ready.softState);
     if (ready.append.length > 0 || ready.softState !== undefined) this.#ticker.wake();
     if (ready.install !== undefined) this.#basedOn(ready.install);
@@ -610,7 +622,8 @@ export class Sequencer {
     for (const entry of entries) {
       this.#headers.committed(entry);
       const routes = this.#proposer.committed(entry.index);
-      // Why only the leader: it has the routes. A follower waits for the commit notice, which brings them.
+      // Only the leader publishes the entry, because it has the routes. A follower waits for the
+      // commit notice, which carries them.
       if (!leads) continue;
       this.#wire.live(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
@@ -676,7 +689,10 @@ export class Sequencer {
     return 'final';
   }
 
-  /** A new leader marks the commit index that it knows, even before it has committed in its own term. */
+  /**
+   * A new leader publishes a mark with the commit index that it knows, even before it has committed
+   * in its own term.
+   */
   #publishMark(): void {
     if (this.#soft.role !== Role.leader || this.#commitIndex === 0) return;
     const chain = this.#raft.chainAt(this.#commitIndex);
@@ -686,7 +702,7 @@ export class Sequencer {
     const { archiveFrom } = this.#cutter;
     this.#cutter.marked(cutPoint, archiveFrom);
     const forChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
-    // Why first: a storage pulls what a mark names and it does not have.
+    // Flush first, or storages would pull the entries that the mark announces.
     this.#liveLane?.flush();
     this.#wire.mark({
       commitIndex: this.#commitIndex,
@@ -700,7 +716,10 @@ export class Sequencer {
     });
   }
 
-  /** Why marks ask for a flush: memtables are sealed only every few minutes, too rarely for a change of members. */
+  /**
+   * Whether a membership change is waiting for storages. Marks then request a flush, because
+   * memtables are otherwise sealed only every few minutes.
+   */
   #waitsForStorages(changePoint: LogIndex): boolean {
     if (this.#memberRequests.awaitStorages) return true;
     return this.#storages.isBehind(this.#members.inForce.joining, changePoint);
@@ -736,7 +755,10 @@ export class Sequencer {
     }
   }
 
-  /** Undefined before this leader has committed in its own term: it does not know yet what is committed. */
+  /**
+   * Returns undefined until this leader has committed in its own term: it does not know yet what is
+   * committed.
+   */
   #archiveState(): ArchiveState | undefined {
     const { term, role } = this.#soft;
     if (role !== Role.leader || this.#raft.termAt(this.#commitIndex) !== term) return undefined;
@@ -775,7 +797,8 @@ export class Sequencer {
       // change only if a majority of their storages holds every earlier cut point.
       mark: ({ cutPoint, archiveFrom }) => this.#cutter.marked(cutPoint, archiveFrom),
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
-        // Why first: this vote may make the node leader, which stamps its opening entry at once.
+        // Record the clock first: this vote may make the node leader, which stamps its opening
+        // entry at once.
         this.#storages.hearWall(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.heard(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
@@ -783,7 +806,8 @@ export class Sequencer {
         if (message.term === this.#soft.term) this.#outgoing.heard(message);
         if (!this.#step(message)) return;
         this.#advance();
-        // Why only members: a removed node may not know this leader, and would wake all others again and again.
+        // Only members count: a removed node may not know this leader, and would wake all others
+        // again and again.
         const isMember = this.#members.all.includes(message.from);
         if (message.kind === 'pre-vote-request' && isMember) this.#missed();
         if (restMs === 0 || message.from !== this.#soft.leader) return;
@@ -798,7 +822,7 @@ export class Sequencer {
     };
   }
 
-  /** False: this log lacks what it has acknowledged, and the process stops. */
+  /** Returns false if this log lacks entries that it has acknowledged. The process then stops. */
   #step(message: Message): boolean {
     try {
       this.#raft.step(message);
@@ -814,15 +838,16 @@ export class Sequencer {
   }
 
   /**
-   * Another member misses the leader, because a gateway got no answer from it. An idle leader does not notice that its
-   * connection for entries is dead while its heartbeats get through, so that connection is probed.
+   * Called when another member suspects that the leader is down, because a gateway got no answer
+   * from it. An idle leader does not notice that its connection for entries is dead while its
+   * heartbeats get through, so that connection is probed.
    */
   #missed(): void {
     this.#ticker.wake();
     this.#options.lanes.data.probe();
   }
 
-  /** Ends the rest on followers too: a gateway that asks one may have asked the leader in vain. */
+  /** Wakes resting followers too: a gateway that asks a follower may have had no answer from the leader. */
   #requestReads(answers: readonly ReadAnswer[]): void {
     this.#ticker.wake();
     for (const answer of answers) {

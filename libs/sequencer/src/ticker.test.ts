@@ -2,13 +2,13 @@ import { VirtualTime } from '@kvstore/testing';
 import { REST_MS, Ticker } from './ticker.ts';
 
 const tickMs = 100;
-/** What every random choice of a follower comes to. */
+/** The fixed result of every random delay of a follower. */
 const OWN_MS = 30;
 
 let time: VirtualTime;
 let ticks: number[];
 let ticker: Ticker;
-/** Whether this replica leads with nothing under way, asked at every tick. */
+/** Whether this replica leads with nothing in flight, asked at every tick. */
 let isCalm: boolean;
 
 beforeEach(() => {

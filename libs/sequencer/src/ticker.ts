@@ -1,10 +1,10 @@
 /**
  * The ticks of one replica, and the rests between them.
  *
- * While nothing is under way, a leader ticks only every `REST_MS` and says so in its heartbeats. A
- * follower that receives one delays its own ticks as long. So an idle cluster wakes once a second
+ * An idle leader rests: it ticks only every `REST_MS` and says so in its heartbeats. A follower
+ * that receives one delays its own ticks by the same time. So an idle cluster wakes once a second
  * instead of ten times. A gateway that gets no answer from the leader wakes the followers, so that
- * they replace a dead leader as fast as a busy one (ADR 18).
+ * they replace a dead leader as fast as in a busy cluster (ADR 18).
  *
  * Invariants
  *   1. Two ticks are never closer together than `tickMs` less `TICK_EARLY_MS`: leases depend on it.
@@ -16,7 +16,7 @@ import { Alarm, type Clock, type Random, type Timers } from '@kvstore/std';
 export const REST_MS = 1_000;
 /** How early a timer may fire (`Alarm`). */
 export const TICK_EARLY_MS = 1;
-/** Ticks with nothing under way before a leader rests, so that occasional writes find it awake. */
+/** The number of idle ticks before a leader rests, so that occasional writes find it awake. */
 const CALM_TICKS = 5;
 
 export interface TickerOptions {
@@ -31,12 +31,12 @@ export class Ticker {
   readonly #options: TickerOptions;
   readonly #next: Alarm;
   #tickedAtMs = 0;
-  /** Ticks in a row with nothing under way, as leader. */
+  /** Consecutive idle ticks as leader. */
   #calmTicks = 0;
   #restMs = 0;
-  /** 0: no rest. */
+  /** 0 when not resting. */
   #restsUntilMs = 0;
-  /** A tick waits for the end of the turn, or is under way. */
+  /** True while a tick is running or is scheduled for the end of the event-loop turn. */
   #isTicking = false;
   #stopped = false;
 
@@ -45,7 +45,7 @@ export class Ticker {
     this.#next = new Alarm(options.clock, options.timers, () => this.#due());
   }
 
-  /** The first tick is at once. */
+  /** The first tick runs immediately. */
   start(): void {
     this.#tick();
   }
@@ -55,33 +55,36 @@ export class Ticker {
     this.#next.cancel();
   }
 
-  /** Sent in a leader's heartbeats: for so long it will be silent. 0: it does not rest. */
+  /** How long this leader will be silent, as announced in its heartbeats. 0 if it is not resting. */
   get restMs(): number {
     return this.#restMs;
   }
 
-  /** Called at the beginning of a tick. `isCalm`: this replica leads, and is idle. */
+  /**
+   * Decides at the beginning of a tick whether to rest. `isCalm` is true if this replica is an idle
+   * leader.
+   */
   judge(isCalm: boolean): void {
     this.#calmTicks = isCalm ? this.#calmTicks + 1 : 0;
     this.#restMs = this.#calmTicks > CALM_TICKS ? REST_MS : 0;
   }
 
-  /** Called when the heartbeats that announce the rest have left. */
+  /** Called when the heartbeats that announce the rest have been sent. */
   rest(): void {
     if (this.#restMs > 0) this.#restFor(this.#restMs);
   }
 
   /**
-   * The leader will be silent for so long. Each follower waits longer by a random time, because they would otherwise all
-   * campaign at the same moment.
+   * Called when the leader announces that it will be silent for `restMs`. Each follower adds random
+   * jitter, because they would otherwise all campaign at the same moment.
    */
   restWithLeader(restMs: number): void {
     this.#restFor(restMs + this.#options.tickMs + this.#ownMs());
   }
 
   /**
-   * Ends the rest: something is under way, or the leader is missed. Followers are woken at the same moment, so they too
-   * continue after a random time.
+   * Ends the rest, because there is work or the leader may be down. All followers are woken at the
+   * same moment, so each resumes after random jitter.
    */
   wake(): void {
     const leads = this.#restMs > 0;
@@ -107,8 +110,8 @@ export class Ticker {
   }
 
   /**
-   * Ticks at the end of the turn. Why not at once: after a stall the inbox is drained before an election is judged, and a
-   * message in it may have delayed this tick.
+   * Defers the tick to the end of the event-loop turn. After a stall, received messages must be
+   * processed before the election timeout is checked, because one of them may postpone this tick.
    */
   #due(): void {
     this.#isTicking = true;

@@ -32,27 +32,27 @@ export interface ApiFeature extends StatusSource {
 
 /** What the OpenAPI document needs besides the declaration in the proto. */
 interface FeatureDocs {
-  /** The group of its operations: a new one, or the name of one that the core has. */
+  /** The group of the feature's operations: a new group, or the name of a core group. */
   readonly group: OperationGroup | string;
-  /** The descriptions of its path parameters, by `<collection>/<parameter>`. */
+  /** The descriptions of the feature's path parameters, by `<collection>/<parameter>`. */
   readonly pathParameters?: Readonly<Record<string, string>>;
 }
 
 interface OperationGroup {
   readonly name: string;
   readonly description: string;
-  /** The group of the core that it follows on the page. */
+  /** The core group after which this group appears on the page. */
   readonly after: string;
 }
 
 export type CoreHandlerName = keyof typeof coreHandlers;
 
 export interface GatewayParts {
-  /** It makes no access checks. */
+  /** A cluster client without access checks. */
   readonly client: KvClient & FeedSource;
   readonly identity: GatewayIdentity;
   readonly metrics: MetricRegistry;
-  /** Undefined: the gateway has one thread. Otherwise each thread opens the feature. */
+  /** Undefined if the gateway has one thread. Otherwise each thread opens the feature. */
   readonly thread?: GatewayThread | undefined;
   /** The objects that the gateway's background work has provided. */
   readonly workers: Instances;
@@ -60,7 +60,10 @@ export interface GatewayParts {
   readonly stopping: AbortSignal;
 }
 
-/** Background work of a feature. The gateway starts it once it listens, and stops it when it closes. */
+/**
+ * Background work of a feature. The gateway starts the worker once it is listening, and stops the
+ * worker on shutdown.
+ */
 export interface FeatureWorker {
   start(host: WorkerHost): void;
   /** May be called without `start`. */
@@ -77,17 +80,23 @@ export interface WorkerHost {
 export interface ApiHooks {
   /** Handlers find these objects by their class, in `OperationContext.featureState`. */
   readonly state?: readonly object[];
-  /** Only one feature may have this. */
+  /** At most one feature may provide this hook. */
   readonly keyMonitor?: KeyMonitor;
-  /** Only one feature may have this. The gate writes to `client`, and handlers find it like `state`. */
+  /**
+   * At most one feature may provide this hook. The gate writes to `client`. Handlers look it up by
+   * class, like the objects in `state`.
+   */
   openWriteGate?(client: KvClient): WriteGate;
-  /** Only one feature may have this. The requests of callers use it instead of `GatewayParts.client`. */
+  /**
+   * The client used for callers' requests instead of `GatewayParts.client`. At most one feature may
+   * provide it.
+   */
   readonly callersClient?: KvClient | undefined;
-  /** Only one feature may have this. */
+  /** At most one feature may provide this hook. */
   readonly relatives?: Relatives;
-  /** Only one feature may have this. */
+  /** At most one feature may provide this hook. */
   readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
-  /** Only one feature may have this. */
+  /** At most one feature may provide this hook. */
   readonly resolveLiveQuery?: LiveQueryResolver;
   /** Called after the gateway's last request has ended. */
   close?(): Promise<void>;
@@ -97,7 +106,10 @@ export interface ApiHooks {
   wrapEndpoint?<C extends Call, Answer>(endpoint: Endpoint<C, Answer>): Endpoint<C, Answer>;
 }
 
-/** Accepts a list of features only if the core and they together handle every declared operation. */
+/**
+ * Accepts a list of features only if these features and the core together handle every declared
+ * operation.
+ */
 export type HandlingAll<Features extends readonly ApiFeature[]> = [Unhandled<Features>] extends [
   never,
 ]

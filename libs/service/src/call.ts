@@ -5,8 +5,8 @@
  *
  * Invariants
  *   1. A handler reaches the cluster only through the `Store` of its caller, which checks every
- *      command and query against the access rules. Those of sinks have that `Store` judge first, and
- *      then read the feed directly.
+ *      command and query against the access rules. Sink handlers have that `Store` authorize the
+ *      query, and then read the feed directly.
  *   2. Every call is answered once and recorded once, whatever is thrown.
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
  *   4. The memory of an answer is released when it is sent, however the call ends.
@@ -51,9 +51,12 @@ import type {
 import { coreTraits, type OperationTraits } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 
-/** A call that may begin a trace. Any other is a part of one, as a field of a GraphQL document is. */
+/**
+ * A call that may start a trace. Other calls, such as the fields of a GraphQL document, are part of
+ * an existing trace.
+ */
 export interface TraceableCall extends Call, TraceFields {
-  /** Adds `traceresponse` to the answer, whatever that will be. */
+  /** Adds `traceresponse` to the answer, whether the call succeeds or fails. */
   setTraceResponse(value: string): void;
 }
 
@@ -80,7 +83,7 @@ export interface CallsParts {
   readonly gateway: GatewayContext;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
-  /** Undefined: there is no audit log. */
+  /** Undefined if there is no audit log. */
   readonly audit?: RequestAudit | undefined;
   readonly log: EventLog;
 }
@@ -91,7 +94,7 @@ export interface ForeignOperation<Input, Output> {
   readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
   /** See `OperationTraits`. */
   readonly isLongRunning: boolean;
-  /** What the audit log says about a call. One that has failed has no `output`. */
+  /** What the audit log says about a call. A failed call has no `output`. */
   readonly subjectOf: (input: object, output?: object) => Subject;
 }
 
@@ -182,8 +185,9 @@ export class Calls {
   }
 
   /**
-   * For a connection with watches, whose credentials are not checked again when a request is refused. A gateway that has
-   * just started knows no users yet, and would take a user for anonymous. So this reads the access rules first.
+   * Authenticates a connection with watches, whose credentials are not checked again when a request
+   * is refused. A gateway that has just started knows no users yet, and would treat a user as
+   * anonymous. So this reads the access rules first.
    */
   async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
     const caller = await this.authenticate(credentials);
@@ -193,8 +197,8 @@ export class Calls {
   }
 
   /**
-   * Counts a request that was refused before it became a call against its user's rate limit.
-   * Returns a failure if that limit is exceeded.
+   * Charges the user's rate limit for a request that was refused before it became a call. Returns a
+   * failure if that limit is exceeded.
    */
   async countRefused(credentials: Credentials): Promise<Failure | undefined> {
     const caller = await this.authenticate(credentials);
@@ -237,7 +241,7 @@ export class Calls {
     const audited = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
-      // Why decoded first: a ticket replaces credentials, and the handler checks it.
+      // Decode first, because a ticket replaces credentials, and the handler checks it.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;

@@ -30,7 +30,7 @@ export interface ServiceParts
   readonly shared?: SharedState | undefined;
   /** Default: the budget of a large machine. */
   readonly answers?: AnswerBudget;
-  /** Handlers find them by their class, like `ApiHooks.state`. */
+  /** Handlers find the workers by their class, like `ApiHooks.state`. */
   readonly workers?: readonly FeatureWorker[];
 }
 
@@ -39,12 +39,12 @@ export class Service {
   readonly calls: Calls;
   readonly watches: Watches;
   readonly stores: Stores;
-  /** Without access checks: for the health of the gateway, never for a request. */
+  /** An API without access checks. Use it for the gateway's health checks, never for a request. */
   readonly kv: KvApi;
   readonly identity: GatewayIdentity;
   readonly storeIdentity: StoreIdentity;
   readonly monitor: RequestMonitor;
-  /** For requests that a protocol refuses before they become calls. */
+  /** Records requests that a protocol refuses before they become calls. */
   readonly audit: RequestAudit | undefined;
   readonly featureState: Instances;
   readonly thread: GatewayThread | undefined;

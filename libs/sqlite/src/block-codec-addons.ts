@@ -1,6 +1,6 @@
 /**
- * Snappy and LZ4 in their standard block formats, by the packages `snappy` and `lz4-napi`. Each is a native addon, which is
- * loaded by the first block that needs it.
+ * Snappy and LZ4 in their standard block formats, using the packages `snappy` and `lz4-napi`. Each
+ * is a native addon, which is loaded by the first block that needs it.
  *
  * Both allocate as much memory as a block claims, so the claim is checked here first.
  */
@@ -9,7 +9,7 @@ import { DiskError } from '@kvstore/std';
 import type * as Lz4 from 'lz4-napi';
 import type * as Snappy from 'snappy';
 
-/** No byte of a block stands for more bytes than this. */
+/** The maximum number of bytes that one compressed byte can expand to. */
 const SNAPPY_EXPANSION_MAX = 22;
 const LZ4_EXPANSION_MAX = 255;
 /** `lz4-napi` puts the raw length in front of a block. Segments keep it in their directory instead. */
@@ -62,7 +62,7 @@ function snappyLength(block: Uint8Array): number | undefined {
   return undefined;
 }
 
-/** Throws `DiskError`, so that a reader does not take the failure for damage of its segment. */
+/** Throws `DiskError`, so that a reader does not mistake the failure for a damaged segment. */
 function load(name: string): unknown {
   try {
     return createRequire(import.meta.url)(name);

@@ -138,7 +138,7 @@ describe('blocks that the reference implementations wrote', () => {
   });
 
   test('snappy with the forms that its own encoder does not write', () => {
-    // A length in two bytes, and a copy whose distance has four.
+    // A length in two bytes, and a copy whose distance takes four bytes.
     const hex = `4cf44700${Buffer.from('0123456789'.repeat(8)).toString('hex').slice(0, 144)}0f48000000`;
     const raw = decompress(Compression.snappy, Buffer.from(hex, 'hex'), 76);
     expect(Buffer.from(raw).toString()).toBe(`${'0123456789'.repeat(8).slice(0, 72)}0123`);

@@ -1,5 +1,6 @@
 /**
- * Compresses the blocks of segments, each by itself. Synchronous, in any thread.
+ * Compresses the blocks of segments, each independently. The functions are synchronous and work in
+ * any thread.
  *
  * zstd comes with Node; Snappy and LZ4 are packages.
  */
@@ -21,7 +22,7 @@ const SAMPLED_BYTES_MIN = 128 * 1024;
 const SAMPLES = 8;
 const SAMPLE_BYTES = 2 * 1024;
 
-/** Undefined: the block does not shrink by an eighth, so it is better stored as it is. */
+/** Returns undefined if the block shrinks by less than an eighth, and so is better stored uncompressed. */
 export function compress(compression: Compression, bytes: Uint8Array): Uint8Array | undefined {
   if (compression === Compression.none || looksRandom(compression, bytes)) return undefined;
   const compressed = encode(compression, bytes);
@@ -35,7 +36,7 @@ function looksRandom(compression: Compression, bytes: Uint8Array): boolean {
   if (bytes.length < SAMPLED_BYTES_MIN) return false;
   const samples = new Uint8Array(SAMPLES * SAMPLE_BYTES);
   for (let n = 0; n < SAMPLES; n++) {
-    // Why the middle of each part: a block begins with a key.
+    // Sample the middle of each part, because a block begins with a key.
     const at = Math.floor(((n + 0.5) * bytes.length) / SAMPLES);
     samples.set(bytes.subarray(at, at + SAMPLE_BYTES), n * SAMPLE_BYTES);
   }
@@ -61,8 +62,8 @@ function encode(compression: Compression, bytes: Uint8Array): Uint8Array | undef
 }
 
 /**
- * `rawLength` bytes that share their memory with nothing. Throws `DecodeError` if `bytes` cannot be
- * a compressed block of this length. Damage that keeps the length can only be seen by a checksum.
+ * Returns `rawLength` bytes in a buffer of their own. Throws `DecodeError` if `bytes` cannot be a
+ * compressed block of this length. Damage that keeps the length can only be seen by a checksum.
  * Throws `DiskError` if the codec cannot be loaded.
  */
 export function decompress(
@@ -89,16 +90,16 @@ function decode(compression: Compression, bytes: Uint8Array, rawLength: number):
     case Compression.lz4:
       return withOwnMemory(decompressLz4(bytes, rawLength));
     case Compression.zstd:
-      // Why first: as much memory is allocated as `rawLength` says.
+      // Check the length first, because `rawLength` determines how much memory is allocated.
       if (zstdContentLength(bytes) !== rawLength) throw damaged();
       return withOwnMemory(zstdDecompressSync(bytes, decompressOptions(rawLength)));
   }
 }
 
-/** zlib refuses less. */
+/** The smallest `chunkSize` that zlib accepts. */
 const CHUNK_BYTES_MIN = 64;
 
-/** Why with `chunkSize`: otherwise each call gets and fills memory in several steps. */
+/** Without `chunkSize`, each call would allocate and fill its output in several steps. */
 const chunk = (length: number) => ({ chunkSize: Math.max(CHUNK_BYTES_MIN, length) });
 
 const compressOptions = (length: number) => ({
@@ -117,7 +118,10 @@ const decompressOptions = (rawLength: number) => ({
   params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX },
 });
 
-/** What the header of a zstd frame says (RFC 8878, 3.1.1.1). Undefined: nothing. */
+/**
+ * Returns the content size from the header of a zstd frame (RFC 8878, 3.1.1.1), or undefined if the
+ * header has none.
+ */
 function zstdContentLength(frame: Uint8Array): number | undefined {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
   const descriptor = view.getUint8(4);
@@ -135,7 +139,7 @@ function zstdContentLength(frame: Uint8Array): number | undefined {
   }
 }
 
-/** Why: a result may be part of a larger buffer, such as Node's pool, and would keep all of it. */
+/** Why: a result may be part of a larger buffer, such as Node's pool, and would keep all of it alive. */
 function withOwnMemory(bytes: Uint8Array): Uint8Array {
   return bytes.buffer.byteLength === bytes.length
     ? new Uint8Array(bytes.buffer)

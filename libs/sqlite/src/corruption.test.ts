@@ -244,7 +244,7 @@ describe('the manifest', () => {
     const size = statSync(manifestPath(intact)).size;
     for (const length of [1, 100, 4_096, size - 4_096, size - 1]) {
       const root = damagedCopy((copy) => truncateSync(manifestPath(copy), length));
-      // SQLite takes a file that is shorter than its header for an empty database.
+      // SQLite treats a file that is shorter than its header as an empty database.
       const code = length < 100 ? 'MANIFEST_MISSING' : 'MANIFEST_CORRUPT';
       await expect(openEngine(root)).rejects.toMatchObject({ code });
     }
@@ -278,7 +278,10 @@ describe('the manifest', () => {
 describe('a store that cannot be opened', () => {
   const ORPHAN = '000000000009.segment';
 
-  /** A copy with a file that the manifest does not list. An open removes it when it knows enough. */
+  /**
+   * A copy with a file that the manifest does not list. Opening removes such a file only when that
+   * is known to be safe.
+   */
   const copyWithOrphan = (damage: (root: string) => void): string =>
     damagedCopy((root) => {
       damage(root);

@@ -1,6 +1,6 @@
 /**
  * The data keys of one store. Every key of a live file is opened before the file is used, so reads,
- * flushes and merges never wait for the keyring, and never fail for a key.
+ * flushes and merges never wait for the keyring, and never fail because of a missing key.
  */
 import {
   decodeWrappedKey,
@@ -16,7 +16,7 @@ import type { SegmentMetadata } from '@kvstore/lsm';
 import { assert, ByteReader, ByteWriter, encodeUtf8 } from '@kvstore/std';
 
 export interface NewFileKey {
-  /** For `SegmentMetadata`. */
+  /** The wrapped key, to be stored in `SegmentMetadata`. */
   readonly dataKey: Uint8Array;
   readonly secret: Uint8Array;
 }
@@ -29,9 +29,9 @@ const BOUNDS_NONCE = new Uint8Array(NONCE_BYTES);
 
 export class DataKeys {
   readonly #keyring: Keyring | undefined;
-  /** By id, which stays when a key is rewrapped. */
+  /** Keyed by id, which does not change when a key is rewrapped. */
   readonly #secrets = new Map<string, Uint8Array>();
-  /** Why cached: the checksum of each commit covers all rows. */
+  /** Encrypted bounds are cached, because the checksum of each commit covers all rows. */
   readonly #bounds = new WeakMap<SegmentMetadata, Uint8Array>();
 
   /** Without a keyring, new files are plain text. */
@@ -50,7 +50,7 @@ export class DataKeys {
     return { dataKey: encodeWrappedKey(wrapped), secret };
   }
 
-  /** Rejects with `KeyUnavailableError`, or with `DecodeError` if one is not a wrapped key. */
+  /** Rejects with `KeyUnavailableError`, or with `DecodeError` if a file's `dataKey` is not a wrapped key. */
   async open(files: readonly KeyedFile[]): Promise<void> {
     const encrypted = files.flatMap(({ dataKey, bytes }) =>
       dataKey === undefined ? [] : [{ key: decodeWrappedKey(dataKey), bytes }],
@@ -68,7 +68,7 @@ export class DataKeys {
     return secret;
   }
 
-  /** First and last key of an encrypted segment, for the manifest. The same bytes each time. */
+  /** Encrypts the first and last key of a segment for the manifest. The result is deterministic. */
   encryptBounds(segment: SegmentMetadata, dataKey: Uint8Array): Uint8Array {
     let encrypted = this.#bounds.get(segment);
     if (encrypted === undefined) {

@@ -39,8 +39,8 @@ export function acquireDirectoryLock(path: string): DirectoryLock {
     makeDirectory(path);
     connection = openConnection(join(path, 'lock'));
     chmodSync(join(path, 'lock'), 0o600);
-    // Why no journal file: it would need space, and a node must start on a full disk, too. Nothing
-    // is ever written.
+    // Keep the journal in memory: a file would need space, and a node must start on a full disk,
+    // too. Nothing is ever written.
     connection.pragma('journal_mode = MEMORY');
     connection.exec('BEGIN EXCLUSIVE');
   } catch (error) {
@@ -54,8 +54,8 @@ export function acquireDirectoryLock(path: string): DirectoryLock {
 }
 
 /**
- * Creates the directory and its parents. Why one by one: on a read-only file system, Node reports
- * "no such directory" if it creates several.
+ * Creates the directory and its parents one at a time. On a read-only file system, a recursive
+ * `mkdir` in Node misleadingly reports "no such directory".
  */
 function makeDirectory(path: string): void {
   if (existsSync(path)) return;

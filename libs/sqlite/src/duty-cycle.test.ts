@@ -4,7 +4,7 @@ function stepUntil(duty: DutyCycle, rested: boolean): void {
   while (duty.step() !== rested);
 }
 
-/** Longer than any slice. */
+/** Keeps the thread busy for longer than any slice. */
 function work(): void {
   const until = performance.now() + 5;
   while (performance.now() < until);

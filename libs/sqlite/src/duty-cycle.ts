@@ -3,8 +3,7 @@
  * only briefly find a free core. Without pauses, on a machine with few cores, each of them could
  * wait for a whole time slice of the scheduler, and one request passes through a dozen threads.
  *
- * When something waits for the work, memory that both threads share says so, and there are no more
- * pauses.
+ * When something waits for the work, a flag in shared memory disables the pauses.
  */
 const SLICE_MS = 1;
 const REST_MS = 2;
@@ -12,7 +11,7 @@ const AT_EASE = 0;
 const HURRIED = 1;
 const GIVEN_UP = 2;
 
-/** The side of the thread that wants the work done. */
+/** The handle with which the requesting thread speeds up or cancels the work. */
 export class Hurry {
   readonly shared = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
   readonly #state = new Int32Array(this.shared);
@@ -31,7 +30,7 @@ export class Hurry {
     Atomics.compareExchange(this.#state, 0, HURRIED, AT_EASE);
   }
 
-  /** The work is no longer needed. It fails at its next step. */
+  /** Cancels the work, which fails at its next step. */
   giveUp(): void {
     Atomics.store(this.#state, 0, GIVEN_UP);
     Atomics.notify(this.#state, 0);

@@ -21,7 +21,7 @@ import {
 import { SealedStore } from './sealed-store.ts';
 import { HEAD_BYTES, LINK_BYTES } from './segment-layout.ts';
 
-/** Why without compression: it could hide plain text from `plainFiles`. */
+/** Compression is off, because it could hide plain text from `plainFiles`. */
 const open = (root: string, keyring?: Keyring): Promise<LsmStore> =>
   openLeveled(root, { keyring, setsAside: true, config: { compression: Compression.none } });
 const sealed = (store: LsmStore, keyring?: Keyring): SealedStore =>
@@ -29,7 +29,10 @@ const sealed = (store: LsmStore, keyring?: Keyring): SealedStore =>
 const masterKeysOf = (store: LsmStore): string[] =>
   Object.keys(sealed(store).usage().bytesByMasterKey).toSorted();
 
-/** Both have several levels and value files. The plain one is just below the level of encryption. */
+/**
+ * Both stores have several levels and value files. The plain one is just below the feature level of
+ * encryption.
+ */
 const [plain, encrypted] = [temporaryRoot(), temporaryRoot()];
 
 function copyOf(root: string): string {

@@ -42,7 +42,10 @@ export interface EngineDirectoryOptions {
 export class EngineDirectory implements EngineFiles {
   readonly incoming: IncomingDirectory;
   readonly #options: EngineDirectoryOptions;
-  /** One for the life of the process: V8 can end a process in which threads start and end often. */
+  /**
+   * One thread is kept for the life of the process, because V8 can crash a process in which threads
+   * start and end often.
+   */
   readonly #thread: SegmentThread;
   readonly #keys: DataKeys;
   #fence: Fence | undefined;

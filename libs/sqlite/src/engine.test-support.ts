@@ -65,7 +65,7 @@ export function temporaryRoot(): string {
 /** Must be called after all tests of a file. */
 export async function cleanUp(): Promise<void> {
   await thread.close();
-  // For the next file of this process.
+  // A new thread, for the next test file in this process.
   thread = new SegmentThread();
   for (const root of roots.splice(0)) rmSync(root, { recursive: true, force: true });
 }
@@ -126,7 +126,10 @@ export function contents(engine: LsmStore): string[] {
   );
 }
 
-/** What a power cut does to writes and names that were not synced. Torn: each has a fate of its own. */
+/**
+ * What a power cut does to writes and names that were not synced. With 'torn', each is kept or lost
+ * independently.
+ */
 export type Fate = 'kept' | 'lost' | 'torn';
 export const FATES: readonly Fate[] = ['kept', 'lost', 'torn'];
 
@@ -176,7 +179,7 @@ export class PowerCutDisk {
     for (const { undo } of this.#names.toReversed()) if (isLost()) await undo();
   }
 
-  /** Some page was not written, or the end of the file. */
+  /** Loses a random unsynced page, or the end of the file. */
   async #tear(path: string, synced: number, random: Random): Promise<void> {
     const file = await open(join(this.#root, path), 'r+');
     const { size } = await file.stat();
@@ -202,7 +205,7 @@ export class PowerCutDisk {
   }
 }
 
-/** Tells how each change of a name can be undone. */
+/** A disk that records how to undo each change to a file name. */
 class NamesNoted extends NodeDisk {
   readonly #root: string;
   readonly #dirty: Map<string, number>;
@@ -241,7 +244,7 @@ class NamesNoted extends NodeDisk {
     this.#dirty.delete(path);
     this.#note({
       directory: dirname(path),
-      // If the name is in use again, the old file stays away.
+      // If the name is in use again, the old file is not restored.
       undo: () => link(kept, join(this.#root, path)).catch(() => undefined),
     });
   }

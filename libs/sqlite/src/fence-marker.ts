@@ -28,7 +28,7 @@ export async function readFence(path: string): Promise<Fence | undefined> {
   return { aside, why };
 }
 
-/** Durable when the directory has been synced, too. */
+/** The marker is durable only after the caller has synced the directory. */
 export async function writeFence(path: string, { aside, why }: Fence): Promise<void> {
   const temporary = `${path}.new`;
   await rm(temporary, { force: true });

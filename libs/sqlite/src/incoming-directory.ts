@@ -70,8 +70,8 @@ export class IncomingDirectory implements IncomingFiles {
     try {
       await syncing(partial, () => file.sync());
     } catch (error) {
-      // Why removed: the data may be only in the page cache, and another sync would succeed without
-      // writing it.
+      // Delete the file: the data may be only in the page cache, and another sync would succeed
+      // without writing it.
       await disk.unlink(this.#path(partial)).catch(() => undefined);
       throw error;
     } finally {
@@ -102,7 +102,10 @@ export class IncomingDirectory implements IncomingFiles {
     return adopted;
   }
 
-  /** The names of the files that were just adopted, once. They were verified when they arrived. */
+  /**
+   * Returns and clears the names of the files that were just adopted. They were verified when they
+   * arrived.
+   */
   takeAdopted(): ReadonlySet<string> {
     const adopted = this.#adopted;
     this.#adopted = new Set();

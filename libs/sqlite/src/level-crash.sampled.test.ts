@@ -16,11 +16,11 @@ import {
 
 /** Crashes that are tested at the same time. */
 const PARALLEL = 4;
-/** Disk operations of an open, at most. */
+/** The maximum number of disk operations in an open. */
 const RECOVERY = 24;
-/** Parts of a phase, so that each test is short. */
+/** Each phase is split into this many tests, so that each test is short. */
 const PARTS = amount(1, 12);
-/** Encrypted files are published like the others, so one crash point in so many is enough. */
+/** Encrypted files are published like the others, so it is enough to test every n-th crash point. */
 const ENCRYPTED_STEP = 5;
 
 let runner: PhaseRunner;

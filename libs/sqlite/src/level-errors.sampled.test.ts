@@ -1,6 +1,6 @@
 /**
- * Fails each system call of a store with levels once. The store goes on with the same answers, or
- * stops with an error that names the file. Nothing that was reported durable is lost.
+ * Fails each system call of a store with levels once. The store either continues with the same
+ * answers, or stops with an error that names the file. Nothing that was reported durable is lost.
  */
 import * as nodeFileSystem from 'node:fs';
 import { NodeDisk } from '@kvstore/disk';
@@ -23,7 +23,7 @@ type Calls = NonNullable<ConstructorParameters<typeof NodeDisk>[1]>;
 type AnyCall = (...parameters: unknown[]) => void;
 type Done = (error: Error | null, result?: unknown) => void;
 
-/** The calls that can fail like this. */
+/** For each error code, the calls that can fail with it. */
 const FAULTS = {
   EIO: /./,
   ENOSPC: /^(open|write|mkdir|rename|fsync|fdatasync)$/,
@@ -33,7 +33,7 @@ const FAULTS = {
 type Fault = keyof typeof FAULTS;
 const FAULT_NAMES = Object.keys(FAULTS) as Fault[];
 
-/** node:fs with one fault. Without one it counts the calls that could fail. */
+/** node:fs with one fault. If no fault is set, it counts the calls that could fail. */
 class FaultyCalls {
   readonly counts = new Map<Fault, number>();
   readonly calls: Calls;
@@ -154,7 +154,7 @@ async function failAt(phase: number, fault: Fault, at: number): Promise<void> {
 }
 
 const PARTS = amount(1, 4);
-/** One call in so many fails in the long run. */
+/** The long run fails every n-th call. */
 const STEP = 6;
 const cases = PHASES.flatMap(({ name }, phase) =>
   FAULT_NAMES.flatMap((fault) =>

@@ -48,7 +48,7 @@ test.each(Array.from({ length: amount(1, 20) }, (_, n) => n + 1))('options %i', 
   let store = await openLeveled(root, { config });
   while (store.applied.index < ENTRIES) {
     await writeUpTo(store, Math.min(ENTRIES, store.applied.index + 10 + random.below(40)));
-    // Also while compactions run.
+    // The answers must also be right while compactions run.
     expectEntries(store);
     if (random.below(4) === 0) {
       await store.close();

@@ -22,9 +22,9 @@ import { SealedStore } from './sealed-store.ts';
 
 interface Phase {
   readonly name: string;
-  /** Absent: encryption is off. */
+  /** If absent, encryption is off. */
   readonly keyring?: Keyring;
-  /** Can be repeated after it has failed. */
+  /** The work of the phase, which can be repeated after it has failed. */
   readonly work: (store: LsmStore, source: LsmStore) => Promise<void>;
 }
 
@@ -38,7 +38,7 @@ export async function writeAndSettle(store: LsmStore, ...ends: readonly number[]
 const firstKeyring = new MemoryKeyring('first');
 const secondKeyring = new MemoryKeyring('second', ['first']);
 
-/** Reseals beside writes, with a new data key. */
+/** Reseals concurrently with writes, with a new data key. */
 async function reseal(store: LsmStore, keyring: MemoryKeyring, end: number): Promise<void> {
   await writeAndSettle(store, end - 20);
   keyring.rotate();
@@ -93,11 +93,11 @@ const ENCRYPTED_PHASES: readonly Phase[] = [
   },
 ];
 
-/** A quick run has the reseal in `encryption.test.ts`, without faults. */
+/** A quick run skips the encrypted phases. `encryption.test.ts` covers the reseal there, without faults. */
 export const PHASES = [...PLAIN_PHASES, ...ENCRYPTED_PHASES.slice(0, amount(0, Infinity))];
 
 export class PhaseRunner {
-  /** Of another storage, which sends its snapshot. */
+  /** The store of another storage, which sends its snapshot. */
   readonly #source: LsmStore;
   /** The files at the beginning of each phase. */
   readonly #roots: readonly string[];

@@ -22,9 +22,9 @@ import { SegmentThread } from './segment-thread.ts';
 
 /** From this entry on, the feature level allows levels. */
 export const RAISED_AT = 121;
-/** From this entry on, it allows encryption. */
+/** From this entry on, the feature level allows encryption. */
 export const ENCRYPTED_AT = 201;
-/** So many revisions can be read, in steps. */
+/** The number of revisions that stay readable. The watermark advances in steps. */
 const KEPT = 40;
 const WATERMARK_STEP = 20;
 const USER_KEYS = 30;
@@ -46,7 +46,7 @@ export const SMALL: Partial<LsmConfig> = {
 };
 
 type Pairs = readonly (readonly [key: string, value: string])[];
-/** Undefined: a delete. */
+/** An undefined value is a delete. */
 type Write = readonly [key: string, value: string | undefined];
 interface Entry {
   readonly writes: readonly Write[];
@@ -109,7 +109,7 @@ function writesOf(index: number): readonly Write[] {
 
 const entries = new Map<number, Entry>();
 
-/** The same object for the same index: tests need each entry very often. */
+/** Cached, because tests need each entry very often. */
 function entryAt(index: number): Entry {
   const known = entries.get(index);
   if (known !== undefined) return known;
@@ -162,7 +162,7 @@ function revisionOf(key: string): number {
 
 const userOf = (key: string): string => key.slice(0, -REVISION_BYTES);
 
-/** Without the history that a compaction may drop. */
+/** Removes the history that a compaction may drop. */
 function readable(pairs: Pairs, watermark: number): Pairs {
   let passed = '';
   return pairs.filter(([key, value]) => {
@@ -272,12 +272,12 @@ export async function expectSoundFiles(root: string): Promise<void> {
   }
 }
 
-/** Waits for a condition. The timeout of the test ends it. */
+/** Waits for a condition. Only the test's timeout limits the wait. */
 export async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
-/** Work that failed is repeated at once. */
+/** Timers that fire early, so that failed work is retried at once. */
 export class ImpatientTimers extends ManualTimers {
   readonly #interval = setInterval(() => this.fire(PAUSE_MS_MAX), 1).unref();
 
@@ -286,7 +286,7 @@ export class ImpatientTimers extends ManualTimers {
   }
 }
 
-/** Makes no pauses. */
+/** A segment thread that never pauses. */
 class HurriedThread extends SegmentThread {
   override merge(
     ...[task, directory, , secrets]: Parameters<SegmentThread['merge']>
@@ -299,7 +299,7 @@ let thread = new HurriedThread();
 
 export async function closeThread(): Promise<void> {
   await thread.close();
-  // For the next file of this process.
+  // A new thread, for the next test file in this process.
   thread = new HurriedThread();
 }
 
@@ -308,7 +308,7 @@ export function openLeveled(root: string, options: OpenOptions = {}): Promise<Ls
   return openEngine(root, { keys: KEY_RULES, thread, ...options, config });
 }
 
-/** Everything is durable, and no compaction is left to do. */
+/** Waits until everything is durable and no compaction is pending. */
 export async function settled(store: LsmStore): Promise<void> {
   await store.flush();
   await until(() => !store.statistics.compaction.isRunning);

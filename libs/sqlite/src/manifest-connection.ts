@@ -51,7 +51,7 @@ export async function openManifestSource(path: string): Promise<DataSource> {
 
 function prepare(connection: Connection): void {
   assertRecent(connection);
-  // Why first: nothing is changed in the file of a later version.
+  // Check the version first, so that a file from a later version is never modified.
   const version = connection.pragma('user_version', { simple: true }) as number;
   if (version !== 0 && !isKnownFormat(version)) {
     const detail = `format version ${version} is not ${MANIFEST_FORMAT_VERSION}`;
@@ -63,7 +63,7 @@ function prepare(connection: Connection): void {
   connection.pragma('synchronous = EXTRA');
   // On macOS, a plain fsync leaves the data in the drive's cache. Node.js flushes that for our other files.
   connection.pragma('fullfsync = ON');
-  // VACUUM writes a copy first. It needs no other directory then.
+  // VACUUM writes a temporary copy. Keeping it in memory avoids the need for a temporary directory.
   connection.pragma('temp_store = MEMORY');
   const verdict = connection.pragma('integrity_check(1)', { simple: true }) as string;
   if (verdict !== 'ok') throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, verdict);
@@ -74,9 +74,9 @@ export function isKnownFormat(version: number): boolean {
 }
 
 /**
- * What a failure of SQLite or TypeORM means for the manifest at the absolute `path`. An
- * error of the engine or of a key is returned unchanged. Only failures that the disk does not explain
- * count as damage.
+ * Classifies a SQLite or TypeORM failure on the manifest at the absolute `path`. An error of the
+ * engine or of a key is returned unchanged. Only failures that the disk does not explain count as
+ * damage.
  */
 export function manifestFailure(error: unknown, path: string): unknown {
   if (error instanceof ManifestError || error instanceof SegmentError) return error;

@@ -13,7 +13,7 @@ const STEPS = [
   { to: 4, timestamp: 1_766_800_000_000, migration: new DataKeysInManifest1766800000000() },
 ] as const;
 
-/** The format of the tables. Those of format 1 were migrated when the file was opened. */
+/** The format of the tables. Format 1 tables were already migrated when the file was opened. */
 export async function formatOf(source: DataSource | EntityManager): Promise<TableFormat> {
   const rows: readonly { readonly user_version: number }[] =
     await source.query('PRAGMA user_version');

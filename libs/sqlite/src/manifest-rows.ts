@@ -15,7 +15,7 @@ import type { DataKeys } from './data-keys.ts';
 import { formatFor } from './manifest-format.ts';
 import type { SegmentRow, StateRow, TableFormat } from './manifest-schema.ts';
 
-/** `label` is that of the directory. A segment that another storage has written keeps its own. */
+/** `label` is the directory's label. A segment written by another storage keeps its original label. */
 export function segmentRow(
   segment: SegmentMetadata,
   label: string,
@@ -129,8 +129,8 @@ export function stateOf(
 }
 
 /**
- * SHA-256 over every field of every row, in the order of the ids. What a format does not have is
- * left out, so the checksums of older formats stay valid.
+ * SHA-256 over every field of every row, in the order of the ids. Fields that a format does not
+ * have are left out, so the checksums of older formats stay valid.
  */
 export function checksum(
   state: Omit<StateRow, 'checksum'>,

@@ -9,7 +9,7 @@
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';
 
-/** 4: format 3 with encrypted segments. */
+/** Format 4 is format 3 plus encrypted segments. */
 export type TableFormat = ManifestFormat | 4;
 
 export const MANIFEST_FORMAT_VERSION = 4;
@@ -28,19 +28,22 @@ export interface SegmentRow {
   readonly entries: number;
   readonly tombstones: number;
   readonly blocks: number;
-  /** Of an encrypted segment: first and last key, encrypted together. `lastKey` is empty then. */
+  /**
+   * For an encrypted segment, this holds the first and last key encrypted together, and `lastKey`
+   * is empty.
+   */
   readonly firstKey: Buffer;
   readonly lastKey: Buffer;
   readonly bytes: number;
   readonly sha256: string;
-  /** Label of the storage that wrote the segment. Empty: this storage. */
+  /** Label of the storage that wrote the segment. Empty means this storage. */
   readonly label: string;
-  /** This and the next ones: from format 3 on. */
+  /** This field and the following ones exist from format 3 on. */
   readonly historyBytes?: number;
   readonly rawBytes?: number;
   readonly newestRevision?: number;
   readonly valueFiles?: string;
-  /** In format 4: the wrapped data key in base64. Empty: the file is plain text. */
+  /** In format 4: the wrapped data key in base64. Empty if the file is plain text. */
   readonly dataKey?: string;
 }
 

@@ -18,13 +18,11 @@ export interface LsmStoreOptions {
   readonly config?: Partial<LsmConfig>;
   /** Encrypts new files as soon as `keys` allow it. Without it, encrypted files are refused. */
   readonly keyring?: Keyring | undefined;
-  /** Shared by all stores of a process. The caller closes it after them. */
+  /** Shared by all stores of a process. The caller closes the thread after closing the stores. */
   readonly thread?: SegmentThread;
   /** The memory that open segment files may take. */
   readonly openSegmentBytes?: number;
-  /**
-   * Whether a damaged directory is set aside, because others have the data. If not, open rejects.
-   */
+  /** Whether a damaged directory is set aside, because other replicas have the data. If not, open rejects. */
   readonly setsAside: boolean;
   /** Called when flushed memtables are worth a garbage collection. */
   readonly onGarbage?: (() => void) | undefined;
@@ -40,7 +38,7 @@ export interface LsmStoreOptions {
  * `KeyUnavailableError`, before any file is changed, if it cannot be decrypted.
  */
 export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> {
-  // Why imported here: code that only locks a directory should not load TypeORM.
+  // Imported lazily, because code that only locks a directory should not load TypeORM.
   const { EngineDirectory } = await import('./engine-directory.ts');
   const { disk, root, directory, label, timers, clock, keys, thread, onFatal } = options;
   const { openSegmentBytes, keyring } = options;

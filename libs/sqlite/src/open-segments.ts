@@ -1,17 +1,17 @@
 /**
  * Limits the open segment files. Each needs a file descriptor, and memory for a block directory or
- * an SQLite connection. Above the limit of either, the file that was read longest ago is closed. Its
+ * an SQLite connection. When either limit is exceeded, the least recently read file is closed. Its
  * next read opens it again.
  */
 import { assert } from '@kvstore/std';
 
 export interface OpenSegment {
   readonly file: string;
-  /** What it needs while it is open. */
+  /** The memory that the segment uses while it is open. */
   readonly memoryBytes: number;
   /** Closes the file until the next read. */
   release(): void;
-  /** The file is gone. Later reads are a fault of the engine. */
+  /** Called when the file has been deleted. A later read is a bug in the engine. */
   removed(): void;
 }
 
@@ -19,9 +19,9 @@ export class OpenSegments {
   readonly #max: number;
   readonly #bytesMax: number;
   #bytes = 0;
-  /** In the order of their last reads. */
+  /** The open segments, least recently read first. */
   readonly #open = new Set<OpenSegment>();
-  /** All that were not closed by the engine, whether or not their files are open. */
+  /** All segments that the engine has not closed, whether or not their files are open. */
   readonly #held = new Set<OpenSegment>();
 
   constructor(max: number, bytesMax = Infinity) {
@@ -34,7 +34,7 @@ export class OpenSegments {
     this.#held.add(segment);
   }
 
-  /** Called when an open segment is read. It stays open, whatever it needs. */
+  /** Called when an open segment is read. That segment stays open, however much memory it needs. */
   used(segment: OpenSegment): void {
     if (!this.#open.delete(segment)) this.#bytes += segment.memoryBytes;
     this.#open.add(segment);

@@ -1,6 +1,6 @@
 /**
- * Decides what a failed read of a segment file means. A lack of memory or file descriptors is no
- * damage, and a read that failed only once proves none.
+ * Decides what a failed read of a segment file means. Neither a lack of memory or file descriptors
+ * nor a single failed read counts as damage.
  */
 import { SegmentError } from '@kvstore/lsm';
 import type { DiskError } from '@kvstore/std';
@@ -12,8 +12,8 @@ const PAUSES_MS = [1, 4, 16, 64];
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
- * Runs `step`, which reads `what` from the file at the absolute `path`. Errors call the file
- * `file`. Throws SEGMENT_CORRUPT, or `DiskError` if the failure proves nothing about the file.
+ * Runs `step`, which reads `what` from the file at the absolute `path`. `file` is the name used in
+ * errors. Throws SEGMENT_CORRUPT, or `DiskError` if the failure proves nothing about the file.
  */
 export function readWithRetries<Result>(
   path: string,

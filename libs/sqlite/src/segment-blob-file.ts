@@ -106,7 +106,7 @@ export class SegmentBlobFile implements SegmentSource {
     }
   }
 
-  /** Reads bytes of the data, and takes out the page links between them. */
+  /** Reads bytes of the data, and strips the page links between them. */
   #data(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const inPage = place % PAGE_DATA_BYTES;

@@ -25,8 +25,8 @@ export type FilePiece = Uint8Array<ArrayBuffer>;
 
 const PIECE_BYTES = 16 * PAGE_BYTES;
 /**
- * What SQLite keeps of a large row in the row's own page, if the rest fills whole pages. This is
- * the least number that its file format allows.
+ * The bytes of a large row that SQLite keeps in the row's own page when the rest fills whole
+ * overflow pages. This is the minimum that its file format allows.
  */
 const LOCAL_BYTES = Math.floor(((PAGE_BYTES - 12) * 32) / 255) - 23;
 /** Offset of the number of pages in the header of SQLite. */
@@ -39,7 +39,7 @@ export class SegmentBlobWriter implements SegmentSink {
   readonly #pieces: FilePiece[] = [new Uint8Array(PIECE_BYTES)];
   readonly #directory = new ByteWriter(directoryBytes(2_000));
   #blocks = 0;
-  /** Pages that were begun. */
+  /** The number of pages started so far. */
   #pages = HEAD_BYTES / PAGE_BYTES;
   /** Used bytes of the last piece. */
   #used = HEAD_BYTES;
@@ -120,7 +120,7 @@ export class SegmentBlobWriter implements SegmentSink {
     this.#used += LINK_BYTES;
   }
 
-  /** The pages of the schema and of the row. */
+  /** Writes the first two pages, which hold the schema and the row. */
   #writeHead(header: Uint8Array): void {
     const first = this.#pieces[0] as FilePiece;
     const view = viewOf(first);
@@ -129,8 +129,8 @@ export class SegmentBlobWriter implements SegmentSink {
     const payload = LOCAL_BYTES + (this.#pages - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
     const row = [...varint(payload), ...varint(1)];
     const rowAt = PAGE_BYTES - row.length - LOCAL_BYTES - LINK_BYTES;
-    // The page of a table's rows: u8 kind, u16 free block, u16 rows, u16 where they begin, u8 0, then
-    // u16 for each row.
+    // The header of a table leaf page: u8 kind, u16 free block, u16 rows, u16 where they begin, u8
+    // 0, then u16 for each row.
     view.setUint8(PAGE_BYTES, 0x0d);
     view.setUint16(PAGE_BYTES + 3, 1);
     view.setUint16(PAGE_BYTES + 5, rowAt);
@@ -164,8 +164,8 @@ function emptyDatabase(): Uint8Array {
 }
 
 /**
- * What SQLite writes before the values of a row of `payload` bytes: its own length, then the types.
- * The id has type 0, because it is the key of the row. A blob of n bytes has type 2n + 12.
+ * The SQLite record header for a row of `payload` bytes: its own length, then the types. The id has
+ * type 0, because it is the key of the row. A blob of n bytes has type 2n + 12.
  */
 export function recordHeader(payload: number): readonly number[] {
   for (let length = 3; ; length++) {
@@ -175,7 +175,7 @@ export function recordHeader(payload: number): readonly number[] {
   }
 }
 
-/** As SQLite writes them: seven bits a byte, the highest first. */
+/** Encodes a SQLite varint: seven bits per byte, most significant first. */
 function varint(value: number): readonly number[] {
   const bytes = [value % 128];
   for (let rest = Math.floor(value / 128); rest > 0; rest = Math.floor(rest / 128)) {

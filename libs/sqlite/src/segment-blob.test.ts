@@ -69,7 +69,7 @@ function memtableOf(entries: number, valueBytes: number): Memtable {
   return filled;
 }
 
-/** All blocks in a row. */
+/** All blocks, concatenated. */
 function blocksOf(source: SegmentSource, blocks: number): Buffer {
   expect(source.block(blocks)).toBeUndefined();
   return Buffer.concat(Array.from({ length: blocks }, (_, number) => source.block(number)!.bytes));
@@ -85,7 +85,7 @@ test.each([
     await write(2, memtable, blockBytes),
   ];
   const [rows, blob] = [await directory.open(first), await directory.open(second)];
-  // Why not `toEqual`: it takes minutes for so many bytes.
+  // `toEqual` would take minutes for this many bytes.
   expect(blocksOf(blob, first.blocks).equals(blocksOf(rows, first.blocks))).toBe(true);
   for (const part of [SegmentPart.index, SegmentPart.filter]) {
     expect(Buffer.compare(blob.part(part)!.bytes, rows.part(part)!.bytes)).toBe(0);

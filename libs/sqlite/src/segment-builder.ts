@@ -37,8 +37,8 @@ export function buildSegment(
 }
 
 /**
- * Format 1: SQLite fills a database in memory. Closes it before this returns, so that at most two
- * copies of the bytes exist at a time.
+ * Builds a format 1 segment as an in-memory SQLite database. The database is closed before this
+ * returns, so that at most two copies of the bytes exist at a time.
  */
 function database(
   memtable: SharedMemtable,

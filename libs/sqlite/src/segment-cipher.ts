@@ -1,14 +1,18 @@
 /**
- * Encrypts the blocks, the parts and the directory of one segment file, each by itself. The file has
- * its own key, derived from a data key and a random salt, and is written once. So the number of a
- * block is a safe nonce, and a block in another place or file fails authentication.
+ * Encrypts the blocks, the parts and the directory of one segment file, each independently. The
+ * file has its own key, derived from a data key and a random salt, and is written once. So the
+ * number of a block is a safe nonce, and a block moved to another position or file fails
+ * authentication.
  */
 import { randomBytes } from 'node:crypto';
 import { FileCipher, NONCE_BYTES } from '@kvstore/encryption';
 import { DecodeError } from '@kvstore/std';
 import { SALT_BYTES } from './segment-layout.ts';
 
-/** The number of the directory: below those of `SegmentPart`, above that of any block. */
+/**
+ * The block number that serves as the directory's nonce: below those of `SegmentPart`, above that
+ * of any block.
+ */
 export const DIRECTORY_NUMBER = 0xffff_fffc;
 
 export class SegmentCipher {
@@ -16,7 +20,7 @@ export class SegmentCipher {
   readonly #cipher: FileCipher;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
 
-  /** Without `salt`: for a new file. */
+  /** Omit `salt` for a new file. */
   constructor(secret: Uint8Array, salt: Uint8Array = randomBytes(SALT_BYTES)) {
     this.salt = salt;
     this.#cipher = new FileCipher(secret, salt, 'segment');
@@ -27,7 +31,10 @@ export class SegmentCipher {
     return this.#cipher.seal(this.#nonce, plain);
   }
 
-  /** Throws `DecodeError`. The manifest has proved the key right, so that means damage. */
+  /**
+   * Throws `DecodeError` if decryption fails. That means damage, because the key was already
+   * verified against the manifest.
+   */
   decrypt(number: number, encrypted: Uint8Array): Uint8Array {
     this.#nonce.writeUInt32BE(number);
     const plain = this.#cipher.open(this.#nonce, encrypted);

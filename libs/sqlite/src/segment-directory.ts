@@ -27,7 +27,10 @@ import { openSegment } from './segment-source.ts';
 import { SegmentThreadError, type SegmentThread } from './segment-thread.ts';
 
 const TEMPORARY_SUFFIX = `${SEGMENT_SUFFIX}.partial`;
-/** So much is synced at a time. A sync of a whole file would stall others that sync, e.g. the log. */
+/**
+ * The number of bytes written between syncs. Syncing a whole file at once would stall other syncs,
+ * such as those of the log.
+ */
 const SYNC_BYTES = 4 * 1024 * 1024;
 const HASH_TRIES = 60;
 const HASH_PAUSE_MS = 1_000;
@@ -45,7 +48,7 @@ export class SegmentDirectory implements SegmentStore {
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
   readonly #merges = new Map<Hurry, Promise<unknown>>();
-  /** Files that `remove` could not delete. It is tried again before the next file is written. */
+  /** Files that `remove` could not delete. The deletion is retried before the next file is written. */
   readonly #leftovers = new Set<string>();
   #closed = false;
 
@@ -124,7 +127,7 @@ export class SegmentDirectory implements SegmentStore {
     this.#thread.hurry();
   }
 
-  /** Not those of other directories, which may share the thread. */
+  /** Cancels this directory's merges, but not those of other directories that share the thread. */
   abandonMerge(): void {
     for (const merging of this.#merges.keys()) merging.giveUp();
   }
@@ -181,7 +184,7 @@ export class SegmentDirectory implements SegmentStore {
     );
     const secrets = { inputs: new Map(inputs), output: key?.secret };
     const { segments, next } = await this.#thread.merge(task, this.#absolute(''), merging, secrets);
-    // Why: what follows this directory may give the id of the segment to another one.
+    // Why: once this directory is closed, its successor may reuse the segment's id.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
     return { segments: await this.#publishAll(segments, key), next };
   }
@@ -201,7 +204,8 @@ export class SegmentDirectory implements SegmentStore {
       }
       return published;
     } catch (error) {
-      // Why: on a full disk, they would take the space that the next attempt needs.
+      // Delete the files published so far. On a full disk, they would take the space that the next
+      // attempt needs.
       for (const { file } of published) {
         await this.#unlinkIfThere(this.#path(file)).catch(() => undefined);
       }
@@ -264,7 +268,7 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
-  /** Tries each of them, then throws the first error. */
+  /** Tries to delete every leftover file, then throws the first error. */
   async #removeLeftovers(): Promise<void> {
     const failures: unknown[] = [];
     for (const file of this.#leftovers) {

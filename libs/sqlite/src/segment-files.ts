@@ -5,7 +5,10 @@ import type { DutyCycle } from './duty-cycle.ts';
 import { SegmentBlobWriter, type FilePiece } from './segment-blob-writer.ts';
 
 export interface SegmentContent {
-  /** The file in pieces of 1 MiB, each in its own buffer, so that another thread can have them. */
+  /**
+   * The file in pieces of 1 MiB, each in its own buffer, so that they can be transferred to another
+   * thread.
+   */
   readonly pieces: readonly FilePiece[];
   readonly sha256: string;
 }
@@ -14,7 +17,7 @@ export interface BuiltSegment extends SegmentContent {
   readonly properties: SegmentProperties;
 }
 
-/** So much is hashed in a fraction of a millisecond. */
+/** The bytes hashed per step, which takes a fraction of a millisecond. */
 const HASHED_BYTES = 256 * 1024;
 
 export class SegmentFiles implements SegmentSinks {

@@ -7,9 +7,9 @@ import type { OpenSegment, OpenSegments } from './open-segments.ts';
 import { readWithRetries } from './read-with-retries.ts';
 
 export interface SegmentPath {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string;
-  /** What errors call it. */
+  /** The file name used in error messages. */
   readonly file: string;
 }
 
@@ -23,7 +23,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
   #opened: Opened | undefined;
   #end: 'closed' | 'removed' | undefined;
 
-  /** Opens the file. `open` may fail, and is then repeated. */
+  /** Opens the file. `open` may fail, and is then retried. */
   constructor(
     { path, file }: SegmentPath,
     memoryBytes: number,

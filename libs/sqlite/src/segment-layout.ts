@@ -1,7 +1,7 @@
 /**
  * The layout of a segment file of format 2. It is a SQLite database, but it is written and read
- * without SQLite: its only row has one blob, in pages that follow each other. So every byte of the
- * blob has a place that can be computed, and one `pread` reads a block.
+ * without SQLite: its only row has one blob, in consecutive pages. So every byte of the blob has a
+ * file position that can be computed, and one `pread` reads a block.
  *
  *   page 1   SQLite's header and schema
  *   page 2   the row: its length, zeros, the header of the segment; u32 3
@@ -15,7 +15,8 @@
  *            per block, then for index, filter, properties: u64 place, u32 stored bytes, u32 bytes,
  *            u32 checksum of lsm over the uncompressed bytes
  *
- * A place counts the bytes of data before it. A block whose stored size is its size is stored raw.
+ * A place is an offset within the data, not counting page links. A block whose stored size equals
+ * its uncompressed size is stored raw.
  *
  * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). Then each block,
  * each part and the directory is encrypted after compression, and followed by a tag of 16 bytes,
@@ -24,9 +25,9 @@
 import { compressionOf, SegmentPart, type Compression } from '@kvstore/lsm';
 import { ByteReader, ByteWriter, crc32c, DecodeError } from '@kvstore/std';
 
-/** The largest page of SQLite: few blocks cross one. */
+/** SQLite's largest page size, so that few blocks cross a page boundary. */
 export const PAGE_BYTES = 65_536;
-/** The number of the next page, at the beginning of each page from the third on. */
+/** The size of the link to the next page, which is at the beginning of each page from the third on. */
 export const LINK_BYTES = 4;
 export const PAGE_DATA_BYTES = PAGE_BYTES - LINK_BYTES;
 /** The first pages, which have no data. */
@@ -42,7 +43,7 @@ const PARTS: readonly number[] = [SegmentPart.index, SegmentPart.filter, Segment
 
 export interface SegmentHeader {
   readonly compression: Compression;
-  /** Absent: the file is plain text. */
+  /** Absent if the file is plain text. */
   readonly salt?: Uint8Array | undefined;
   readonly directoryAt: number;
   readonly blocks: number;
@@ -95,7 +96,7 @@ export function directoryBytes(blocks: number): number {
   return (blocks + PARTS.length) * DIRECTORY_ENTRY_BYTES;
 }
 
-/** Stays encoded in memory. */
+/** The block directory of a segment, kept in memory in its encoded form. */
 export class BlockDirectory {
   readonly #blocks: number;
   readonly #entries: DataView;

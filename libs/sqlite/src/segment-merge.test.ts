@@ -45,9 +45,9 @@ function memtable(word: string, isNew: boolean): Memtable {
 interface Bench {
   readonly root: string;
   readonly directory: SegmentDirectory;
-  /** Of format 1. */
+  /** A segment of format 1. */
   readonly old: SegmentMetadata;
-  /** Of format 2. */
+  /** A segment of format 2. */
   readonly recent: SegmentMetadata;
   readonly task: MergeTask;
 }
@@ -80,7 +80,7 @@ async function textOf(directory: SegmentDirectory, segment: SegmentMetadata): Pr
   return Buffer.concat(blocks).toString('latin1');
 }
 
-/** The inputs are whole, and nothing else is there. */
+/** Asserts that the inputs are intact, and that no other file exists. */
 async function expectOldState({ directory, old, recent }: Bench): Promise<void> {
   expect(await directory.files()).toEqual([old.file, recent.file]);
   await directory.verify([old, recent]);
@@ -145,7 +145,7 @@ describe('a merge', () => {
     const made = await bench();
     const { file } = made[which];
     const path = join(made.root, 'segments', file);
-    // Why all: SQLite leaves copies behind when it splits a page.
+    // Every occurrence is damaged, because SQLite leaves copies behind when it splits a page.
     const text = readFileSync(path, 'latin1');
     writeFileSync(path, text.replaceAll(`${which} 20.`, `${which} 30.`), 'latin1');
     await expect(made.directory.merge(made.task)).rejects.toMatchObject({

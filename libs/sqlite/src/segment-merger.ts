@@ -16,9 +16,9 @@ export interface BuiltMerge {
 
 /** The data keys of a merge. */
 export interface MergeSecrets {
-  /** Of the encrypted inputs, by file name. */
+  /** The keys of the encrypted inputs, by file name. */
   readonly inputs: ReadonlyMap<string, Uint8Array | undefined>;
-  /** Undefined: the output is plain text. */
+  /** Undefined if the output is plain text. */
   readonly output: Uint8Array | undefined;
 }
 
@@ -52,8 +52,9 @@ export function mergeSegments(
 }
 
 /**
- * A task reads only some of the segments, because it begins where another one has ended. Pauses
- * before each block: a merge that drops much reads many before it writes one.
+ * Opens a segment lazily, because a task that resumes an earlier one reads only some of the
+ * segments. Also pauses before each block, because a merge that drops a lot of data reads many
+ * blocks for each one it writes.
  */
 function openedWhenRead(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
   let source: SegmentSource | undefined;

@@ -38,7 +38,7 @@ interface QueuedTask {
 
 export class SegmentThread {
   #worker: Worker | undefined;
-  /** The next task is the first one of the first kind that has any. */
+  /** One queue per kind of task, in order of priority. */
   readonly #queues: Readonly<Record<Task['kind'], QueuedTask[]>> = {
     build: [],
     merge: [],
@@ -48,7 +48,7 @@ export class SegmentThread {
   #closed = false;
   readonly #hurry = new Hurry();
   readonly #merging = new Set<Hurry>();
-  /** By the part of a compaction, from 1 on. */
+  /** The additional workers, keyed by compaction part number, starting at 1. */
   readonly #helpers = new Map<number, SegmentThread>();
 
   /** Pauses periodically, unless `hurry` is called. With `secret`, the files are encrypted. */
@@ -65,7 +65,7 @@ export class SegmentThread {
 
   /**
    * `directory` is the absolute path of the segments. Pauses like `build`, and fails at its next
-   * step if `merging` is given up. Also rejects with `SegmentError` or `DiskError`.
+   * step if `merging` is cancelled. Also rejects with `SegmentError` or `DiskError`.
    */
   async merge(
     merge: MergeTask,
@@ -83,7 +83,10 @@ export class SegmentThread {
     throw unexpected(result);
   }
 
-  /** Something waits for the present task, or for a flush queued after it. They make no pauses. */
+  /**
+   * Disables the pauses, because something is waiting for the current task or for a flush queued
+   * after it.
+   */
   hurry(): void {
     this.#hurry.begin();
     for (const merging of this.#merging) merging.begin();
@@ -101,7 +104,7 @@ export class SegmentThread {
 
   /**
    * Resolves when the workers have ended. Unfinished tasks fail. A worker is asked to end and not
-   * terminated: stopping a thread within a call into SQLite can end the whole process.
+   * terminated: stopping a thread within a call into SQLite can crash the whole process.
    */
   async close(): Promise<void> {
     this.#hurry.giveUp();

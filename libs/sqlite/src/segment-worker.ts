@@ -76,7 +76,7 @@ port.on('message', (task: SegmentTask) => {
     },
     (error: unknown) => port.postMessage(failureOf(error)),
   );
-  // Why in a later turn: until then the memtable is still referenced.
+  // Collect in a later event-loop turn, because the memtable is still referenced in this one.
   answered.finally(() => setImmediate(freeMemory)).catch(crash);
 });
 
@@ -107,7 +107,10 @@ async function run(task: Exclude<SegmentTask, { kind: 'end' }>): Promise<Segment
   return { kind: 'hashed', sha256: await hashOf(task.path) };
 }
 
-/** Why one buffer: a new one for each read costs page faults, and forces full garbage collections. */
+/**
+ * Reuses one buffer, because a new one for each read costs page faults, and forces full garbage
+ * collections.
+ */
 async function hashOf(path: string): Promise<string> {
   const hash = createHash('sha256');
   const bytes = Buffer.allocUnsafe(1024 * 1024);

@@ -188,7 +188,7 @@ describe('a crash while a snapshot is received and installed', () => {
     expect(operations).toBeGreaterThan(opening.disk.operations + 20);
     const seen: boolean[] = [];
     const count = operations - opening.disk.operations;
-    // From the last one down, so that a sample has both ends.
+    // Counts down from the last operation, so that a sample has both ends.
     const all = Array.from({ length: count }, (_, i) => operations - 1 - i);
     for (const cuts = [...some(all, PARALLEL)]; cuts.length > 0;) {
       seen.push(...(await Promise.all(cuts.splice(0, PARALLEL).map(cutAt))));
@@ -209,7 +209,7 @@ describe('a directory that is set aside', () => {
     expect(segmentFiles(root)).toEqual([]);
     await writeTo(store, 1);
     await store.setAside(new Error('a reason'));
-    // Why the first copy: data that came later is incomplete.
+    // The first copy is kept, because the data written after it is incomplete.
     expect(asides(root)).toEqual(['storage.aside-20260102T030405Z']);
     await store.unfence();
     await writeTo(store, 1);

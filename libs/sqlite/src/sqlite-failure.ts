@@ -3,7 +3,7 @@
  *
  * SQLite does not report the reason that the system gave. "Cannot open" may be a missing permission
  * or a lack of file descriptors; "cannot write" may be a broken disk or an exhausted quota. If the
- * code leaves this open, a similar call in the same directory asks the system again.
+ * code is ambiguous, a similar system call in the same directory probes for the real reason.
  */
 import {
   accessSync,
@@ -25,7 +25,10 @@ interface Meaning {
   readonly code: DiskErrorCode;
   /** The code after a failed write, if that differs. */
   readonly writing?: DiskErrorCode;
-  /** Whether the system is asked again. Then `code` applies only if it reports no error. */
+  /**
+   * Whether to probe the file system for the real reason. If so, `code` applies only when the probe
+   * succeeds.
+   */
   readonly asks: boolean;
 }
 
@@ -87,8 +90,8 @@ function probeReading(path: string): unknown {
 }
 
 /**
- * Writes a file beside it. The file itself is not opened, because this process may hold locks on
- * it.
+ * Writes a probe file in the same directory. `path` itself is not opened, because this process may
+ * hold locks on it.
  */
 function probeWriting(path: string): unknown {
   const beside = join(dirname(path), `probe-${process.pid}.tmp`);

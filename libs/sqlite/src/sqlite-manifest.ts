@@ -7,7 +7,7 @@
  *   2. When `commit` resolves, the whole edit is durable, with the format that it needs.
  *   3. The checksum in the state row covers every row, so damage is noticed at open.
  *   4. Data keys are opened only after that checksum has passed, and before anything is changed. So
- *      a missing key is never taken for damage.
+ *      a missing key is never mistaken for damage.
  *
  * After a failed commit the connection is closed, and the next call reads the state again. It may
  * find what the failed commit wrote, but that may be only in the page cache. So the whole file is
@@ -44,7 +44,7 @@ import {
 } from './manifest-schema.ts';
 
 export interface ManifestOptions {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string;
   /** Names the cluster, group and node. A manifest with another label is refused. */
   readonly label: string;
@@ -53,7 +53,7 @@ export interface ManifestOptions {
    * lost.
    */
   readonly hasSegments: boolean;
-  /** Without them, a manifest with encrypted segments is refused. */
+  /** Without these keys, a manifest with encrypted segments is refused. */
   readonly keys?: DataKeys;
 }
 
@@ -92,7 +92,7 @@ export class SqliteManifest implements Manifest {
     return this.#inTurn(async () => {
       const source = await this.#connected();
       const next = applyEdit(this.#state, edit);
-      // Why also those that are added: the state may have the edit already.
+      // Remove the added segments too, because the state may already contain this edit.
       const removed = [...edit.removed, ...edit.added.map(({ id }) => id)];
       await this.#write(source, next, { removed, added: edit.added });
     });
@@ -145,7 +145,8 @@ export class SqliteManifest implements Manifest {
     }
     const source = this.#source;
     if (this.#isInDoubt) {
-      // Why not the same rows again: SQLite does not write a page whose bytes stay the same.
+      // Use VACUUM instead of rewriting the rows, because SQLite does not write pages whose bytes
+      // are unchanged.
       await this.#writing(source, () => source.query('VACUUM'));
       this.#isInDoubt = false;
     }
@@ -160,7 +161,7 @@ export class SqliteManifest implements Manifest {
 }
 
 interface SegmentChange {
-  /** Ids. */
+  /** The ids of the removed segments. */
   readonly removed: readonly number[] | 'all';
   readonly added: readonly SegmentMetadata[];
 }
@@ -176,7 +177,8 @@ async function openChecked(
   try {
     const rows = await readRows(source, options).catch(classified);
     if (rows === undefined) return { source, state: EMPTY_MANIFEST };
-    // Why not classified: whatever the keyring throws says nothing about this file.
+    // Keyring errors are not classified as manifest failures, because they say nothing about this
+    // file.
     await keys.open(rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })));
     return { source, state: checkedState(rows, options) };
   } catch (error) {
@@ -190,10 +192,11 @@ interface Rows {
   readonly segments: readonly SegmentRow[];
 }
 
-/** Undefined: the manifest is new, and has the empty state now. */
+/** Returns undefined if the manifest is new. It is then initialized with the empty state. */
 async function readRows(source: DataSource, options: Options): Promise<Rows | undefined> {
   const { label, hasSegments, keys } = options;
-  // Why: the row of a file in plain text has keys, which must not stay in free space.
+  // Why: the row of an unencrypted segment contains user keys, which must not remain in the
+  // database's free space.
   if (keys.encrypts) await source.query('PRAGMA secure_delete = ON');
   const entities = ENTITIES[await formatOf(source)];
   const row = await source.getRepository(entities.state).findOneBy({ id: 1 });

@@ -1,10 +1,11 @@
 /**
- * Who may do what: one document, which only gateways understand. They check it before they send a
+ * The access rules: one document, which only gateways understand. They check it before they send a
  * command, and the command names the revision of the rules that allowed it. Apply refuses commands
  * under older rules, so rules are in effect as soon as the command that sets them is applied.
  *
  * Invariants
- *   1. The revision grows with each document: by one, or past the id base. 0: there has never been one.
+ *   1. The revision grows with each document: by one, or past the id base. It is 0 until the first
+ *      document is set.
  *   2. It is not a revision of the store: changed rules are not a change of a key, and no watch sees them.
  *
  *   stored: u64 revision · u64 log time · u8+principal · u32+document
@@ -21,11 +22,11 @@ import { ACCESS_RULES_KEY } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
 
-/** So that a command and an answer with the document fit a frame. */
+/** The limit ensures that a command or an answer with the document fits in one frame. */
 export const ACCESS_DOCUMENT_BYTES_MAX = 256 * 1024;
 
 export interface StoredRules {
-  /** 0: there are no rules, and the document is empty. */
+  /** 0 if there are no rules. The document is then empty. */
   readonly revision: number;
   readonly changedAt: LogTimeMs;
   readonly changedBy: string;

@@ -13,18 +13,18 @@ import type { SystemState } from './system-state.ts';
 
 export interface ApplyFeature {
   readonly definitionKinds: readonly DefinitionKind[];
-  /** Loads its tables. Those of other features are not available yet. Throws `DecodeError`. */
+  /** Loads the feature's tables. Those of other features are not available yet. Throws `DecodeError`. */
   open(keyspace: Keyspace, store: OrderedStore, state: SystemState): OpenFeature;
 }
 
 export interface OpenFeature extends Partial<ApplyHooks> {
-  /** `Keyspace.table` finds them by their class. */
+  /** `Keyspace.table` finds these tables by their class. */
   readonly tables: readonly object[];
   /** Applies the commands whose `WriteType` delegates to `KeyspaceFeatures.apply`. */
   readonly commands?: {
     readonly [Each in WriteCommand as Each['kind']]?: (command: Each) => Outcome;
   };
-  /** Each appends the fields of its result to `writer`. */
+  /** Each handler appends the fields of its result to `writer`. */
   readonly queries?: {
     readonly [Each in Query as Each['kind']]?: (query: Each, run: QueryRun) => void;
   };

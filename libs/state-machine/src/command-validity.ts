@@ -59,7 +59,10 @@ export function invalidTtl(ttlMs: number | 'keep' | undefined): string | undefin
   return isValid ? undefined : 'ttl must be 1 to 2^53-1 ms';
 }
 
-/** From a second to a day: the keys of a client that has gone should not stay longer. A wide lease lives as long as in etcd. */
+/**
+ * A TTL ranges from a second to a day, so that the keys of a dead client do not stay longer. A wide
+ * lease has etcd's maximum.
+ */
 export function invalidLeaseTtl(ttlMs: number, isWide: boolean): string | undefined {
   const max = isWide ? WIDE_LEASE_TTL_MS_MAX : LEASE_TTL_MS_MAX;
   if (isCount(ttlMs) && ttlMs >= LEASE_TTL_MS_MIN && ttlMs <= max) return undefined;
@@ -97,7 +100,7 @@ function isTag(tag: Tag): boolean {
   return !isLonger(tag.value, TAG_VALUE_BYTES_MAX);
 }
 
-/** Counts only a text that may be too long: a UTF-16 unit takes up to three bytes. */
+/** Measures the UTF-8 length only if the text may be too long. A UTF-16 unit takes up to three bytes. */
 function isLonger(text: string, bytes: number): boolean {
   return 3 * text.length > bytes && utf8Length(text) > bytes;
 }

@@ -1,11 +1,11 @@
 /**
- * For each namespace, the revision up to which a client of etcd's API has compacted it. A mark drops
- * nothing: namespaces share their history, and retention frees the space. It only makes the reads
- * that heed it fail as they would in etcd.
+ * For each namespace, the revision up to which a client of etcd's API has compacted it. A mark
+ * drops nothing: namespaces share their history, and retention frees the space. It only makes the
+ * reads that check it fail as they would in etcd.
  *
  *   namespace → u64 revision
  *
- * Invariant: a mark never falls.
+ * Invariant: a mark never decreases.
  */
 import type { Revision } from '@kvstore/std';
 import { isNamespace } from './command-validity.ts';
@@ -32,13 +32,13 @@ export class CompactionMarks {
   /** Why the namespace cannot be read at this revision. Undefined if it can. */
   refusalOfRead(namespace: string, at: number): Rejected | undefined {
     if (at > this.#state.revision) return this.#future(at);
-    // The present can always be read.
+    // The current revision is always readable.
     return at < Math.min(this.#state.revision, this.oldest(namespace))
       ? this.#compacted(namespace)
       : undefined;
   }
 
-  /** Returns why the mark does not move. */
+  /** Moves the mark to `at`, or returns the reason why it cannot move. */
   mark(namespace: string, at: Revision): Rejected | undefined {
     const { revision, watermark } = this.#state;
     if (at > revision) return this.#future(at);

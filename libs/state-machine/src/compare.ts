@@ -47,7 +47,8 @@ export function holds(
   valueOf: (length: number) => Uint8Array | undefined,
 ): boolean {
   if (compare.target === 'value') {
-    // Why one more: the value must not look equal if it only begins with the operand.
+    // Read one extra byte, so that a value that merely starts with the operand does not compare
+    // equal.
     const value = subject && valueOf(compare.operand.length + 1);
     return value !== undefined && fits(compare.relation, compareBytes(value, compare.operand));
   }

@@ -10,15 +10,18 @@ import type { RejectCode } from './outcome.ts';
 import type { RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
 
 export interface DefinitionKind {
-  /** The `kind` of its ids. It is stored, and must never change. */
+  /** The `kind` field of these definitions' ids. It is stored, and must never change. */
   readonly name: string;
-  /** The feature level from which this body can be stored. Without a body: the lowest of the kind. */
+  /**
+   * The feature level from which this body can be stored. Without a body, returns the lowest level
+   * of this kind.
+   */
   level(body: Uint8Array | undefined): number;
   /** Why the definition is invalid. Undefined if it is valid. */
   invalidReason(id: DefinitionId, body: Uint8Array): string | undefined;
   /** Names a definition within its namespace for messages, such as "the index by-team". */
   describe(id: DefinitionId): string;
-  /** Undefined: apply only stores the definition. */
+  /** Undefined if apply only stores the definition. */
   readonly effects: DefinitionEffects | undefined;
   readonly restore: RestorePolicy;
   readonly mirror: MirrorPolicy;
@@ -40,38 +43,59 @@ interface DefinitionEffects {
 
 /** A restore into a running cluster keeps the cluster's definitions, and adds those that it lacks. */
 interface RestorePolicy {
-  /** Undefined: the definitions stay in force during a restore, and are added unchanged. */
+  /** Undefined if the definitions stay in force during a restore, and are added unchanged. */
   readonly pause: RestorePause | undefined;
-  /** Its member of `RestoredSettings`. Undefined: it has none. */
+  /** The name of this kind's field in `RestoredSettings`, if it has one. */
   readonly setting: string | undefined;
-  /** If not, the restore warns that the cluster has kept a different definition. Undefined: users do not define this kind. */
+  /**
+   * Whether the two bodies are equivalent. If not, the restore warns that the cluster has kept a
+   * different definition. Undefined if users do not define this kind.
+   */
   readonly isEquivalent: ((inBackup: Uint8Array, inCluster: Uint8Array) => boolean) | undefined;
-  /** Finds out whether a definition of the cluster would refuse a restored key. Undefined: it never does. */
+  /**
+   * Finds out whether a definition of the cluster would refuse a restored key. Undefined if this
+   * kind never refuses keys.
+   */
   readonly check:
     | ((
         definition: FoundDefinition,
         restore: RestorePreview,
       ) => Promise<RestoreObstacle | undefined>)
     | undefined;
-  /** What to do when a definition refuses a restored key all the same, by the code of the refusal. */
+  /**
+   * Advice for the operator, by rejection code, for when a definition refuses a restored key
+   * despite the check.
+   */
   readonly remedies: Readonly<Partial<Record<RejectCode, string>>>;
 }
 
-/** A restore of everything pauses the cluster's definitions before it removes a key, and adds the backup's paused. */
+/**
+ * A full restore pauses the cluster's definitions before it removes any key, and adds the backup's
+ * definitions in the paused state.
+ */
 export interface RestorePause {
   pausedBody(body: Uint8Array): Uint8Array;
   /** How long a gateway that has claimed a definition may still act on it after the pause. */
   readonly claimMs: number;
-  /** Tells the operator how to resume these. */
+  /** Tells the operator how to resume the paused definitions. */
   warnings(paused: readonly DefinitionId[]): readonly string[];
 }
 
 interface MirrorPolicy {
-  /** False: the definition concerns one region. A standby does not copy it, and may write its own. */
+  /**
+   * Returns false if the definition is local to one region. A standby does not copy it, and may
+   * write its own.
+   */
   isCopied(id: DefinitionId): boolean;
   readonly isWritableWhenDemoted: boolean;
-  /** Reads the result of `status`. A standby copies a definition once it is ready. Undefined: it always is. */
+  /**
+   * Reads the result of `status`. A standby copies a definition once it is ready. Undefined if this
+   * kind is always ready.
+   */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
-  /** Names what an active-active namespace cannot support in this body. Undefined: it supports every body. */
+  /**
+   * Names what an active-active namespace cannot support in this body. Undefined if every body is
+   * supported.
+   */
   readonly unsupportedIfActive: ((body: Uint8Array) => string | undefined) | undefined;
 }

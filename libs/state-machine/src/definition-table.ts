@@ -7,9 +7,10 @@
  *   totals      u64 last version · u8 kinds × (u8+kind · u32 definitions)
  *
  * Invariants
- *   1. Each change takes the next version of one counter. No version comes twice, even after a delete,
- *      so a compare-and-set fails after any other change, including a claim.
- *   2. The number is limited for each kind, so that no feature can use up the room of another.
+ *   1. Each change takes the next version of one counter. No version is reused, even after a
+ *      delete, so a compare-and-set fails after any other change, including a claim.
+ *   2. The number of definitions is limited for each kind, so that no feature can use up the room
+ *      of another.
  */
 import {
   ByteReader,
@@ -30,9 +31,9 @@ export const DEFINITIONS_PER_KIND_MAX = 10_000;
 const KINDS_MAX = 32;
 
 export interface DefinitionId {
-  /** The feature that it belongs to. Spelled like a namespace. */
+  /** The feature that owns the definition. The name has the same syntax as a namespace. */
   readonly kind: string;
-  /** Empty: it concerns the whole store. */
+  /** Empty if the definition applies to the whole store. */
   readonly namespace: string;
   /** At most 255 bytes. May be empty. */
   readonly name: string;
@@ -78,7 +79,7 @@ export class DefinitionTable {
     return stored && decodeDefinition(stored);
   }
 
-  /** In the order of their ids. The store must not be written meanwhile. */
+  /** Yields the definitions in id order. The store must not be written during the iteration. */
   *ofKind(kind: string): Iterable<Definition> {
     if (!this.#counts.has(kind)) return;
     for (const { value } of this.#store.scan(definitionBounds([kind]))) {
@@ -92,7 +93,7 @@ export class DefinitionTable {
     return count === undefined ? this.#counts.size < KINDS_MAX : count < DEFINITIONS_PER_KIND_MAX;
   }
 
-  /** Creates it, or replaces `present` and keeps its claim. Returns the new version. */
+  /** Creates the definition, or replaces `present` and keeps its claim. Returns the new version. */
   set(id: DefinitionId, body: Uint8Array, present: Definition | undefined): number {
     const definition = { id, body, changedAt: this.#state.logTime, claim: present?.claim };
     return this.#write(definition, present === undefined ? 1 : 0);

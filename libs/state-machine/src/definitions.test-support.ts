@@ -21,7 +21,7 @@ export function change(
   return { kind: 'change-definition', ...write, id, ifVersion, change: what, level };
 }
 
-/** Without limits it deletes the quota. */
+/** A command that sets a quota, or deletes it if `limits` is omitted. */
 export function quota(limits?: Partial<QuotaLimits>, namespace = 'default') {
   const body = limits && encodeQuotaLimits({ keys: undefined, bytes: undefined, ...limits });
   return change(quotaId(namespace), body ? { kind: 'set', body } : { kind: 'delete' });

@@ -2,8 +2,8 @@
  * Chunks that no current value refers to, ordered by the revision that released them. They are
  * removed when the watermark has reached that revision: then no read can need them.
  *
- * Why not in the expiry index: history ends by time, by the number of revisions, or by a command. So
- * it is not known beforehand when the watermark comes.
+ * The expiry index cannot be used: history is dropped by age, by the number of revisions, or by a
+ * command, so it is not known in advance when the watermark will reach a revision.
  *
  *   (revision, upload) → u64 log time of the revision · u32 chunks that are left, from 0 on
  *
@@ -27,9 +27,9 @@ interface Ended {
 export class EndedChunks {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  /** Invariant: there is none before this key. */
+  /** Invariant: no entry sorts before this key. */
   #from = endedChunksKey(0 as Revision, 0);
-  /** The first one, if `#isFirstKnown`. */
+  /** The cached first entry. Valid only if `#isFirstKnown`. */
   #first: Ended | undefined;
   #isFirstKnown = false;
 
@@ -50,7 +50,7 @@ export class EndedChunks {
     if (isFirst) this.#startAt(ended);
   }
 
-  /** What ended first. Undefined: nothing is left. */
+  /** The chunks that were released earliest, or undefined if none are left. */
   get first(): Ended | undefined {
     if (this.#isFirstKnown) return this.#first;
     const [pair] = this.#store.scan({ from: this.#from, to: ENDED_CHUNKS_END });

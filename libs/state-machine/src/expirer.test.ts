@@ -1,6 +1,6 @@
 import { put, TestMachine } from './machine.test-support.ts';
 
-/** A machine with `keys` keys that end at 2,000, and a session for commands. */
+/** A machine with `keys` keys that expire at log time 2,000, and a session for commands. */
 function withKeys(keys: number, raised: boolean): { machine: TestMachine; session: number } {
   const machine = new TestMachine();
   if (raised) machine.raise();

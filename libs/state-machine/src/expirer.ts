@@ -51,7 +51,8 @@ export class Expirer {
 
   /**
    * Leases come first, so that a lock is free in time even if many keys expire. A lease is always
-   * removed with all its keys, so the last one may exceed the limit. Returns how much work is left.
+   * removed with all its keys, so the last one may exceed the limit. Returns the remaining work
+   * budget.
    */
   #expireLeases(workMax: number, hasCommands: boolean): number {
     const { keyspace } = this.#of;
@@ -59,7 +60,8 @@ export class Expirer {
     while (work > 0) {
       const lease = keyspace.leases.firstDue();
       if (lease === undefined) return work;
-      // Why it waits for an entry of its own: a command may need the whole work limit, too.
+      // A large lease waits for an entry without commands, because a command may need the whole
+      // work limit too.
       if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
       work -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
       if (keyspace.work.isStepOver) return 0;

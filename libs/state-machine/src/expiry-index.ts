@@ -7,8 +7,8 @@
  * such an entry is due, it is moved to the session's real expiry (`session-table.ts`).
  *
  * The key of the first entry is cached as a lower bound. This saves a lookup per entry of the log.
- * A scan also starts after the tombstones of items that have ended already, which matters when
- * thousands end together.
+ * A scan also starts after the tombstones of items that have already expired, which matters when
+ * thousands expire together.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
 import {
@@ -30,7 +30,7 @@ export class ExpiryIndex {
   readonly #of: ExpiryOf;
   /** Invariant: no entry is before this key. */
   #first: Uint8Array;
-  /** When the first entry is due. Infinity: there is none. If not `#exact`, a lower bound. */
+  /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#exact`. */
   #earliest = 0;
   /** Whether `#first` is the key of the first entry, or there is no entry. */
   #exact = false;

@@ -46,10 +46,10 @@ export const LEASE_IMPORT_LEVEL = 24;
 export const WORK_LIMIT_LEVEL = 25;
 export const RESTORED_METADATA_LEVEL = 26;
 
-/** The level of the first release, which opens no data of a higher one. */
+/** The level of the first release, which cannot open data of a higher level. */
 export const RELEASED_LEVEL = 1;
 
-/** Only a newer build can read this. The replica stops and reports it. */
+/** Thrown for data that only a newer build can read. The replica stops and reports the error. */
 export class FeatureLevelError extends Error {
   override readonly name = 'FeatureLevelError';
   readonly code = 'FEATURE_LEVEL';

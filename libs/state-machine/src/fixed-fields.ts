@@ -47,7 +47,7 @@ export function readU64(bytes: Uint8Array, at: number): number {
   return high === 0 ? low : high * TWO_32 + low;
 }
 
-/** Length of `text` in UTF-8. A lone surrogate counts as U+FFFD, as which it is encoded. */
+/** Length of `text` in UTF-8. A lone surrogate counts as U+FFFD, which replaces it in the encoding. */
 export function utf8Length(text: string): number {
   let length = text.length;
   for (let i = 0; i < text.length; i++) {

@@ -1,14 +1,14 @@
 /**
- * How long an idempotency key is remembered. The key may say it itself, in a parameter at its end:
+ * How long an idempotency key is remembered. The key may specify its lifetime in a suffix:
  *
  *   8f2c;ttl=10m     a number of s, m or h without leading zeros; 1 minute to 24 hours
  *
- * What has another form is an ordinary part of the key. The parameter is a part of it, too: keys
- * with different lives are different keys. Replicas compute the same, so this must never change
- * without a new feature level.
+ * A suffix of any other form has no special meaning. The suffix is part of the key, so keys with
+ * different lifetimes are different keys. All replicas must compute the same lifetime, so these
+ * rules must never change without a new feature level.
  */
 export interface IdempotencyLife {
-  /** As it is in the key, from `;` on. Empty if the key has none. */
+  /** The suffix as written in the key, including the `;`. Empty if the key has none. */
   readonly parameter: string;
   readonly ms: number;
 }
@@ -18,7 +18,7 @@ const UNIT_MS = { s: 1_000, m: 60_000, h: 3_600_000 } as const;
 const LIFE_MS_MIN = 60_000;
 const LIFE_MS_MAX = 24 * 60 * 60 * 1000;
 
-/** Of a key without a parameter. Below feature level 4, of every key. */
+/** The lifetime of a key without a `ttl` parameter, and of every key below feature level 4. */
 export const DEFAULT_LIFE: IdempotencyLife = { parameter: '', ms: LIFE_MS_MAX };
 
 export function idempotencyLife(key: string): IdempotencyLife {

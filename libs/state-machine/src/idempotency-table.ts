@@ -4,8 +4,9 @@
  *
  *   (principal, namespace, idempotency key) → u64 digest · u64 expires at · outcome
  *
- * An outcome is kept for 24 hours of log time, including that of a failed condition, but not a refusal
- * by a quota. From feature level 4 on, a key may have a life of its own (`idempotency-life.ts`).
+ * An outcome is kept for 24 hours of log time, including that of a failed condition, but not a
+ * refusal by a quota. From feature level 4 on, a key may specify its own lifetime
+ * (`idempotency-life.ts`).
  */
 import type { LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';
@@ -16,13 +17,13 @@ import { ExpiryKind } from './expiry-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
 
-/** The first feature level at which keys have a life of their own. */
+/** The first feature level at which keys may specify their own lifetime. */
 const OWN_LIFE_LEVEL = 4;
 const OUTCOME_OFFSET = 16;
 
 export interface RememberedOutcome {
   readonly digest: number;
-  /** As `encodeOutcome` wrote it. A view, valid until the next write. */
+  /** The bytes written by `encodeOutcome`. A view, valid until the next write. */
   readonly outcome: Uint8Array;
 }
 

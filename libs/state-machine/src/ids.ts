@@ -12,22 +12,22 @@
  */
 import type { LogTimeMs } from '@kvstore/std';
 
-/** Until ids follow log time, each is at least the base + the index of its entry × this. */
+/** Below `TIMED_IDS_LEVEL`, each id is at least base + entry index × `IDS_PER_ENTRY`. */
 export const IDS_PER_ENTRY = 1_024;
 /** The first feature level whose state may have an id base. */
 export const ID_BASE_LEVEL = 18;
 /** The first feature level whose ids follow log time. */
 export const TIMED_IDS_LEVEL = 19;
-/** As many ids can follow as can be skipped. */
+/** Half of the safe integer range, which leaves the other half for later ids. */
 export const ID_BASE_MAX = 2 ** 52;
 
-/** The ids of a billion lost entries. */
+/** Enough to skip the ids of a billion lost entries. */
 const AHEAD = 2 ** 40;
 const SPREAD = 2 ** 42;
 
 /** 2020-01-01T00:00:00Z. A clock that shows an earlier time has not been set. */
 const EPOCH_MS = 1_577_836_800_000;
-/** A store that issues more runs ahead of its clock until the burst ends. */
+/** A store that issues ids faster than this runs ahead of its clock until the burst ends. */
 const IDS_PER_MS = 128;
 /** Reached after 557 years. It keeps ids safe integers under any clock. */
 const ELAPSED_IDS_MAX = 2 ** 51;
@@ -42,7 +42,7 @@ export function elapsedIds(time: LogTimeMs): number {
  * backup know nothing of each other.
  */
 export function idBaseAfter(lastId: number, randomBelow: (bound: number) => number): number {
-  // Why a part of what is left: there has to be room for the restores of restores.
+  // Use only a fraction of the remaining range, to leave room for later restores.
   const room = Math.max(1, Math.floor((ID_BASE_MAX - lastId) / 1_000));
   const base = lastId + Math.min(AHEAD, room) + randomBelow(Math.min(SPREAD, room));
   return Math.min(base, ID_BASE_MAX);

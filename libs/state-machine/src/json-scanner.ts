@@ -8,12 +8,12 @@
  */
 import { encodeUtf8 } from '@kvstore/std';
 
-/** Objects and arrays within each other. */
+/** The maximum nesting depth of objects and arrays. */
 export const DEPTH_MAX = 64;
 
 interface Segment {
   readonly name: Uint8Array;
-  /** The position in an array that it names, or -1. */
+  /** The array index that this segment names, or -1. */
   readonly position: number;
 }
 
@@ -27,13 +27,13 @@ const ESCAPED = encodeUtf8('"\\/\b\f\n\r\t');
 const NOTHING: Uint8Array = new Uint8Array(0);
 
 export class JsonScanner {
-  /** After `scan`, for each pointer: where its value begins and ends. -1: there is none. */
+  /** The start and end offsets of each pointer's value, set by `scan`. -1 if there is no such value. */
   readonly starts: number[];
   readonly ends: number[];
   readonly #paths: readonly (readonly Segment[])[];
   #bytes = NOTHING;
   #problem = '';
-  /** Of the string that was scanned last. */
+  /** Whether the last scanned string contains an escape. */
   #hasEscape = false;
 
   constructor(pointers: readonly string[]) {
@@ -42,7 +42,10 @@ export class JsonScanner {
     this.ends = pointers.map(() => -1);
   }
 
-  /** Returns what is wrong with the text, worded to follow "the value". Undefined: nothing. */
+  /**
+   * Returns what is wrong with the text, worded to follow "the value". Returns undefined if the
+   * text is valid.
+   */
   scan(bytes: Uint8Array): string | undefined {
     this.#bytes = bytes;
     this.starts.fill(-1);
@@ -115,7 +118,7 @@ export class JsonScanner {
     }
   }
 
-  /** Those of `onPath` that continue with the name between `from` and `to`. */
+  /** Returns the bits of `onPath` whose pointers continue with the name between `from` and `to`. */
   #withName(from: number, to: number, depth: number, onPath: number): number {
     if (onPath === 0) return 0;
     const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
@@ -183,7 +186,7 @@ export class JsonScanner {
   }
 }
 
-/** The offset after the JSON number at `from`. -1: there is none. */
+/** The offset after the JSON number at `from`, or -1 if there is no valid number. */
 export function numberEnd(bytes: Uint8Array, from: number): number {
   let at = bytes[from] === MINUS ? from + 1 : from;
   at = bytes[at] === ZERO ? at + 1 : digitsEnd(bytes, at);
@@ -232,14 +235,14 @@ function digitsEnd(bytes: Uint8Array, from: number): number {
   return at === from ? FAILED : at;
 }
 
-/** 0: it is no valid escape. */
+/** Returns 0 if the escape is invalid. */
 function escapeLength(bytes: Uint8Array, at: number): number {
   const kind = bytes[at + 1] ?? 0;
   if (kind === LETTER_U) return hexAt(bytes, at + 2) < 0 ? 0 : 6;
   return ESCAPES.includes(kind) ? 2 : 0;
 }
 
-/** Of four hexadecimal digits. -1: they are none. */
+/** Returns the value of four hexadecimal digits, or -1 if they are invalid. */
 function hexAt(bytes: Uint8Array, from: number): number {
   let unit = 0;
   for (let at = from; at < from + 4; at++) {
@@ -251,7 +254,10 @@ function hexAt(bytes: Uint8Array, from: number): number {
   return unit;
 }
 
-/** Of the UTF-8 sequence of several bytes at `at`. 0: it is not well-formed (Unicode, table 3-7). */
+/**
+ * Returns the length of the multi-byte UTF-8 sequence at `at`, or 0 if it is malformed (Unicode,
+ * table 3-7).
+ */
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number;
   if (!isWithin(first, 0xc2, 0xf4)) return 0;

@@ -8,12 +8,12 @@ import type { KeyValue, OrderedStore } from './ordered-store.ts';
 import { isValueRecord } from './stored-record.ts';
 import { SystemState } from './system-state.ts';
 
-/** In order. The pairs are views, valid until the next one. */
+/** Yields the pairs in key order. Each pair is a view, valid until the next one is yielded. */
 export function* keptPairs(store: OrderedStore): Iterable<KeyValue> {
   const { watermark } = SystemState.load(store);
   /**
-   * The last version key at or below the watermark that was passed. Further versions of the same
-   * key are older.
+   * The last version key at or below the watermark that the scan has seen. Further versions of the
+   * same key are older.
    */
   let passed: Uint8Array | undefined;
   for (const pair of store.scan({ from: META_KEY })) {

@@ -11,7 +11,7 @@ export interface KeyAtHand extends UserKey {
   readonly stored: Uint8Array | undefined;
   /** Size of the record of `live`, or 0. */
   readonly recordBytes: number;
-  /** What a feature derives from the key and keeps in step with it. Only that feature knows the type. */
+  /** Data that a feature derives from the key and keeps up to date. Only that feature knows the type. */
   readonly derived: object | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface NewValue extends Content {
 
 export interface KeyChange {
   readonly at: KeyAtHand;
-  /** Undefined: the key is deleted. */
+  /** Undefined if the key is deleted. */
   readonly content: NewValue | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface KeyWrite extends KeyChange {
 /** An undefined element stands for an operation that writes nothing. */
 export type KeyChanges = readonly (KeyChange | undefined)[];
 
-/** What a command adds to a namespace. Negative: it removes that much. */
+/** The keys and bytes that a command adds to a namespace. Negative if it removes them. */
 export interface Growth {
   readonly keys: number;
   readonly bytes: number;

@@ -1,11 +1,14 @@
-/** The hooks by which features follow and check the changes of keys. `apply-feature.ts` has those of entries. */
+/**
+ * The hooks by which features observe and check key changes. The hooks for log entries are in
+ * `apply-feature.ts`.
+ */
 import type { Instances, Revision } from '@kvstore/std';
 import type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';
 import type { Outcome, Rejected } from './outcome.ts';
 import type { RetentionHooks } from './retention.ts';
 
 export interface KeyspaceHooks extends RetentionHooks {
-  /** A step of `write-checks.ts`, if a key with derived data gets a value. */
+  /** A step of `write-checks.ts`, called when a key with derived data gets a value. */
   readonly refuseValues: (changes: KeyChanges, namesOperations: boolean) => Rejected | undefined;
   /** Whether the growth of this namespace has to be computed and checked. */
   readonly isMetered: (namespace: string) => boolean;
@@ -22,7 +25,7 @@ export interface KeyspaceHooks extends RetentionHooks {
     key: Uint8Array,
     live: Uint8Array | undefined,
   ) => object | undefined;
-  /** A key with derived data has got a new value, or was removed. */
+  /** Called when a key with derived data gets a new value or is removed. */
   readonly updateDerived: (
     at: KeyAtHand,
     revision: Revision,
@@ -30,33 +33,42 @@ export interface KeyspaceHooks extends RetentionHooks {
   ) => void;
   /** Predicts the work of `updateDerived` with this content. */
   readonly derivedWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
-  /** Predicts the work of removing the derived data of this content, or of the present value without one. */
+  /**
+   * Predicts the work of removing the derived data of this content, or of the current value if
+   * `content` is undefined.
+   */
   readonly derivedRemovalWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
   /** How many pairs `keyWritten` writes for a key of this namespace. */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
-  /** A command has written or deleted the key. Expiry does not call this. */
+  /** Called when a command has written or deleted the key. Expiry does not call this. */
   readonly keyWritten: (namespace: string, key: Uint8Array) => void;
-  /** The live keys and bytes of a namespace have changed by these amounts, for any reason. */
+  /** Called when the live keys and bytes of a namespace have changed by these amounts, for any reason. */
   readonly usageChanged: (
     namespace: string,
     versionKey: Uint8Array,
     keys: number,
     bytes: number,
   ) => void;
-  /** The sum of `chargeOf` over the uploads of a namespace has changed by this amount. */
+  /** Called when the sum of `chargeOf` over the uploads of a namespace has changed by this amount. */
   readonly uploadCharged: (namespace: string, bytes: number) => void;
 
   /** Whether keys and definitions are copied from another store, which has checked them. */
   readonly isStandby: () => boolean;
-  /** A standby becomes the primary, and checks its own writes from now on. Not called below `REGION_CHECKS_LEVEL`. */
+  /**
+   * Called when a standby becomes the primary, and checks its own writes from now on. Not called
+   * below `REGION_CHECKS_LEVEL`.
+   */
   readonly promoted: () => void;
-  /** The keys no longer continue what the store had before. */
+  /**
+   * Called when a restore or recovery has replaced the keys, so that they no longer continue the
+   * store's earlier history.
+   */
   readonly startedOver: (cause: 'restore' | 'restore-from-files' | 'recovery') => void;
 }
 
-/** All features as one, as a `Keyspace` and its commands see them. */
+/** The combined hooks of all features, as used by a `Keyspace` and its commands. */
 export interface KeyspaceFeatures extends KeyspaceHooks {
   readonly tables: Instances;
-  /** Has the feature that owns this kind of command apply it. */
+  /** Delegates the command to the feature that owns its kind. */
   apply(command: { readonly kind: string }): Outcome;
 }

@@ -78,9 +78,12 @@ export type ReadResult =
 
 const NOT_FOUND: ReadResult = { kind: 'not-found' };
 const FUTURE: ReadResult = { kind: 'future' };
-/** Changes that `mayHaveChanged` reads. */
+/** The maximum number of changes that `mayHaveChanged` reads. */
 const CHANGES_READ_MAX = 50_000;
-/** A view keeps its block in memory, and a transaction holds thousands of keys. */
+/**
+ * Only records up to this size are held, because a view keeps its block in memory, and a
+ * transaction holds thousands of keys.
+ */
 const HELD_RECORD_BYTES_MAX = 1_024;
 /** The key whose versions give a time to the revisions that change no key of a user. */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
@@ -99,7 +102,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #expiry: ExpiryIndex;
   readonly leases: LeaseTable;
   readonly #slab = new Slab();
-  /** For the four parts of a write. */
+  /** Scratch buffers for the four parts of a write. */
   readonly #versionKey = new Scratch();
   readonly #record = new Scratch();
   readonly #changeKey = new Scratch();
@@ -154,7 +157,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return at;
   }
 
-  /** As `peek`, for a key whose newest record the caller has read. */
+  /** Like `peek`, for a key whose newest record the caller has read. */
   withRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): KeyAtHand {
     const live = newest && readVersion(newest);
     const record = live && newest;
@@ -187,12 +190,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return this.#state.featureLevel;
   }
 
-  /** Number of live keys, with those that are expired and not removed yet. */
+  /** Number of live keys, including those that are expired and not removed yet. */
   get keys(): number {
     return this.#state.keys;
   }
 
-  /** Later ids are above `base`. */
+  /** Ensures that all later ids are above `base`. */
   skipIdsTo(base: number): void {
     this.#state.idBase = Math.max(this.#state.idBase, base);
   }
@@ -227,7 +230,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return record;
   }
 
-  /** The same version as it is stored: a view, valid until the next write. */
+  /** The stored bytes of the key's live version: a view, valid until the next write. */
   #storedOf({ namespace, key, live }: KeyAtHand): Uint8Array | undefined {
     if (live === undefined) return undefined;
     const bytes = this.#newest(namespace, key);
@@ -236,8 +239,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The beginning of a key's value, at least `length` bytes if it has so many. Small values are
-   * returned whole. Undefined if the key does not exist.
+   * The beginning of a key's value, at least `length` bytes if the value is that long. Small values
+   * are returned whole. Undefined if the key does not exist.
    */
   valueUpTo(at: KeyAtHand, length: number): Uint8Array | undefined {
     const chunks = at.live?.chunks;
@@ -304,9 +307,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The keys of a range that every replica stores, in order: live ones, expired ones, and
-   * ones that were removed since the watermark. The store must not be written meanwhile. `to` is
-   * excluded; undefined: no bound.
+   * The keys of a range that every replica stores, in order: live ones, expired ones, and ones that
+   * were removed since the watermark. The store must not be written meanwhile. `to` is exclusive,
+   * and undefined means no bound.
    */
   *storedKeys(
     namespace: string,
@@ -316,16 +319,16 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const end = to === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, to);
     const bounds = { from: newestVersionKey(namespace, from), to: end, reverse: false };
     const keyAt = namespacePrefix(namespace).length;
-    // Why no bound on the work: how much history is still stored differs between replicas, and this
-    // result must not.
+    // The slice has no work limit: how much history is still stored differs between replicas, and
+    // this result must not.
     const slice = new Slice(() => false, Infinity);
     const walk = new KeyWalk(this.#store, bounds, this.#state, slice);
     try {
       while (walk.nextStored()) {
         const { isLive, versionKey, record } = walk;
         const modRevision = revisionOf(versionKey);
-        // Keys that were removed before the watermark: compaction has left them on some replicas
-        // only.
+        // Skip keys that were removed before the watermark: compaction has left them on some
+        // replicas only.
         const isEverywhere =
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
         if (!isEverywhere) continue;
@@ -350,8 +353,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * Changes when a key expires: after a time to live, with a lease, or never. Undefined if the key does
-   * not exist. `at` cannot be used afterwards.
+   * Sets the expiry of a key: after a time to live, with a lease, or never. Undefined if the key
+   * does not exist. `at` cannot be used afterwards.
    */
   setEnd(
     at: KeyAtHand,
@@ -409,8 +412,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * Reads a key at present, or at `atRevision`. At present, an expired key is not found, even
-   * if it is not removed yet. At a revision, time is not considered, so the answer never changes.
+   * Reads the current value of a key, or its value at `atRevision`. In a current read, an expired
+   * key is not found, even if it is not removed yet. At a revision, time is not considered, so the
+   * answer never changes.
    */
   read(namespace: string, key: Uint8Array, atRevision: Revision | undefined): ReadResult {
     const { revision, watermark, logTime } = this.#state;
@@ -436,7 +440,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return this.#store.newest(probe, versionPrefixLength(probe));
   }
 
-  /** What the key adds to the work of its lease, if it has one and that is recorded. */
+  /**
+   * The work that the key adds to its lease. Undefined if it has no lease or the work limit is not
+   * enforced.
+   */
   #leasedWork(lease: number | undefined, at: KeyAtHand, content?: NewValue): number | undefined {
     return lease !== undefined && this.work.isEnforced ? leasedWork(this, at, content) : undefined;
   }
@@ -502,6 +509,6 @@ export interface StoredKey {
   readonly key: Uint8Array;
   readonly modRevision: Revision;
   readonly isLive: boolean;
-  /** Of its newest version. A view. */
+  /** A view of the record of the key's newest version. */
   readonly record: Uint8Array | undefined;
 }

@@ -46,7 +46,7 @@ import type { SystemState } from './system-state.ts';
 import { type LeaseId, readWideId, someId, writeWideId } from './wide-ids.ts';
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
-/** A leader's opening entry extends leases by their time to live, and plain ones by no more than this. */
+/** A leader's opening entry extends leases by their time to live, up to this limit unless they are wide. */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
 const OWNER_LEVEL = 8;
@@ -57,22 +57,28 @@ const NOTHING = new Uint8Array(0);
 
 export interface Lease {
   readonly id: number;
-  /** All its keys are in this namespace. */
+  /** All keys of the lease are in this namespace. */
   readonly namespace: string;
   readonly ttlMs: number;
-  /** The end, unless an opening entry has extended it (`endOf`). */
+  /** The expiry time, unless an opening entry has extended it (`endOf`). */
   readonly expiresAt: LogTimeMs;
-  /** Its due time in the expiry index. */
+  /** The lease's due time in the expiry index. */
   readonly indexedAt: LogTimeMs;
-  /** Number of its keys. */
+  /** The number of keys attached to the lease. */
   readonly keys: number;
-  /** The principal that granted it. Undefined: it was imported, or granted below feature level 8. */
+  /** The principal that granted the lease. Undefined if it was imported, or granted below feature level 8. */
   readonly owner: string | undefined;
-  /** Set if the lease is wide: it has the limits of etcd. It is `id`, unless the client chose one. */
+  /**
+   * Set if the lease is wide, which means that it has etcd's limits. Equal to `id` unless the
+   * client chose an id.
+   */
   readonly wideId?: bigint;
-  /** When `lease-import` set its times. Only a later opening entry extends it. */
+  /** When `lease-import` set the lease's times. Only a later opening entry extends the lease. */
   readonly importedAt?: LogTimeMs;
-  /** The work of deleting its keys. Keys from before `WORK_LIMIT_LEVEL` count once they are written again. */
+  /**
+   * The work of deleting the lease's keys. Keys from before `WORK_LIMIT_LEVEL` count once they are
+   * written again.
+   */
   readonly work?: number;
 }
 
@@ -91,7 +97,7 @@ export class LeaseTable {
   /** The last id that was assigned. */
   #last = 0;
   #count = 0;
-  /** False: no lease has an alias, so none is looked for. */
+  /** If false, no lease has an alias, so alias lookups are skipped. */
   #mayHaveAliases = false;
 
   constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex) {
@@ -124,7 +130,7 @@ export class LeaseTable {
     return keys;
   }
 
-  /** It reads every lease. */
+  /** Whether the namespace has any lease. May scan all leases. */
   hasAnyIn(namespace: string): boolean {
     for (const { value } of this.#store.scan({ from: leaseKey(0), to: leaseKey(this.#last + 1) })) {
       if (decodeLease(0, value).namespace === namespace) return true;
@@ -140,7 +146,10 @@ export class LeaseTable {
       yield decodeLease(readU64(key, 2), value);
   }
 
-  /** `wide`: the chosen id of a wide lease, which must be free, or 0n for its own. */
+  /**
+   * For a wide lease, `wide` is the id that the client chose, which must be unused, or 0n to use
+   * the assigned id.
+   */
   grant(namespace: string, ttlMs: number, principal: string | undefined, wide?: bigint): Lease {
     let id = Math.max(this.#last + 1, this.#state.nextId());
     while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
@@ -183,7 +192,10 @@ export class LeaseTable {
     return lease && aliasOf(lease) === undefined ? lease : undefined;
   }
 
-  /** The chosen id of a live lease, which the records of its keys store: changes outlive leases. */
+  /**
+   * The client-chosen id of a live lease. The records of its keys store this id, because history
+   * outlives the lease.
+   */
   aliasOf(id: number | undefined): bigint | undefined {
     const lease = id !== undefined && this.#mayHaveAliases ? this.find(id) : undefined;
     return lease && aliasOf(lease);
@@ -209,7 +221,7 @@ export class LeaseTable {
     return kept;
   }
 
-  /** Gives the lease another time to live, and an end that may be earlier than before. */
+  /** Gives the lease another time to live, and an expiry that may be earlier than before. */
   importTimes(lease: Lease, ttlMs: number, remainingMs: number): Lease {
     const { logTime } = this.#state;
     const expiresAt = after(logTime, remainingMs);
@@ -220,7 +232,10 @@ export class LeaseTable {
     return imported;
   }
 
-  /** Moves a key from lease `from` to lease `to`, and records its `work` there if given. Undefined: no lease. */
+  /**
+   * Moves a key from lease `from` to lease `to`, and records its `work` there if given. An
+   * undefined id means no lease.
+   */
   move(
     identity: Uint8Array,
     from: number | undefined,
@@ -243,7 +258,7 @@ export class LeaseTable {
     }
   }
 
-  /** What a key of the lease adds to the work of ending it, as recorded. */
+  /** The recorded work that this key adds to removing its lease. */
   workOfKey(id: number, key: UserKey): number {
     return this.#workOf(memberKeyOf(id, key));
   }
@@ -252,12 +267,12 @@ export class LeaseTable {
     this.#setWork(id, memberKeyOf(id, key), work);
   }
 
-  /** A lease above a lowered limit still takes what adds nothing to its work. */
+  /** A write that adds no work is always allowed, even if the lease exceeds a limit that was lowered. */
   hasRoomFor(id: number, growth: number, workMax: number): boolean {
     return growth <= 0 || (this.find(id)?.work ?? 0) + growth <= workMax;
   }
 
-  /** Why a scan: the keys of members have no bloom filter. */
+  /** Uses a scan, because lease member keys have no bloom filter. */
   #workOf(member: Uint8Array): number {
     const [pair] = this.#store.scan({ from: member, to: prefixEnd(member, member.length) });
     assert(pair !== undefined, 'a lease does not list one of its keys');
@@ -272,8 +287,8 @@ export class LeaseTable {
   }
 
   /**
-   * Identities of its keys in order, beginning with key `from` if given. The caller owns them. The
-   * store must not be written meanwhile.
+   * Yields the identities of the lease's keys in order, beginning with key `from` if given. The
+   * caller owns them. The store must not be written meanwhile.
    */
   *membersOf({ id, namespace }: Lease, from?: Uint8Array): Iterable<Uint8Array> {
     const first = from === undefined ? NOTHING : identityOf(newestVersionKey(namespace, from));
@@ -296,8 +311,8 @@ export class LeaseTable {
   }
 
   /**
-   * Examines the first lease in the index if it is due. Either it has ended, or it was extended;
-   * then its entry is moved.
+   * Returns the first due lease in the index if it has expired. If it was extended, moves its index
+   * entry and returns 'extended'.
    */
   firstDue(): Lease | 'extended' | undefined {
     const { logTime } = this.#state;

@@ -7,13 +7,13 @@ import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
   readonly at: KeyAtHand;
-  /** The lease that the key shall have. */
+  /** The lease to attach the key to. */
   readonly lease: number | undefined;
 }
 
 /**
- * Why these writes, which are carried out together, cannot have their leases. Undefined if they
- * can.
+ * Checks that these writes, which are applied together, can attach their keys to their leases.
+ * Returns the rejection, or undefined if they can.
  */
 export function refusedByLease(
   keyspace: Keyspace,
@@ -36,7 +36,7 @@ export function refusedByLease(
   return undefined;
 }
 
-/** `isWide`: for a command that names wide ids. */
+/** `isWide` is true if the command uses wide ids. */
 export function leased({ revision }: Keyspace, lease: Lease, isWide: boolean): LeasedOutcome {
   const { id, ttlMs, expiresAt, wideId } = lease;
   const outcome = { kind: 'leased', lease: id, ttlMs, expiresAt } as const;

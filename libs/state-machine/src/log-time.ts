@@ -2,8 +2,8 @@
 import type { LogTimeMs } from '@kvstore/std';
 
 /**
- * 9999-12-31T23:59:59.999Z, the last time that a four-digit year can express (RFC 3339). Later ends
- * are set to it.
+ * 9999-12-31T23:59:59.999Z, the last time that a four-digit year can express (RFC 3339). Later
+ * expiry times are clamped to it.
  */
 export const LOG_TIME_MAX = 253_402_300_799_999 as LogTimeMs;
 

@@ -113,7 +113,7 @@ const leasing: fc.Arbitrary<Command> = fc.oneof(
 /** The fourth entry begins the first uploads. The last of these ids is never assigned. */
 const UPLOADS = 8;
 const upload = fc.nat(UPLOADS).map((place) => 4 * 1024 + place);
-/** Chunks have one byte, so their number is the size of the value. The fifth entry adds the first. */
+/** Chunks have one byte, so their number is the size of the value. The fifth entry adds the first chunk. */
 const chunksOf = (id: number): number => (id % 4) + 1;
 const chunk = (id: number, n: number): Command => {
   const fields = { principal: '', idempotencyKey: undefined, digest: 0 };

@@ -1,7 +1,7 @@
 /**
  * A slow and simple model of the state machine, with plain maps and arrays. Every opening entry
- * extends every session, and every entry checks everything that can end. The limit on how much one
- * entry removes is left out, so tests must stay below it.
+ * extends every session, and every entry checks everything that can expire. The limit on how much
+ * one entry removes is left out, so tests must stay below it.
  */
 import { compareBytes, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { Batch, Command } from './commands/command.ts';
@@ -68,7 +68,10 @@ interface ModelSession {
 }
 
 const DAY_MS = 86_400_000;
-/** From level 4 on. Every other key that the tests use is remembered for a day. */
+/**
+ * The lifetimes of idempotency keys from feature level 4 on. Every other key that the tests use is
+ * remembered for a day.
+ */
 const KEY_LIVES_MS = new Map([
   ['x;ttl=1m', 60_000],
   [';ttl=2h', 7_200_000],
@@ -82,7 +85,7 @@ export class Model {
   readonly leases = new Map<number, ModelLease>();
   index = 0;
   granted = 0;
-  /** A large value is like a small one, except that its bytes come before. */
+  /** A large value is like a small one, except that its bytes are uploaded first. */
   readonly uploads = new Map<number, ModelUpload>();
   begun = 0;
   level = 1;
@@ -311,7 +314,7 @@ export class Model {
     return this.rejected(9, 'there is no such upload any more');
   }
 
-  /** The value of the upload, which is taken. */
+  /** Consumes the upload, and returns its value. */
   take({
     chunks: { upload: id, count, bytes },
     namespace,
@@ -327,7 +330,7 @@ export class Model {
     return value;
   }
 
-  /** All its keys end in one revision. */
+  /** Removes the lease and all its keys in one revision. */
   endLease(id: number): number {
     this.leases.delete(id);
     const keys = [...this.keys.values()].filter((key) => newest(key)?.lease === id);
@@ -452,7 +455,7 @@ export class Model {
     return { keys, bytes };
   }
 
-  /** When the next key, session, lease or idempotency key ends. */
+  /** When the next key, session, lease or idempotency key expires. */
   get nextEnd(): number | undefined {
     const ends: number[] = [];
     for (const key of this.keys.values()) ends.push(newest(key)?.expiresAt ?? Infinity);

@@ -30,7 +30,7 @@ interface Place {
   readonly at: number;
 }
 
-/** Texts of bytes that matter for escaping. */
+/** Keys made of the bytes that matter for escaping. */
 const key = fc.uint8Array({ minLength: 1, maxLength: 6 }).map((bytes) => {
   return bytes.map((byte) => [0, 0, 1, 2, 0xfe, 0xff][byte % 6] as number);
 });

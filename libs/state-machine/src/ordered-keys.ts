@@ -74,7 +74,7 @@ export const System = {
 } as const;
 
 const REVISION_BYTES = 8;
-/** Records of a removed key (`stored-record.ts`). */
+/** The record kinds of a removed key (`stored-record.ts`). */
 const REMOVED_KINDS = [2, 3] as const;
 const ESCAPE = 0x00;
 const ESCAPED_ZERO = 0xff;
@@ -85,8 +85,8 @@ const ASCII_MAX = 0x7f;
 /**
  * What the storage engine must know of the keys (`KeyRules` of `lsm`).
  *
- * Bloom filters cover what a point lookup of a key knows: of a version everything but the revision, of
- * a system key that is looked up the whole key. Keys that are found only by scans have no filter.
+ * Bloom filters cover what a point lookup of a key knows: a version key without its revision, or a
+ * whole system key. Keys that are found only by scans have no filter.
  *
  * Offsets are those of `system-state.ts`.
  */
@@ -149,10 +149,10 @@ export function revisionOf(versionKey: Uint8Array, length = versionKey.length): 
   return (high * 0x1_0000_0000 + (~readU32(versionKey, offset + 4) >>> 0)) as Revision;
 }
 
-/** Whether two version keys belong to the same user key. With `length`, both are so long. */
+/** Whether two version keys belong to the same user key. If `length` is given, both keys have that length. */
 export function isSameKey(a: Uint8Array, b: Uint8Array, length?: number): boolean {
   if (length === undefined && a.length !== b.length) return false;
-  // Why backwards: neighbours have the same beginning.
+  // Compare backwards, because adjacent keys share a prefix.
   for (let at = (length ?? a.length) - REVISION_BYTES - 1; at >= 0; at--) {
     if (a[at] !== b[at]) return false;
   }
@@ -174,7 +174,7 @@ export function namespaceEnd(namespace: string): Uint8Array {
   return end;
 }
 
-/** Namespaces that begin with it hold the rows of indexes. They sort after those of users. */
+/** Namespaces with this prefix hold the rows of indexes. They sort after those of users. */
 export const RESERVED = '~';
 export const RESERVED_START: Uint8Array = Uint8Array.of(Space.versions, RESERVED.charCodeAt(0));
 
@@ -199,7 +199,7 @@ export function userKeyLength(versionKey: Uint8Array, length: number, keyAt: num
   return end - keyAt - escapes;
 }
 
-/** As `userKeyOf`, but writes the key to the beginning of `into`. Returns its length. */
+/** Like `userKeyOf`, but writes the key to the beginning of `into`. Returns its length. */
 export function copyUserKey(
   versionKey: Uint8Array,
   length: number,
@@ -309,7 +309,7 @@ export function definitionKey(parts: readonly string[]): Uint8Array {
 export function definitionBounds(parts: readonly string[]): { from: Uint8Array; to: Uint8Array } {
   const to = definitionKey(parts);
   to[to.length - 1] = parts.length === 0 ? System.definition + 1 : TERMINATOR + 1;
-  // Why an empty kind: it sorts after the totals, and before all definitions.
+  // An empty kind sorts after the totals, and before all definitions.
   return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
 }
 
@@ -431,7 +431,8 @@ function textEnd(bytes: Uint8Array, offset: number): number {
 }
 
 /**
- * Why character by character: arguments are on the stack, and a very long text would overflow it.
+ * Decodes one character at a time, because passing a very long text as arguments would overflow the
+ * stack.
  */
 function readAsciiText(bytes: Uint8Array, offset: number, end: number): string {
   let text = '';

@@ -16,24 +16,24 @@ export interface KeyValue {
 export interface KeyBounds {
   /** Inclusive. */
   readonly from: Uint8Array;
-  /** Excluded. Undefined: no bound. */
+  /** Exclusive. Undefined means no upper bound. */
   readonly to?: Uint8Array | undefined;
   readonly reverse?: boolean;
   /** The pairs are read once. The store need not cache them. */
   readonly isOnePass?: boolean;
   /**
    * Called for each returned pair of an ascending scan. It returns a length: later pairs that share
-   * so many bytes with the pair's key are not needed. The store may pass them.
+   * a prefix of that length with the pair's key are not needed. The store may skip them.
    */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
 /** A pair within larger buffers. The fields and the key are valid until the cursor moves. */
 export interface PlacedPair {
-  /** Begins with the key. */
+  /** A buffer that starts with the key. */
   readonly key: Uint8Array;
   readonly keyLength: number;
-  /** Has the value at `valueAt`, until the next write. */
+  /** A buffer that holds the value at offset `valueAt`. Valid until the next write. */
   readonly bytes: Uint8Array;
   readonly valueAt: number;
   readonly valueLength: number;
@@ -42,11 +42,11 @@ export interface PlacedPair {
   load(): void;
 }
 
-/** A scan that makes no object for a pair. */
+/** A scan that allocates no object per pair. */
 export interface PairCursor {
   /**
    * The next pair, or undefined at the end. `sharing` is 0 at first and when descending. Otherwise
-   * all pairs that share so many bytes with the last key are passed.
+   * all pairs that share the first `sharing` bytes with the last key are skipped.
    */
   next(sharing: number): PlacedPair | undefined;
   /** Must be called unless `next` came to the end: the store keeps the files that a cursor reads. */
@@ -68,7 +68,7 @@ export interface OrderedStore {
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
   /** In byte order, descending with `reverse`. A write ends the scan. */
   scan(bounds: KeyBounds): Iterable<KeyValue>;
-  /** The pairs of `scan`, in place. */
+  /** Like `scan`, but reads the pairs in place. */
   cursor(bounds: Omit<KeyBounds, 'unwantedAfter' | 'isOnePass'>): PairCursor;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;

@@ -17,11 +17,11 @@ export const RejectCode = {
    */
   featureLevel: 6,
   leaseNotFound: 7,
-  /** The lease has the highest number of keys. */
+  /** The lease already has the maximum number of keys. */
   leaseFull: 8,
   /** The upload is complete, was discarded, or was abandoned for too long. */
   uploadNotFound: 9,
-  /** All uploads together are as large as they may be. */
+  /** The total size of all uploads has reached its limit. */
   uploadsFull: 10,
   /** The command needs a store without keys. */
   notEmpty: 11,
@@ -30,7 +30,7 @@ export const RejectCode = {
    * `actualVersion`. Nothing was decided: it may be checked and sent again.
    */
   accessChanged: 12,
-  /** There are as many definitions of this kind as there may be. */
+  /** The limit on definitions of this kind is reached. */
   definitionsFull: 13,
   /** The namespace would grow beyond its quota. An idempotency key does not remember this. */
   quotaExceeded: 14,
@@ -45,7 +45,10 @@ export const RejectCode = {
   schemasChanged: 22,
   /** The store is a mirror, or was demoted. An idempotency key does not remember this. */
   notPrimary: 15,
-  /** An active-active namespace does not support it, or the namespace cannot become one. */
+  /**
+   * The command is not supported in an active-active namespace, or the namespace cannot become
+   * active-active.
+   */
   activeActive: 24,
   /** A live lease of the namespace has the chosen id. */
   leaseExists: 25,
@@ -64,11 +67,14 @@ export const RejectCode = {
   valueChanged: 32,
   /** An inherited unique index cannot check the value yet. An idempotency key does not remember this. */
   indexBuilding: 33,
-  /** The entry had no work left for the command. Nothing was decided, and the gateway sends it again. */
+  /**
+   * The entry's work budget was used up before this command. Nothing was decided, and the gateway
+   * sends it again.
+   */
   deferred: 34,
   /** The changes of a transaction exceed the work limit. An idempotency key does not remember this. */
   workLimit: 35,
-  /** The end of the lease would exceed the work limit. An idempotency key does not remember this. */
+  /** Deleting the lease's keys would exceed the work limit. An idempotency key does not remember this. */
   leaseWorkLimit: 36,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
@@ -115,13 +121,13 @@ export interface RangeDeletedOutcome {
   readonly deleted: number;
   /** The revision before the command. Later commands for the same range pass it as `notAfter`. */
   readonly before: Revision;
-  /** Where the next command continues. Undefined: the range is complete. */
+  /** Where the next command continues. Undefined if the range is complete. */
   readonly next: Uint8Array | undefined;
 }
 
 export interface TransactionOutcome {
   readonly kind: 'transaction';
-  /** Revision of all its changes. If it changed nothing, the present revision. */
+  /** The revision of all changes of the transaction, or the current revision if it changed nothing. */
   readonly revision: Revision;
   /** Whether all comparisons held. */
   readonly succeeded: boolean;
@@ -132,13 +138,13 @@ export interface TransactionOutcome {
 
 export interface NestedOutcome {
   readonly kind: 'nested';
-  /** The state that its comparisons saw. History keeps it for at least two minutes. */
+  /** The state that the transaction's comparisons saw. History keeps it for at least two minutes. */
   readonly before: { readonly revision: Revision; readonly logTime: LogTimeMs };
-  /** Revision of all its changes. If it changed nothing, that of `before`. */
+  /** The revision of all changes of the transaction, or `before.revision` if it changed nothing. */
   readonly revision: Revision;
   /** Whether the comparisons held: of the transaction, then of each branch in the order in which it was entered. */
   readonly branches: readonly boolean[];
-  /** For each delete that ran, the number of its keys that no earlier one has. */
+  /** For each delete that ran, the number of keys deleted, excluding those that an earlier delete covered. */
   readonly deleted: readonly number[];
 }
 
@@ -154,7 +160,7 @@ export type OperationResult =
   | ({ readonly kind: 'put' } & Written)
   | ({ readonly kind: 'added'; readonly value: number } & Written)
   | { readonly kind: 'deleted'; readonly existed: boolean }
-  /** The value is the one of this revision. 0: the key does not exist. */
+  /** The value read is the one at `modRevision`, which is 0 if the key does not exist. */
   | {
       readonly kind: 'got';
       readonly modRevision: Revision;
@@ -168,22 +174,22 @@ export interface LeasedOutcome {
   readonly lease: number;
   readonly ttlMs: number;
   readonly expiresAt: LogTimeMs;
-  /** For a command with a wide id: that of the lease, and the present revision. */
+  /** The lease's wide id and the current revision. Set if the command used a wide id. */
   readonly wide?: { readonly id: bigint; readonly revision: Revision };
 }
 
 export interface LeaseRevokedOutcome {
   readonly kind: 'lease-revoked';
-  /** Revision in which its keys were deleted. If it had none, the present revision. */
+  /** The revision in which the lease's keys were deleted, or the current revision if it had none. */
   readonly revision: Revision;
   readonly deleted: number;
 }
 
-/** An upload after a command. A chunk is there if `chunks` is above its number. */
+/** The state of an upload after a command. Chunk n is stored if `chunks` > n. */
 export interface UploadOutcome {
   readonly kind: 'upload';
   readonly upload: number;
-  /** How many chunks are there. The next one has this number. */
+  /** The number of stored chunks, which is also the index of the next chunk. */
   readonly chunks: number;
   readonly bytes: number;
 }
@@ -208,10 +214,10 @@ export interface WorkLimitOutcome extends WorkLimit {
   readonly kind: 'work-limit';
 }
 
-/** The mark of compaction of a namespace has moved. */
+/** The compaction mark of a namespace has moved. */
 export interface MarkedOutcome {
   readonly kind: 'marked';
-  /** The present one. */
+  /** The current revision of the store. */
   readonly revision: Revision;
 }
 
@@ -223,9 +229,9 @@ export interface AccessSetOutcome {
 
 export interface DefinitionChangedOutcome {
   readonly kind: 'definition-changed';
-  /** 0: it is deleted. */
+  /** The new version, or 0 if the definition is deleted. */
   readonly version: number;
-  /** Before the command. */
+  /** Whether the definition existed before the command. */
   readonly existed: boolean;
 }
 
@@ -268,7 +274,10 @@ export function rejected(
   };
 }
 
-/** The command was allowed under rules that are not those of revision `access`, the present ones. */
+/**
+ * Rejects a command that was authorized under other rules than the current ones, whose revision is
+ * `access`.
+ */
 export function accessChanged(revision: Revision, access: number): Rejected {
   const detail = `the access rules have changed: they have revision ${access}`;
   const actual = { modRevision: 0 as Revision, version: access };

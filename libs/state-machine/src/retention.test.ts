@@ -162,7 +162,7 @@ describe('by itself', () => {
 
 describe('a store that rises to feature level 3', () => {
   const HOUR = 60 * MINUTE;
-  /** Its first revision was written in minute 1. */
+  /** The store's first revision was written in minute 1. */
   const raisedAt = (time: number, ...levels: readonly number[]): void => {
     machine = new TestMachine();
     writeUntil(30);

@@ -6,8 +6,8 @@
  * is needed.
  *
  * Invariants
- *   1. The watermark never falls. Every state that was current within the last two minutes of log
- *      time stays readable, except when the store starts over (`beginAt`).
+ *   1. The watermark never decreases. Every state that was current within the last two minutes of
+ *      log time stays readable, except when the store starts over (`beginAt`).
  *   2. Only entries raise it: a command, or the first entry in each ten seconds of log time.
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
@@ -49,16 +49,16 @@ const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
 const NEW_STORE_MS_MAX = 3_600_000;
 const HISTORY_LEVEL = 3;
 /**
- * So far ahead the revision continues where writes may be lost: by more than were lost. Then no revision
- * that a client remembers means something else.
+ * How far the revision jumps ahead when writes may have been lost. The jump exceeds the number of
+ * lost writes, so no revision that a client remembers is reused.
  */
 export const REVISIONS_AHEAD = 1_000_000_000;
 
 /** History is dropped if either field allows it, except for the last two minutes. */
 export interface RetentionRule {
-  /** States that were current within this time can be read. 0: all. */
+  /** States that were current within this time can be read. 0 means no age limit. */
   readonly ageMs: number;
-  /** Number of revisions before the present one that can be read, whatever their age. 0: all. */
+  /** Number of revisions before the present one that can be read, whatever their age. 0 means no limit. */
   readonly revisions: number;
 }
 
@@ -67,14 +67,14 @@ export interface Retained extends RetentionRule {
   readonly revision: Revision;
   /** The oldest revision that can be read. */
   readonly oldest: Revision;
-  /** Log time of that revision. 0 while nothing was dropped. */
+  /** The log time of `oldest`. 0 while nothing was dropped. */
   readonly oldestAt: LogTimeMs;
 }
 
 export interface RetentionHooks {
   /** Compaction of history does not pass these revisions. */
   readonly heldRevisions: () => readonly Revision[];
-  /** The revision has jumped ahead, and all history is gone. */
+  /** Called when the revision has jumped ahead, and all history is gone. */
   readonly historyDropped: () => void;
 }
 
@@ -107,7 +107,7 @@ export class Retention {
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
   }
 
-  /** Log time has moved on from `before`. Applies the rule once in each period. */
+  /** Called when log time has advanced from `before`. Applies the rule once in each period. */
   timePassed(before: LogTimeMs): void {
     const { logTime, featureLevel } = this.#state;
     if (periodOf(logTime) === periodOf(before)) return;
@@ -115,9 +115,9 @@ export class Retention {
   }
 
   /**
-   * When the rule for the age of history allows the watermark to reach a revision of log time `writtenAt`.
-   * Undefined: never, or not before another write. An entry must have at least this time, because the rule is applied only once in
-   * each period.
+   * Returns the log time at which the age rule lets the watermark reach a revision written at
+   * `writtenAt`. Returns undefined if that never happens, or only after another write. An entry
+   * must have at least this time, because the rule is applied only once in each period.
    */
   reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
@@ -129,7 +129,7 @@ export class Retention {
     return after(0 as LogTimeMs, period * LOOK_EVERY_MS);
   }
 
-  /** The feature level was raised from `before`. */
+  /** Called when the feature level was raised from `before`. */
   levelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
     if (before >= HISTORY_LEVEL || featureLevel < HISTORY_LEVEL || revision === watermark) return;
@@ -158,8 +158,8 @@ export class Retention {
   }
 
   /**
-   * Makes `revision` the present one and the oldest one. Nothing was written at the revisions that are
-   * passed over, so none of them can be read.
+   * Makes `revision` both the current and the oldest revision. Nothing was written at the revisions
+   * that are skipped, so none of them can be read.
    */
   beginAt(revision: Revision): void {
     const { revision: present, logTime } = this.#state;
@@ -187,7 +187,8 @@ export class Retention {
   #presentAt(time: number): Revision {
     let known = this.#state.watermark as number;
     let later = this.#state.revision + 1;
-    // Why growing steps: usually little can be dropped, and it begins at the watermark.
+    // Search with doubling steps from the watermark, because usually only a little history can be
+    // dropped.
     for (let step = 1; known + step < later; step *= 2) {
       if (this.timeOf((known + step) as Revision) > time) later = known + step;
       else known += step;

@@ -38,17 +38,23 @@ const OUTSTANDING_MAX = 4096;
 const OPENING_EXTENSION_MS_MAX = 5_000;
 const HEADER_BYTES = 32;
 
-/** Only this table may change it. `live` returns it for the duration of one batch. */
+/**
+ * Only `SessionTable` may modify a session. The object that `live` returns is valid for the
+ * duration of one batch.
+ */
 export interface Session {
   readonly id: number;
   readonly ttlMs: number;
   expiresAt: LogTimeMs;
   doneBelow: number;
-  /** The highest batch number that was applied. 0: none. */
+  /** The highest batch number that was applied, or 0 if there is none. */
   highest: number;
-  /** The last batch that was deferred or used up the work of its entry. 0: its gateway knows that. */
+  /**
+   * The last batch that was deferred or used up the work of its entry. 0 once the gateway has that
+   * batch's outcome.
+   */
   pausedAt: number;
-  /** Whether it differs from the stored header. */
+  /** Whether the session differs from the stored header. */
   changed: boolean;
 }
 
@@ -124,7 +130,7 @@ export class SessionTable {
     return session.pausedAt >= doneBelowAfter(session, batch);
   }
 
-  /** The batch was applied. Its encoded outcomes are stored. `pauses`: see invariant 4. */
+  /** Records an applied batch and stores its encoded outcomes. For `pauses`, see invariant 4. */
   applied(session: Session, batch: Numbered, outcomes: Uint8Array, pauses: boolean): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
@@ -173,7 +179,7 @@ export class SessionTable {
     return Math.max(1, batchKeys.length);
   }
 
-  /** What a retry of the batch would be answered, if that is known. */
+  /** Returns the answer that a retry of the batch would get, if it is known. */
   outcome(id: number, batchNo: number): Uint8Array | 'unknown-session' | 'not-applied' {
     const stored = this.#store.get(sessionBatchKey(id, batchNo));
     if (stored !== undefined) return stored.slice();

@@ -1,7 +1,7 @@
 /**
- * Cuts buffers for records from large ones. A separate array for each record would cost nearly as
- * much as the rest of a put. No byte is handed out twice, so a caller may keep its piece or pass it
- * on. A piece keeps the whole large buffer in memory.
+ * A slab allocator: record buffers are slices of a large buffer. A separate array for each record
+ * would cost nearly as much as the rest of a put. No byte is handed out twice, so a caller may keep
+ * its piece or pass it on. A piece keeps the whole large buffer in memory.
  */
 const SLAB_BYTES = 64 * 1024;
 /** Larger pieces get their own buffer, so that little of a slab stays unused. */

@@ -16,7 +16,7 @@
  *   7. The work of an entry is bounded (`work/DESIGN.md`).
  *
  * The replica provides durability, chooses the entries, and waits for an index or a revision. The
- * gateway checks permissions. Apply only makes sure that it knew the present access rules.
+ * gateway checks permissions. Apply only makes sure that the gateway used the current access rules.
  */
 import {
   assert,
@@ -81,7 +81,7 @@ const BELOW_LEVEL = 'the cluster has processes that do not know this operation y
 export interface AppliedEntry {
   readonly index: LogIndex;
   readonly term: Term;
-  /** The first entry of its term. */
+  /** Whether this is the first entry of its term. */
   readonly opening: boolean;
   /** The leader's log time. Without it, log time does not change. */
   readonly stamp: LogTimeMs | undefined;
@@ -174,7 +174,7 @@ export class StateMachine {
 
   /** No session, lease or upload has had a higher id. */
   get lastId(): number {
-    // Why the leases: a mirror skips their ids.
+    // Include the lease table, because a mirror advances the lease ids separately.
     return Math.max(this.#state.lastId, this.#keyspace.leases.lastId);
   }
 
@@ -187,7 +187,7 @@ export class StateMachine {
     return { keys: this.#state.keys, bytes: this.#state.bytes };
   }
 
-  /** Revision of the access rules. 0: there are none. */
+  /** Revision of the access rules, or 0 if there are none. */
   get accessRevision(): number {
     return this.#keyspace.access.revision;
   }
@@ -197,7 +197,7 @@ export class StateMachine {
     return this.#keyspace.leases.count;
   }
 
-  /** Of values that consist of chunks. */
+  /** Totals for values that are stored in chunks. */
   get staged(): StagedTotals {
     return this.#keyspace.uploads.totals;
   }
@@ -211,7 +211,7 @@ export class StateMachine {
     return this.#keyspace.retention.retained;
   }
 
-  /** Undefined below the feature level that has one. */
+  /** Undefined below the feature level that introduced the work limit. */
   get workLimit(): WorkLimit | undefined {
     const { work } = this.#keyspace;
     return work.isEnforced ? work.limit : undefined;
@@ -222,7 +222,7 @@ export class StateMachine {
     return this.#keyspace.work.spent;
   }
 
-  /** When something expires next: log time should reach this. Undefined if nothing expires. */
+  /** The time of the next expiry, to which log time should advance. Undefined if nothing expires. */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
     const { earliest: other = Infinity } = this.#expiry;
@@ -231,7 +231,7 @@ export class StateMachine {
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
   }
 
-  /** When the history ends that needs the first of the chunks that were replaced. */
+  /** When history will no longer need the oldest of the replaced chunks. */
   get #chunksDue(): LogTimeMs | undefined {
     const { uploads, retention } = this.#keyspace;
     const { first, isDue } = uploads.ended;
@@ -247,14 +247,14 @@ export class StateMachine {
     return this.#isBehind;
   }
 
-  /** Reads the key at present, or at `atRevision`. */
+  /** Reads the key's current value, or its value at `atRevision`. */
   get(namespace: string, key: Uint8Array, atRevision?: Revision): ReadResult {
     return this.#keyspace.read(namespace, key, atRevision);
   }
 
   /**
-   * Appends the encoded result to `writer`, and returns a view of all that this has. `isTimeUp` is
-   * called periodically; true ends the page early.
+   * Appends the encoded result to `writer`, and returns a view of the writer's whole content.
+   * `isTimeUp` is called periodically; true ends the page early.
    */
   query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
     const { leases, retention, uploads, access } = this.#keyspace;
@@ -276,8 +276,8 @@ export class StateMachine {
   }
 
   /**
-   * What a retry of the batch would be answered, encoded and owned by the caller. 'not-applied' is
-   * valid only up to the present entry: the batch may still be on its way.
+   * Returns the encoded answer that a retry of the batch would get. The caller owns the bytes.
+   * 'not-applied' holds only as of the current entry, because the batch may still be in flight.
    */
   storedOutcome(session: number, batchNo: number): Uint8Array | 'unknown-session' | 'not-applied' {
     return this.#sessions.outcome(session, batchNo);
@@ -307,7 +307,7 @@ export class StateMachine {
       position += batch.commands.length;
     }
     features.endEntry(hasCommands);
-    // Why here: the watermark may have risen in this entry.
+    // Check this at the end, because the watermark may have risen in this entry.
     this.#isBehind ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
     features.flush();
     this.#sessions.flush();
@@ -398,7 +398,10 @@ export class StateMachine {
     }
   }
 
-  /** A keep-alive causes no further work, and its lease must not end because others are busy. */
+  /**
+   * A keep-alive is never deferred: it causes no further work, and its lease must not expire
+   * because of other clients' load.
+   */
   #mustWait({ kind }: WriteCommand): boolean {
     return (this.#isPaused || this.#keyspace.work.isStepOver) && kind !== 'lease-keep-alive';
   }
@@ -433,7 +436,8 @@ export class StateMachine {
     const { principal, namespace, idempotencyKey, digest } = command;
     const tableKey = idempotencyTableKey(principal, namespace, idempotencyKey);
     const remembered = this.#idempotency.find(tableKey);
-    // Why only now: the retry of an applied write gets its outcome, even if a feature would refuse it now.
+    // The remembered outcome takes precedence: the retry of an applied write gets its outcome, even
+    // if a feature would refuse it now.
     if (remembered === undefined && refusal !== undefined) {
       encodeOutcome(writer, refusal);
     } else if (remembered === undefined) {

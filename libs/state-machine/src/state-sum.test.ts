@@ -1,4 +1,4 @@
-/** Which differences a sum of the state shows, and which it must not show. */
+/** Tests which differences a checksum of the state detects, and which it must ignore. */
 import { type Revision, revision } from '@kvstore/std';
 import type { CompactCommand } from './commands/compact.ts';
 import { keptPairs } from './kept-pairs.ts';

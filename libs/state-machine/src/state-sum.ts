@@ -1,6 +1,7 @@
 /**
- * A sum over a slice of the state, by which replicas find out whether they store the same. A slice
- * begins at a key and ends after a number of pairs or bytes, so equal replicas end at the same key.
+ * A checksum over a slice of the state, by which replicas find out whether they store the same
+ * data. A slice begins at a key and ends after a number of pairs or bytes, so equal replicas end at
+ * the same key.
  *
  * The spaces of the store are summed in turn:
  *
@@ -9,8 +10,8 @@
  *   changes   Those of the revisions in between.
  *
  * Versions and changes never change, and log time plays no part in them. So a replica can sum them
- * in several steps while entries are applied, as long as its watermark is not above `oldest`.
- * Whatever only reads below `oldest` need is left out: replicas drop it at different times.
+ * in several steps while entries are applied, as long as its watermark is not above `oldest`. Data
+ * that is needed only by reads below `oldest` is left out: replicas drop it at different times.
  */
 import { compareBytes, type Revision, xxh32 } from '@kvstore/std';
 import {
@@ -37,7 +38,7 @@ export interface SumPoint {
 
 export interface SumLimits {
   readonly pairs: number;
-  /** The slice ends after the pair that reaches it. */
+  /** The slice ends after the pair that reaches this size. */
   readonly bytes: number;
 }
 
@@ -48,7 +49,7 @@ const STEPS_MAX = 16;
 /** Sorts after all versions of a key. */
 const BELOW_ALL = 0 as Revision;
 
-/** Whether a slice that begins there can be compared only after the same entry. */
+/** Whether a slice that begins at `from` can be compared only at the same applied index. */
 export function hasNoRevision(from: Uint8Array): boolean {
   return from[0] === Space.system;
 }
@@ -58,7 +59,7 @@ export class StateSum {
   readonly #at: SumPoint;
   readonly #limits: SumLimits;
   readonly #space: number;
-  /** Pairs before it are summed, or do not belong to the sum. */
+  /** The next key to examine. Earlier pairs are already summed or are excluded. */
   #next: Uint8Array;
   #isDone = false;
   #pairs = 0;
@@ -81,14 +82,14 @@ export class StateSum {
     return this.#hash;
   }
 
-  /** Where the next slice begins. Undefined: this was the last one. */
+  /** Where the next slice begins. Undefined after the last slice. */
   get next(): Uint8Array | undefined {
     return compareBytes(this.#next, STATE_END) < 0 ? this.#next : undefined;
   }
 
   /**
-   * Continues until the slice or the time is over. Returns whether the slice is. Between two calls
-   * the store may be written.
+   * Runs until the slice is complete or time is up, and returns whether the slice is complete. The
+   * store may be written between calls.
    */
   run(isTimeUp: () => boolean): boolean {
     let looked = 0;
@@ -116,8 +117,8 @@ export class StateSum {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
     }
-    // The slice before ended inside the history of this key. If only older versions than `oldest`
-    // are left, the one that reads can find was among those before.
+    // The previous slice ended inside this key's history. If only versions older than `oldest`
+    // remain, that slice already covered the one that reads can find.
     const isInside = this.#space === Space.versions && from.length > VERSIONS_START.length;
     return isInside && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
   }
@@ -159,7 +160,7 @@ export class StateSum {
     this.#isDone = this.#pairs >= pairs || this.#bytes >= bytes;
   }
 
-  /** The space has no further pairs. */
+  /** Called when the key space has no more pairs. */
   #end(): void {
     this.#next = Uint8Array.of(this.#space + 1);
     this.#isDone = true;

@@ -27,7 +27,10 @@ import { decodeUpload } from './upload-table.ts';
 export function checkStore(store: MemoryStore): void {
   const state = SystemState.load(store);
   const pairs = store.pairs();
-  /** Of each key, the revision of the version that was seen last, which replaced the next one. */
+  /**
+   * For each key, the revision of the last version visited, which is when the next older version
+   * was replaced.
+   */
   const ends = new Map<string, number>();
   const newest = new Map<
     string,
@@ -44,7 +47,7 @@ export function checkStore(store: MemoryStore): void {
     const expectedKey = newestVersionKeyOf(identity);
     setRevision(expectedKey, revision);
     assert(equalBytes(key, expectedKey), 'a record under the key of another revision');
-    // The rows of indexes have no changes. Their steps have, but count as no keys.
+    // Index rows have no change records. Index build steps have them, but do not count as keys.
     if (namespace.startsWith(RESERVED) && namespace !== RESERVED) continue;
     versions += 1;
     assert(changes.has(`${revision} ${hex(identity)}`), 'a version without its change');
@@ -145,8 +148,8 @@ function checkLeases(store: MemoryStore, leased: ReadonlyMap<number, readonly st
 }
 
 /**
- * Every revision must have changes, numbered from 0. Only an empty store may pass over some, up to the
- * watermark. No key may occur twice in a revision.
+ * Every revision must have changes, numbered from 0. Only an empty store may skip revisions, up to
+ * the watermark. No key may occur twice in a revision.
  */
 function changesOf(
   pairs: readonly KeyValue[],

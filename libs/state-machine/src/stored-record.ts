@@ -56,7 +56,7 @@ export interface ValueRecord {
   readonly kind: 'value';
   readonly modRevision: Revision;
   readonly createRevision: Revision;
-  /** 1, 2, 3… since the key was created. */
+  /** Starts at 1 when the key is created, and increases with each write. */
   readonly version: number;
   readonly createdAt: LogTimeMs;
   readonly updatedAt: LogTimeMs;
@@ -79,7 +79,10 @@ export interface ValueRecord {
 
 type Rare = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
 
-/** What a record is made from. Rare attributes may be undefined, so that all have one shape. */
+/**
+ * What a record is made from. Rare attributes may be undefined, so that all these objects have the
+ * same V8 shape.
+ */
 type RecordFields = Omit<ValueRecord, 'kind' | Rare> & {
   readonly [Name in Rare]?: ValueRecord[Name] | undefined;
 };
@@ -146,7 +149,7 @@ export function writtenAt(record: StoredRecord): LogTimeMs {
   return record.kind === 'value' ? (record.restoredAt ?? record.updatedAt) : record.removedAt;
 }
 
-/** As `writtenAt`, for a record that is not decoded. */
+/** Like `writtenAt`, for a record that is not decoded. */
 export function readWrittenAt(record: Uint8Array): LogTimeMs {
   if (isRestored(record)) return writtenAt(decodeRecord(record));
   return readU64(record, isValueRecord(record) ? 33 : 9) as LogTimeMs;
@@ -160,7 +163,10 @@ export function readModRevision(record: Uint8Array): Revision {
   return readU64(record, 1) as Revision;
 }
 
-/** A copy of a value, as that of a key created at this revision. With `resetAt`, as its version 1 of that time. */
+/**
+ * Copies a value record as if its key had been created at revision `created`. With `resetAt`, the
+ * copy also becomes version 1, written at that time.
+ */
 export function asCreatedAt(
   record: Uint8Array,
   created: Revision,
@@ -184,14 +190,14 @@ export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined
   return expiresAt === 0 ? undefined : (expiresAt as LogTimeMs);
 }
 
-/** Of the whole value. The record must be a value. */
+/** Returns the length of the whole value, even if it is stored in chunks. The record must be a value. */
 export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + 49);
 }
 
 const PLAIN: Pick<Version, 'lease' | 'chunks'> = { lease: undefined, chunks: undefined };
 
-/** What does not have a fixed offset. The record must be of kind `more`. */
+/** Reads the fields that have no fixed offset. The record must be of kind `more`. */
 function readRest(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
   const flags = record[VALUE_OFFSET] ?? 0;
   const has = (flag: number): boolean => (flags & flag) !== 0;
@@ -260,7 +266,7 @@ function encodeMore(record: RecordFields): Uint8Array {
   return writer.u32(value.length).finish();
 }
 
-/** The same value as a later version of its key, with another expiry and lease. */
+/** Builds a later version of a key with the same value, but a different expiry and lease. */
 export function withEnd(
   record: Uint8Array,
   successor: Pick<
@@ -368,15 +374,15 @@ export class RecordView {
   restoredAt: LogTimeMs | undefined;
   #bytes: Uint8Array = NOTHING;
   #view: DataView = NO_VIEW;
-  /** Where the length of `contentType` is, or -1. */
+  /** The offset of the length prefix of `contentType`, or -1. */
   #typeAt = -1;
   #valueAt = 0;
   #valueEnd = 0;
-  /** What is not read yet. */
+  /** The offset of the next unread byte. */
   #at = 0;
   #end = 0;
 
-  /** A view. */
+  /** A view of the value, not a copy. */
   get value(): Uint8Array {
     return this.#bytes.subarray(this.#valueAt, this.#valueEnd);
   }
@@ -411,7 +417,7 @@ export class RecordView {
     return this;
   }
 
-  /** The present record as an object of its own. */
+  /** Returns the current record as a separate object. */
   toRecord(): ValueRecord {
     const { contentEncoding, lease, leaseAlias, checksum, chunks, restoredAt } = this;
     const record: ValueRecord = {
@@ -470,7 +476,10 @@ export class RecordView {
     return tags;
   }
 
-  /** Neighbours mostly have the same one, so it is first compared with that of the record before. */
+  /**
+   * Adjacent records usually have the same content type, so compare with the previous record before
+   * decoding.
+   */
   #readContentType(): void {
     const view = this.#view;
     const before = this.#typeAt;

@@ -45,7 +45,7 @@ export class SystemState {
   keys = 0;
   /** Size of live keys and their values. */
   bytes = 0;
-  /** See `ids.ts`. It is stored only if it or the next field is above 0. */
+  /** See `ids.ts`. It is stored only if it or `#lastTimedId` is above 0. */
   idBase = 0;
   /** The last id that followed log time. It is stored only if there is one. */
   #lastTimedId = 0;
@@ -96,15 +96,16 @@ export class SystemState {
     store.put(META_KEY, writer.view());
   }
 
-  /** `nextId` has returned no higher id, and the id base is not higher either. */
+  /** An upper bound on the id base and on all ids that `nextId` has returned. */
   get lastId(): number {
     if (this.#lastTimedId === 0) return this.#firstIdOfEntry + IDS_PER_ENTRY;
     return Math.max(this.#lastTimedId, this.idBase);
   }
 
   /**
-   * Issues the id of a session, lease or upload. Until ids follow log time, those of one entry differ only
-   * by `position`, so a caller without one has to stay above its own last id.
+   * Issues the id of a session, lease or upload. Until ids follow log time, those of one entry
+   * differ only by `position`, so a caller that passes no position has to stay above its own last
+   * id.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

@@ -6,7 +6,8 @@
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
  *
  * Invariants
- *   1. A staged upload has the chunks 0, 1, 2… without a gap, and ends an hour after the last one.
+ *   1. A staged upload has the chunks 0, 1, 2… without a gap, and expires an hour after the last
+ *      one.
  *   2. The chunks of a key belong to it alone: an upload becomes the value of at most one key. A
  *      change of a time to live copies the record, so successive versions may share the chunks.
  *   3. Ids increase, and none is reused.
@@ -43,7 +44,7 @@ export const UPLOAD_CHUNKS_MAX = 64;
 /** Limits for all uploads that are not complete: 128 of the largest values. */
 const STAGED_BYTES_MAX = 128 * UPLOAD_CHUNKS_MAX * CHUNK_BYTES_MAX;
 const UPLOADS_MAX = 4_096;
-/** An upload without its last command ends so long after its last chunk. */
+/** An unfinished upload expires this long after its last chunk. */
 const ABANDONED_MS = 3_600_000;
 
 export interface Upload {
@@ -52,20 +53,26 @@ export interface Upload {
   readonly chunks: number;
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
-  /** Size of the value that its key had when it began. Absent if that is 0, or the namespace was not metered. */
+  /**
+   * The size of the key's value when the upload began. Absent if that is 0, or the namespace was
+   * not metered.
+   */
   readonly replaces?: number;
 }
 
-/** What an upload adds to the usage of its namespace. So a full namespace can still replace a large value. */
+/**
+ * What an upload adds to the usage of its namespace. The replaced value is subtracted, so a full
+ * namespace can still replace a large value.
+ */
 export function chargeOf({ bytes, replaces = 0 }: Pick<Upload, 'bytes' | 'replaces'>): number {
   return Math.max(0, bytes - replaces);
 }
 
-/** Of all values that consist of chunks, and of those that are on their way. */
+/** Totals for all chunked values, including uploads in progress. */
 export interface StagedTotals {
-  /** Uploads without their last command. */
+  /** The number of unfinished uploads. */
   readonly uploads: number;
-  /** Size of their chunks. */
+  /** The total size of the chunks of unfinished uploads. */
   readonly bytes: number;
   /** Number of all stored chunks, also those of values and of their history. */
   readonly chunks: number;
@@ -103,13 +110,13 @@ export class UploadTable {
     return this.#totals;
   }
 
-  /** Whether there is room for another upload, and for so many bytes. */
+  /** Whether the limits allow this many more uploads and bytes. */
   hasRoom(uploads: number, bytes: number): boolean {
     const { uploads: others, bytes: staged } = this.#totals;
     return others + uploads <= UPLOADS_MAX && staged + bytes <= STAGED_BYTES_MAX;
   }
 
-  /** The sum of `chargeOf` over the staged uploads of a namespace. It reads all of them. */
+  /** The sum of `chargeOf` over the staged uploads of a namespace. Scans all staged uploads. */
   chargeIn(namespace: string): number {
     if (this.#totals.uploads === 0) return 0;
     let bytes = 0;
@@ -141,7 +148,7 @@ export class UploadTable {
   add(upload: Upload, chunk: Uint8Array): Upload {
     const { id, chunks, bytes, dueAt } = upload;
     assert(chunks < UPLOAD_CHUNKS_MAX, 'an upload with too many chunks');
-    // Why a copy: a view would keep the whole entry in memory.
+    // Copy the chunk, because a view would keep the whole entry in memory.
     this.#store.put(chunkKey(id, chunks), chunk.slice());
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     const size = bytes + chunk.length;
@@ -152,32 +159,32 @@ export class UploadTable {
     return grown;
   }
 
-  /** The upload is complete. From now on its chunks belong to the record that the caller writes. */
+  /** Completes the upload. From now on its chunks belong to the record that the caller writes. */
   take(upload: Upload): Chunks {
     this.#forget(upload);
     const { id, chunks, bytes } = upload;
     return { upload: id, count: chunks, bytes };
   }
 
-  /** The upload will not be completed. */
+  /** Drops an upload that will not be completed. */
   discard(upload: Upload): void {
     this.#forget(upload);
     if (upload.chunks > 0) this.ended.add(NEVER_READ, upload.id, upload.chunks);
   }
 
-  /** The upload was abandoned: it is due by the expiry index. */
+  /** Removes an abandoned upload that is due in the expiry index. */
   expire(indexId: Uint8Array, dueAt: LogTimeMs): void {
     const upload = this.#find(readU64(indexId, 0));
     assert(upload?.dueAt === dueAt, 'the expiry index disagrees with the upload');
     this.discard(upload);
   }
 
-  /** The revision in which the newest version with these chunks was replaced or removed. */
+  /** Records the revision in which the newest version with these chunks was replaced or removed. */
   replaced(chunks: Chunks, revision: Revision): void {
     this.ended.add(revision, chunks.upload, chunks.count);
   }
 
-  /** The first chunks, which together have at least `length` bytes if the value has so many. */
+  /** The first chunks, which together have at least `length` bytes if the value is that long. */
   begins({ upload, count }: Chunks, length: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let bytes = 0;
@@ -198,7 +205,7 @@ export class UploadTable {
     return joined;
   }
 
-  /** A view, valid until the next write. Undefined: there is no such chunk, or it is removed. */
+  /** A view, valid until the next write. Undefined if there is no such chunk, or it is removed. */
   chunk(upload: number, n: number): Uint8Array | undefined {
     return this.#store.get(chunkKey(upload, n));
   }

@@ -18,16 +18,16 @@ import { chargeOf, type Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';
 
 const INLINE_BYTES_MAX = 320 * 1024;
-/** Of all values of a command that apply joins. */
+/** The limit on the total size of the values that apply joins for one command. */
 export const JOINED_BYTES_MAX = 4 * 1024 * 1024;
-/** What an uploaded value adds to a command. */
+/** The bytes that an uploaded value adds to a command. */
 export const UPLOADED_BYTES = 24;
 
-/** The put that has it has an empty value. */
+/** A reference to an uploaded value. A put that has this reference has an empty `value`. */
 export interface Uploaded {
   readonly chunks: Chunks;
   readonly checksum: number;
-  /** Only in the gateway, which validates it against schemas. */
+  /** The whole value. Set only in the gateway, which validates it against schemas. */
   readonly whole?: Uint8Array;
 }
 
@@ -43,7 +43,7 @@ export function writeUploaded(writer: ByteWriter, { chunks, checksum }: Uploaded
 /** Reads the uploads of one command. Throws `DecodeError`. */
 export class UploadReader {
   readonly #reader: ByteReader;
-  /** The next one is last. */
+  /** The remaining upload ids, in reverse order. */
   readonly #ids: number[];
 
   constructor(reader: ByteReader) {
@@ -78,11 +78,11 @@ function isJoined({ chunks }: Uploaded): boolean {
 /** The uploads of one command while it is applied. */
 export class UploadedValues {
   readonly #keyspace: Keyspace;
-  /** Those that are staged, by id. */
+  /** The command's uploads that are staged, by id. */
   readonly #staged = new Map<number, Upload>();
   readonly #kept = new Set<number>();
 
-  /** `all`: also those of the operations that do not run. */
+  /** `all` includes the uploads of operations that do not run. */
   constructor(keyspace: Keyspace, namespace: string, all: readonly Uploaded[]) {
     this.#keyspace = keyspace;
     for (const { chunks } of all) {
@@ -91,12 +91,12 @@ export class UploadedValues {
     }
   }
 
-  /** What they have added to the usage of a quota. */
+  /** The bytes that these uploads have already added to the quota usage. */
   get chargedBytes(): number {
     return [...this.#staged.values()].reduce((sum, upload) => sum + chargeOf(upload), 0);
   }
 
-  /** What the put stores. It changes nothing. */
+  /** Returns the value that the put will store, without changing any state. */
   valueOf(content: NewValue, uploaded: Uploaded): NewValue | Rejected {
     const { uploads, revision } = this.#keyspace;
     const { chunks, checksum } = uploaded;
@@ -106,13 +106,13 @@ export class UploadedValues {
       const has = `${upload.chunks} chunks with ${upload.bytes} bytes`;
       return rejected(RejectCode.invalidArgument, revision, `the upload has ${has}`);
     }
-    // Why a copy: a view of the store is valid only until the next write.
+    // Copy the bytes, because a view of the store is valid only until the next write.
     if (isJoined(uploaded)) return { ...content, value: uploads.begins(chunks, Infinity).slice() };
     this.#kept.add(upload.id);
     return { ...content, chunks, checksum };
   }
 
-  /** The transaction is carried out. */
+  /** Called when the transaction commits. */
   end(): void {
     const { uploads } = this.#keyspace;
     for (const upload of this.#staged.values()) {

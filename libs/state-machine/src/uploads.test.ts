@@ -161,7 +161,7 @@ test('an upload can be discarded, and its chunks are removed by the next entries
 });
 
 describe('the chunks of a value that is replaced', () => {
-  /** Each ends the value of `k`. */
+  /** The ways in which the value of `k` can be replaced or removed. */
   const ends: Record<string, () => void> = {
     'by another value': () => void machine.run([put('k', 'new')]),
     'by a delete': () => void machine.run([del('k')]),
@@ -247,7 +247,7 @@ test('a change of the time to live leaves the chunks to both versions', () => {
   settle();
   expect(machine.text('k', 1)).toBe('compacted');
   expect(machine.text('k')).toBe('ab');
-  // The key ends.
+  // The key expires.
   machine.clock(HOUR + 10 * DAY);
   expect(machine.text('k')).toBe('not-found');
   expect(machine.text('k', 2)).toBe('ab');

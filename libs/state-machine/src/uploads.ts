@@ -1,4 +1,4 @@
-/** What the commands of an upload share. */
+/** Code shared by the upload commands. */
 import type { Keyspace } from './keyspace.ts';
 import { rejected, RejectCode, type Rejected, type UploadOutcome } from './outcome.ts';
 import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from './upload-table.ts';

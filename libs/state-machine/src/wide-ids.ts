@@ -1,6 +1,6 @@
 /**
- * The ids of leases as etcd's API shows them: signed integers of 64 bits, which a client may choose.
- * A chosen id is an alias of the lease's own number, which keys and indexes go on using.
+ * The ids of leases as etcd's API shows them: signed integers of 64 bits, which a client may
+ * choose. A chosen id is an alias of the lease's own number, which keys and indexes still use.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { WIDE_LEASES_LEVEL } from './feature-level.ts';
@@ -14,7 +14,7 @@ interface Leased {
   readonly leaseAlias?: bigint | undefined;
 }
 
-/** The wide id of a key's lease. 0n: it has none. */
+/** The wide id of a key's lease, or 0n if it has none. */
 export function wideLeaseId({ lease, leaseAlias }: Leased): bigint {
   return leaseAlias ?? (lease === undefined ? 0n : BigInt(lease));
 }
@@ -51,7 +51,7 @@ export function readLeaseId(reader: ByteReader, level: number): LeaseId {
   return level >= WIDE_LEASES_LEVEL && reader.flag() ? readWideId(reader) : reader.u64();
 }
 
-/** For a field that cannot be 0. Throws `DecodeError`. */
+/** Returns `id`, or throws `DecodeError` if it is 0. */
 export function someId(id: bigint): bigint {
   if (id === 0n) throw new DecodeError('a lease with the id 0');
   return id;

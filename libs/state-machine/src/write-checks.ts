@@ -34,7 +34,10 @@ export interface WritePlan {
   readonly uploads?: { readonly chargedBytes: number } | undefined;
 }
 
-/** Returns the first refusal of writes that share a revision. Undefined: they may be carried out. */
+/**
+ * Returns the first refusal of writes that share a revision. Returns undefined if they may be
+ * carried out.
+ */
 export function refusedByChecks(
   keyspace: Keyspace,
   namespace: string,

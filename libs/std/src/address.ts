@@ -3,12 +3,12 @@
  * URL, the percent sign of its zone (`fe80::1%eth0`) is escaped (RFC 6874).
  */
 
-/** As in a gRPC target or a log line: `127.0.0.1:9090`, `[::1]:9090`. */
+/** Formats an address for a gRPC target or a log line: `127.0.0.1:9090`, `[::1]:9090`. */
 export function hostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** What `hostPort` has made. Undefined if `text` has another form. */
+/** Parses the output of `hostPort`. Returns undefined if `text` has another form. */
 export function parseHostPort(
   text: string,
 ): { readonly host: string; readonly port: number } | undefined {
@@ -18,7 +18,7 @@ export function parseHostPort(
   return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
 }
 
-/** `http://[::1]:8080`, or with `https`. */
+/** Formats an origin such as `http://[::1]:8080`. The scheme is `https` if `isSecure`. */
 export function httpOrigin(host: string, port: number, isSecure = false): string {
   return `${isSecure ? 'https' : 'http'}://${hostPort(host.replace('%', '%25'), port)}`;
 }
@@ -36,17 +36,23 @@ export function parseHttpOrigin(
   return host === undefined ? undefined : { host: host.replace('%25', '%'), port: Number(port) };
 }
 
-/** A host as users may write it: `[::1]` becomes `::1`. */
+/** Strips the brackets from an IPv6 host: `[::1]` becomes `::1`. */
 export function withoutBrackets(host: string): string {
   return /^\[([^\]]*:[^\]]*)\]$/.exec(host)?.[1] ?? host;
 }
 
-/** The address at which a server that listens on `host` can be reached: `via` if it listens on all. */
+/**
+ * The address at which a server that listens on `host` can be reached: `via` if it listens on all
+ * interfaces.
+ */
 export function reachableHost(host: string, via = '127.0.0.1'): string {
   return host === '0.0.0.0' || /^[0:]*::[0:]*$/.test(host) ? via : host;
 }
 
-/** Whether only this machine can reach a server that listens on `host`. A name may mean any address. */
+/**
+ * Whether only this machine can reach a server that listens on `host`. Host names other than
+ * `localhost` count as not loopback, because they may resolve to any address.
+ */
 export function isLoopback(host: string): boolean {
   return /^(localhost|127(\.\d+){3}|(::ffff:)?127(\.\d+){3}|[0:]*:0*1)$/i.test(host);
 }

@@ -1,6 +1,6 @@
 /**
  * A timer for one due time that is postponed often. Postponing it starts no new timer: when the
- * present timer fires too early, it is set again for the rest.
+ * present timer fires too early, it is set again for the remaining time.
  */
 import type { Clock, Timer, Timers } from './clock.ts';
 
@@ -40,7 +40,7 @@ export class Alarm {
 
   #fired(): void {
     this.#timer = undefined;
-    // Why a millisecond: the runtime's timers may fire that much too early.
+    // Allow 1 ms of slack, because the runtime's timers may fire that much too early.
     if (this.#clock.monotonicMs() + 1 < this.#dueAtMs) {
       this.#arm();
       return;

@@ -6,12 +6,12 @@ export interface RetryPolicy {
   readonly pauseMsMax: number;
 }
 
-/** The pause after `earlierPauses` others in a row. */
+/** The length of the next pause, after `earlierPauses` consecutive pauses. */
 export function backoffMs({ pauseMsMin, pauseMsMax }: RetryPolicy, earlierPauses: number): number {
   return Math.min(pauseMsMin * 2 ** earlierPauses, pauseMsMax);
 }
 
-/** For callers that do not count their attempts. */
+/** A stateful backoff, for callers that do not count their attempts. */
 export class Backoff {
   readonly #policy: RetryPolicy;
   #pauses = 0;

@@ -11,7 +11,7 @@ const POOLED_BYTES_MAX = 4 * 1024;
 let slab = new ArrayBuffer(0);
 let freeBytes = 0;
 
-/** Filled with zeros. */
+/** Returns a zero-filled buffer. */
 export function pooledBytes(length: number): Uint8Array {
   if (length > POOLED_BYTES_MAX) return new Uint8Array(length);
   if (length > freeBytes) {

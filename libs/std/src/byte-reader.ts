@@ -68,7 +68,7 @@ export class ByteReader {
     return this.raw(this.u32());
   }
 
-  /** One length byte, then UTF-8: for names, of which the same few come repeatedly. */
+  /** Reads one length byte, then UTF-8. Optimized for names that recur often. */
   name8(): string {
     const length = this.u8();
     return decodeName(this.#bytes, this.#take(length), length);
@@ -77,7 +77,7 @@ export class ByteReader {
   /** Reads these bytes if they come next. Returns whether they did. */
   skip(expected: Uint8Array): boolean {
     if (expected.length > this.#end - this.#offset) return false;
-    // Why backwards: names such as `node-1` differ at their end.
+    // Compare backwards, because names such as `node-1` differ at their end.
     for (let i = expected.length - 1; i >= 0; i--) {
       if (this.#bytes[this.#offset + i] !== expected[i]) return false;
     }
@@ -92,7 +92,7 @@ export class ByteReader {
     return items;
   }
 
-  /** A view of everything that is not read yet. It stays unread. */
+  /** Returns a view of the unread bytes without consuming them. */
   rest(): Uint8Array {
     return this.#bytes.subarray(this.#offset, this.#end);
   }

@@ -2,7 +2,8 @@
  * A weighted semaphore for the memory of requests, with a bounded queue. The caller limits the time that it waits.
  *
  * Invariants
- *   1. Granted permits have at most `bytesMax` together. A larger one is granted when it is alone.
+ *   1. Granted permits have at most `bytesMax` together. A larger permit is granted only when no
+ *      other is held.
  *   2. Permits are granted in order of arrival, so a large one does not starve.
  */
 export interface Permit {
@@ -29,7 +30,7 @@ export class ByteSemaphore {
     this.#waitingMax = waitingMax;
   }
 
-  /** `onGranted` is called only for a permit that has had to wait. Undefined: the queue is full. */
+  /** `onGranted` is called only for a permit that has had to wait. Returns undefined if the queue is full. */
   acquire(bytes: number, onGranted: () => void): Permit | undefined {
     const isGranted = this.#waiting.size === 0 && this.#fits(bytes);
     if (!isGranted && this.#waiting.size >= this.#waitingMax) return undefined;

@@ -26,8 +26,8 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 }
 
 /**
- * The same memory, never as a `Buffer` of Node's: its `slice` makes no copy, so what changes its slice
- * would change the original.
+ * Returns the same memory as a plain `Uint8Array`. `Buffer.slice` does not copy, so code that
+ * modifies a slice of a `Buffer` would modify the original.
  */
 export function plainBytes(bytes: Uint8Array): Uint8Array {
   if (bytes.constructor === Uint8Array) return bytes;
@@ -53,7 +53,7 @@ export class ByteWriter {
     this.#bytes = capacity === 0 ? EMPTY : new Uint8Array(capacity);
   }
 
-  /** For a short-lived message: see `pooledBytes`. */
+  /** Creates a writer for a short-lived message: see `pooledBytes`. */
   static pooled(capacity: number): ByteWriter {
     const writer = new ByteWriter(0);
     writer.#bytes = pooledBytes(capacity);
@@ -171,7 +171,7 @@ export class ByteWriter {
   }
 }
 
-/** Why no `DataView`: creating one costs more than the few fields of a message. */
+/** Avoids `DataView`, because creating one costs more than the few fields of a message. */
 function putU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

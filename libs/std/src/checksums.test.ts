@@ -52,7 +52,7 @@ describe('CRC-32C', () => {
   });
 });
 
-/** The specification, word for word. */
+/** A literal implementation of the xxHash32 specification. */
 function reference(bytes: Uint8Array, seed: number): number {
   const [p1, p2, p3, p4, p5] = [2654435761n, 2246822519n, 3266489917n, 668265263n, 374761393n];
   const u32 = (value: bigint): bigint => BigInt.asUintN(32, value);
@@ -89,7 +89,7 @@ describe('XXH32', () => {
   });
 
   test('is the same with the module and without it, for any length and seed', () => {
-    // Over the memory of the module, all of it is computed in JavaScript.
+    // Input that exceeds the module's memory is hashed entirely in JavaScript.
     const all = Uint8Array.from({ length: XXH32_BYTES + 40 }, (_, i) => (i * i) >>> 3);
     const lengths = [...Array(40).keys()].map((n) => 500 + n);
     for (const length of [...lengths, 100_003, XXH32_BYTES - 1, XXH32_BYTES, XXH32_BYTES + 33]) {

@@ -1,6 +1,6 @@
 /**
- * Decides what an unexpected error ends. The linter refuses a promise that is neither awaited nor handled, so each one names
- * its handler:
+ * Decides whether an unexpected error stops the process or only one request. The linter refuses a
+ * promise that is neither awaited nor handled, so each one names its handler:
  *
  *   - Work for one request, watch or connection has a handler that calls `crashIfInvariant`, and then ends only that one.
  *   - Work that handles its own failures, or that the process cannot do without, ends in `.catch(crash)`.
@@ -13,7 +13,7 @@ export function crash(cause: unknown): void {
   Promise.reject(cause);
 }
 
-/** A violated invariant stops the process, even if only one request has met it. */
+/** A violated invariant stops the process, even if only one request ran into it. */
 export function crashIfInvariant(error: unknown): void {
   if (error instanceof InvariantError) crash(error);
 }

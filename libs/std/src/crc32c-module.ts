@@ -32,8 +32,8 @@ const CRC = local(2);
 const WORDS = [3, 4, 5, 6].map(local);
 
 /**
- * Continues from a CRC over the bytes between two addresses, without the inversions of the result. `first` is
- * the table of single bytes: what a byte becomes after eight steps of the division.
+ * Builds a function that continues a CRC over the bytes between two addresses, without the initial
+ * and final inversion. `first` is the standard lookup table for single bytes.
  */
 export function crc32cModule(first: Int32Array): WasmFunction {
   const module = wasmFunction(PAGES, WORDS.length, LOOPS);
@@ -71,7 +71,7 @@ const LOOPS = [
   ...CRC.get,
 ];
 
-/** The table entries of the four bytes of a word, which is the nth of a step. */
+/** The table lookups for the four bytes of the `nth` word in a step. */
 function bytesOf(word: Code, nth: number): readonly Code[] {
   return [0, 8, 16, 24].map((shift, n) =>
     lookUp(SLICES - 1 - 4 * nth - n, lowByte(binary(Op.shiftRight, word, constant(shift)))),

@@ -5,7 +5,7 @@
 import { crc32cModule, DATA_AT, DATA_BYTES } from './crc32c-module.ts';
 
 const POLYNOMIAL = 0x82f6_3b78;
-/** The module is slower for less, because the bytes are copied into its memory. */
+/** Below this size the WebAssembly module is slower, because the bytes must be copied into its memory. */
 const MODULE_BYTES_MIN = 64;
 
 const table = Int32Array.from({ length: 256 }, (_, byte) => {

@@ -49,7 +49,7 @@ const CODES: ReadonlyMap<string, DiskErrorCode> = new Map([
   ['ENOLCK', 'NO_RESOURCES'],
   ['ENOMEM', 'NO_RESOURCES'],
   ['EIO', 'IO'],
-  // Linux file systems report damage to their own structures or checksums with these.
+  // Linux file systems report damage to their own structures or checksums with these codes.
   ['EBADMSG', 'IO'],
   ['EUCLEAN', 'IO'],
   // The device is missing.
@@ -78,12 +78,12 @@ export function asDiskError(error: unknown, what: string): unknown {
   return new DiskError(CODES.get(system) ?? 'OTHER', `${what}: ${message}`, error);
 }
 
-/** Of the system's error that is `error`, or that caused it: e.g. `ENOSPC`. */
+/** Returns the system error code of `error` or of its cause, such as `ENOSPC`. */
 export function systemCodeOf(error: unknown): string | undefined {
-  // Why not `instanceof`: errors of Node may come from another realm.
+  // `instanceof` is unreliable here, because errors of Node may come from another realm.
   if (typeof error !== 'object' || error === null) return undefined;
   const code = 'code' in error ? error.code : undefined;
-  // Why the pattern: Node has its own codes, such as ERR_INVALID_ARG_TYPE.
+  // The pattern excludes Node's own codes, such as ERR_INVALID_ARG_TYPE.
   if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
   const [unnamed] = unnamedOf(error) ?? [];
   return unnamed ?? ('cause' in error ? systemCodeOf(error.cause) : undefined);

@@ -1,4 +1,7 @@
-/** Suggests a command for an unknown one. Meaning goes before spelling: `set` is one letter from `get`, and means `put`. */
+/**
+ * Suggests a command for an unknown one. Meaning takes precedence over spelling: `set` is one
+ * letter from `get`, and means `put`.
+ */
 import { nearestName } from './edit-distance.ts';
 
 /** Words that other tools use for the same action. The first known one of a row is suggested. */

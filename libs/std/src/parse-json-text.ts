@@ -1,7 +1,8 @@
 /**
- * Parses the JSON of users. `JSON.parse` alone is wrong for that in Node.js 24 and 25: it may replace a member
- * name that has an escape by a name from an earlier text (nodejs/node#63785). For texts with such a name it
- * only checks the syntax, and the value is built here. Both functions throw its `SyntaxError`.
+ * Parses user-supplied JSON. `JSON.parse` alone is wrong for that in Node.js 24 and 25: it may
+ * replace a member name that has an escape by a name from an earlier text (nodejs/node#63785). For
+ * texts with such a name `JSON.parse` only checks the syntax, and the value is built here. Both
+ * functions throw its `SyntaxError`.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 
@@ -16,7 +17,7 @@ const { rawJSON, isRawJSON } = JSON as unknown as {
   readonly isRawJSON: (value: unknown) => value is ExactNumber;
 };
 
-/** In place of the name of a member. */
+/** Pass this as `within` to parse the whole text exactly. */
 export const WHOLE_TEXT = '';
 
 export const isExactNumber = isRawJSON;
@@ -48,7 +49,7 @@ export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
 }
 
 function hasChangingNumber(text: string): boolean {
-  // Why first: `matchAll` copies its pattern, and most texts have no match.
+  // Search first, because `matchAll` copies its pattern and most texts have no match.
   if (text.search(LONG_NUMBER) === -1) return false;
   for (const [, number] of text.matchAll(LONG_NUMBER)) {
     if (String(Number(number)) !== number) return true;
@@ -56,15 +57,15 @@ function hasChangingNumber(text: string): boolean {
   return false;
 }
 
-/** An object or array whose end has not come yet. */
+/** An object or array that has not been closed yet. */
 interface Open {
   readonly isObject: boolean;
   readonly isExact: boolean;
-  /** For an object, names and values in turn. */
+  /** For an object, alternating names and values. */
   readonly items: unknown[];
 }
 
-/** The text is valid. Why no recursion: it may have any depth. */
+/** The text must be valid JSON. Avoids recursion, because the text may be nested to any depth. */
 function build(text: string, isExact: boolean, exactMember?: string): unknown {
   const outer: Open[] = [];
   let open: Open = { isObject: false, isExact, items: [] };
@@ -92,7 +93,7 @@ function build(text: string, isExact: boolean, exactMember?: string): unknown {
   return open.items[0];
 }
 
-/** Why not by assignment: a member may be named `__proto__`. */
+/** Avoids property assignment, because a member may be named `__proto__`. */
 function objectOf({ items, isExact }: Open): object {
   const members: [string, unknown][] = [];
   for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);

@@ -1,13 +1,16 @@
 /**
- * Command lines of the store that are printed to be copied: they begin with the program that the user has called. That is
- * `kvstore` of the installed package, or npm in a checkout.
+ * Builds command lines for users to copy. Each begins with the program that the user ran: `kvstore`
+ * for the installed package, or npm in a checkout.
  */
 type Environment = Record<string, string | undefined>;
 
-/** Inherited by the processes of a cluster. No option of theirs: those begin with KVSTORE_. */
+/**
+ * An environment variable that the processes of a cluster inherit. It is not an option, so it lacks
+ * the KVSTORE_ prefix.
+ */
 const CALLED = 'KV_CALLED';
 
-/** For `kvstore` alone, before it runs anything. */
+/** Records that the user ran `kvstore`. Only that program calls this, before it runs any command. */
 export function callByKvstore(environment: Environment): void {
   environment[CALLED] = 'kvstore';
 }
@@ -16,7 +19,10 @@ export function isCalledByKvstore(environment: Readonly<Environment>): boolean {
   return environment[CALLED] === 'kvstore';
 }
 
-/** `start`: one node alone. `cluster`: a cluster on this machine. `words` stand as a shell reads them. */
+/**
+ * `start` runs a single node, and `cluster` runs a cluster on this machine. `words` must already be
+ * quoted for the shell.
+ */
 export function programLine(
   environment: Readonly<Environment>,
   program: 'start' | 'cluster',
@@ -27,13 +33,16 @@ export function programLine(
   return [npm, ...(words.length > 0 ? ['--', ...words] : [])].join(' ');
 }
 
-/** Inherited by the program that takes the place of `start`, when its node is a member of a cluster. */
+/**
+ * An environment variable inherited by the program that replaces `start` when its node is a member
+ * of a cluster.
+ */
 const STARTED = 'KV_STARTED';
 
-/** The variable that says so. */
+/** The environment that marks a process as launched by `start`. */
 export const STARTED_VARIABLES: Readonly<Record<string, string>> = { [STARTED]: '1' };
 
-/** Whether a user has begun this process with `start`. */
+/** Whether a user launched this process with `start`. */
 export function isStarted(environment: Readonly<Environment>): boolean {
   return environment[STARTED] !== undefined;
 }

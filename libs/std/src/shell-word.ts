@@ -7,12 +7,12 @@ export function shellWord(text: string): string {
   return /["$`\\!]/.test(text) ? `'${text.replaceAll("'", `'\\''`)}'` : `"${text}"`;
 }
 
-/** What a command line for curl needs for a store whose token is in `file`, with a space after it. */
+/** The curl option that sends the token in `file`, with a trailing space. */
 export function tokenOption(file: string | undefined): string {
   return file === undefined ? '' : `-H "authorization: Bearer $(head -n 1 ${shellWord(file)})" `;
 }
 
-/** The same for a store with TLS, whose own certificate is in `file`. */
+/** The curl option that trusts the certificate in `file`, with a trailing space. */
 export function certificateOption(file: string | undefined): string {
   return file === undefined ? '' : `--cacert ${shellWord(file)} `;
 }

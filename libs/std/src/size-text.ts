@@ -1,6 +1,9 @@
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
 
-/** Bytes for people, in powers of 1024 as the configuration has them: `1.5 KB`. `gap` stands before the unit. */
+/**
+ * Formats a byte count such as `1.5 KB`, in powers of 1024 like the configuration. `gap` is put
+ * between the number and the unit.
+ */
 export function sizeText(bytes: number, gap = ' '): string {
   const power = Math.min(
     Math.floor(Math.log2(Math.max(Math.abs(bytes), 1)) / 10),

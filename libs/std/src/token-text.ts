@@ -1,6 +1,6 @@
 /**
- * A file with the token of a store: one, or two while it is changed, one a line. Spaces around a
- * token, empty lines and the line ends of any system do not matter.
+ * Parses the token file of a store. It has one token, or two during a rotation, each on its own
+ * line. Surrounding spaces, empty lines and the style of line endings are ignored.
  */
 import { DecodeError } from './bytes.ts';
 import { decodeText } from './text.ts';
@@ -8,12 +8,12 @@ import { decodeText } from './text.ts';
 const TOKENS_MAX = 2;
 const LENGTH_MIN = 16;
 const LENGTH_MAX = 1_024;
-/** What every protocol can carry in a header field. */
+/** The characters that every protocol can carry in a header field. */
 const VISIBLE = /^[\x21-\x7e]+$/;
 
 type Tokens = readonly [string, ...string[]];
 
-/** The store's own tokens. Throws `DecodeError`, which never shows what the file has. */
+/** The store's own tokens. Throws `DecodeError`, which never reveals the file's content. */
 export function tokensIn(bytes: Uint8Array): Tokens {
   return parse(bytes, LENGTH_MAX);
 }

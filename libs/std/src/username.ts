@@ -1,11 +1,11 @@
-/** What every place that names users takes for a username. */
+/** The rules for usernames, shared by all code that handles them. */
 import { encodeUtf8 } from './utf8.ts';
 
 const BYTES_MAX = 255;
-/** Control characters, and halves of characters, which UTF-8 cannot carry. */
+/** Control characters, and lone surrogates, which UTF-8 cannot encode. */
 const REFUSED = /[\p{Cc}\p{Cs}]/u;
 
-/** How `isUsername` wants it. */
+/** Describes a valid username, for error messages. */
 export const USERNAME_FORM = '1 to 255 bytes without control characters';
 
 export function isUsername(name: unknown): name is string {
@@ -18,7 +18,7 @@ export function isUsername(name: unknown): name is string {
   );
 }
 
-/** One form for all usernames that differ only in case or spaces, as directories compare them. */
+/** Normalizes case and whitespace in a username, as LDAP directories do when they compare names. */
 export function foldUsername(name: string): string {
   return name.normalize('NFKC').toLowerCase().trim().replaceAll(/\s+/g, ' ');
 }

@@ -40,13 +40,14 @@ const KNOWN_BYTES_MAX = 64;
 const knownNames: (KnownName | undefined)[] = Array.from({ length: 2 * KNOWN_NAMES });
 
 /**
- * As `decodeUtf8`, for a part of `bytes`. Remembers a few short texts, because to compare bytes is
- * faster than to decode them.
+ * Like `decodeUtf8`, for a part of `bytes`. Caches a few short strings, because comparing bytes is
+ * faster than decoding them.
  */
 export function decodeName(bytes: Uint8Array, at: number, length: number): string {
   if (length === 0) return '';
   const ends = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
-  // Why two places: two names of every request would otherwise evict each other forever.
+  // Each hash has two cache slots. Otherwise two colliding names that occur in every request would
+  // keep evicting each other.
   const place = 2 * ((length + ends) % KNOWN_NAMES);
   const newer = knownNames[place];
   if (newer !== undefined && isPart(bytes, at, length, newer.bytes)) return newer.text;
@@ -62,7 +63,10 @@ export function decodeName(bytes: Uint8Array, at: number, length: number): strin
 
 const encodedNames = new Map<string, Uint8Array>();
 
-/** As `encodeUtf8`, for names, of which the same few come repeatedly. The bytes are shared, and must not be changed. */
+/**
+ * Like `encodeUtf8`, but cached, for names that recur often. The returned bytes are shared and must
+ * not be modified.
+ */
 export function encodeName(name: string): Uint8Array {
   const known = encodedNames.get(name);
   if (known !== undefined) return known;

@@ -1,5 +1,5 @@
 /**
- * Puts together WebAssembly modules of one function that works through bytes in the module's memory.
+ * Assembles WebAssembly modules with a single function that processes bytes in the module's memory.
  * They need no compiler and no binary file. All numbers are i32.
  *
  * Core Specification 1.0, 5.4 (instructions) and 5.5 (modules).
@@ -100,7 +100,7 @@ function unsigned(value: number): Code {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
 }
 
-/** LEB128 of a number that may be negative: the highest bit of the last seven is its sign. */
+/** Signed LEB128. The highest bit of the last 7-bit group is the sign. */
 function signed(value: number): Code {
   const [bits, rest] = [value & 0x7f, value >> 7];
   const isLast = rest === (bits < 0x40 ? 0 : -1);

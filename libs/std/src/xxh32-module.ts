@@ -25,8 +25,8 @@ const LANES = [3, 4, 5, 6].map(local);
 const ROTATIONS = [1, 7, 12, 18];
 
 /**
- * Of whole stripes between two addresses, with a seed: the sum of the lanes, before the length and the rest
- * of the bytes are added.
+ * Builds a function that hashes the whole stripes between two addresses with a seed. It returns the
+ * sum of the lanes, before the length and the remaining bytes are mixed in.
  */
 export function xxh32Module(p1: number, p2: number): WasmFunction {
   const begin = [p1 + p2, p2, 0, -p1];

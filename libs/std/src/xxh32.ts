@@ -8,11 +8,11 @@ const P2 = 0x85eb_ca77;
 const P3 = 0xc2b2_ae3d;
 const P4 = 0x27d4_eb2f;
 const P5 = 0x1656_67b1;
-/** The module is slower for less, because the bytes are copied into its memory. */
+/** Below this size the WebAssembly module is slower, because the bytes must be copied into its memory. */
 const MODULE_BYTES_MIN = 512;
 const { memory, run } = xxh32Module(P1, P2);
 const data = new Uint8Array(memory.buffer);
-// Why not `Math.imul` each time: in a `vm` context, the lookup of a global costs far more than the
+// `Math.imul` is cached, because in a `vm` context, the lookup of a global costs far more than the
 // multiplication.
 const { imul } = Math;
 

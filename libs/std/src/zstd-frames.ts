@@ -1,10 +1,10 @@
 /**
- * Splits zstd data into its frames (RFC 8878, 3.1). `node:zlib` stops after the first frame without an error, and some of its versions
- * take a frame that is cut off for a whole one.
+ * Splits zstd data into its frames (RFC 8878, 3.1). `node:zlib` stops after the first frame without
+ * an error, and some of its versions mistake a truncated frame for a complete one.
  */
 
 const FRAME = 0xfd2f_b528;
-/** With any last four bits. */
+/** The magic number of a skippable frame. The low four bits may have any value. */
 const SKIPPABLE = 0x184d_2a50;
 const RUN_LENGTH_BLOCK = 1;
 

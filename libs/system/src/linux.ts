@@ -2,8 +2,8 @@
  * The only module that reads `/proc` or cgroups, or asks whether this is Linux. On other systems each call
  * returns undefined, so the compiler makes every caller handle them.
  *
- * Tests set `KV_PLATFORM=darwin` to run that handling on Linux. Why not `process.platform`: native addons
- * choose their binaries by it.
+ * Tests set `KV_PLATFORM=darwin` to run that handling on Linux. They cannot override
+ * `process.platform`, because native addons choose their binaries by it.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -11,7 +11,10 @@ export function isLinux(): boolean {
   return process.platform === 'linux' && process.env['KV_PLATFORM'] !== 'darwin';
 }
 
-/** Reads a file such as `self/io`. Also undefined for a process that has ended or belongs to another user. */
+/**
+ * Reads a file such as `self/io`. Also undefined for a process that has exited or belongs to
+ * another user.
+ */
 export function readProc(path: string): Buffer | undefined {
   return onLinux(() => readFileSync(`/proc/${path}`));
 }

@@ -17,7 +17,7 @@ const X = Buffer.from('x');
 const TIMEOUT_MS = 10_000;
 
 interface BusTraits {
-  /** Publishes and requests take different ways, so they can overtake each other. */
+  /** Publishes and requests take different routes, so they can overtake each other. */
   readonly hasTwoWays?: boolean;
 }
 
@@ -269,11 +269,12 @@ export function busConformance(
           await expect(a.request('silent', X, timeoutMs)).rejects.toMatchObject({
             code: 'TIMEOUT',
           });
-          // Why a millisecond less: timers may fire that much too early.
+          // Allow 1 ms less, because timers may fire that much too early.
           expect(performance.now() - startMs).toBeGreaterThanOrEqual(timeoutMs - 1);
         }),
       );
-      // The earlier request, which has more time, has neither held these back nor ended with them.
+      // The earlier request, which has a longer timeout, has neither delayed these timeouts nor
+      // failed with them.
       await eventually('the request arrived', () => kept.length === 1);
       kept[0]?.respond(Buffer.from('in time'));
       expect(textOf(await patient)).toBe('in time');

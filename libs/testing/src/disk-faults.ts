@@ -140,10 +140,7 @@ export class FaultyDisk implements Disk {
 
 interface FileGates {
   begin(kind: DiskOperationKind, offset?: number, bytes?: number): Promise<void>;
-  /**
-   * Takes space for a file that grows to `end`. Returns the number of bytes for which there was
-   * none.
-   */
+  /** Takes space for a file that grows to `end`. Returns the number of bytes that did not fit. */
   grow(end: number): number;
   resize(length: number): void;
 }
@@ -177,7 +174,7 @@ class FaultyFile implements DiskFile {
     if (missing > 0) throw new DiskError('DISK_FULL', `no space left for ${this.path}`);
   }
 
-  /** Two operations, each of which can fail. */
+  /** Counts as two operations, a write and a sync, each of which can fail. */
   async writeDurably(offset: number, bytes: Uint8Array): Promise<void> {
     await this.write(offset, bytes);
     await this.sync();
@@ -217,7 +214,7 @@ export function failNext(kind: DiskOperationKind, code: DiskErrorCode, pathPart 
   };
 }
 
-/** While it is closed, `pass` waits. */
+/** While the gate is closed, `pass` waits. */
 export class Gate {
   #waiting: (() => void)[] = [];
   #closed = false;

@@ -123,8 +123,9 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * What a machine finds after a power cut at this moment. This disk goes on unchanged. With
-   * 'kept', 'random' and 'torn', everything that survived counts as durable in the image.
+   * Returns the disk as a machine would find it after a power cut at this moment. This disk is not
+   * changed. With 'kept', 'random' and 'torn', everything that survived counts as durable in the
+   * image.
    */
   crashImage(random: Random, options: { readonly unsynced: UnsyncedFate }): MemoryDisk {
     const image = new MemoryDisk();

@@ -18,7 +18,7 @@ export class MemoryEngineFiles implements EngineFiles {
   readonly segments = new MemorySegmentStore();
   readonly manifest = new MemoryManifest();
   readonly incoming: MemoryIncomingFiles;
-  /** What was set aside first since the store was fenced. */
+  /** The first state that was set aside since the store was fenced. */
   aside: ManifestState | undefined;
   fenced: string | undefined;
   /** Reported as damage right after the next open, unless the store is empty. */

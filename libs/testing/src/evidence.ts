@@ -3,10 +3,16 @@
  * `npm run verify`. Files that use this are named `*.sampled.test.ts`.
  */
 const isLong = process.env['EVIDENCE'] === 'long';
-/** Whether this is the run of every commit, which leaves some variants of a suite to its group. */
+/**
+ * Whether this is the per-commit CI run, which leaves some variants of a suite to the run of the
+ * suite's group.
+ */
 export const IS_CI = process.env['KV_CI'] === '1';
 
-/** `inCi` is for a suite that CI runs on each commit, and that has no time there for all cases. */
+/**
+ * Returns `sample` in a quick run, and `all` in the long run. `inCi` replaces `all` in the
+ * per-commit CI run.
+ */
 export function amount(sample: number, all: number, inCi = all): number {
   if (!isLong) return sample;
   return IS_CI ? inCi : all;

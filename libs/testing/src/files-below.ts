@@ -1,4 +1,4 @@
-/** What is on a disk, for tests that look for plain text or for changes. */
+/** Reads all files below a folder, for tests that look for plain text or for changes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -28,7 +28,7 @@ test.each([
     if (error !== undefined) throw error;
     return value;
   };
-  // Why several: a garbage collection during an attempt hides what it allocates.
+  // Tries several times, because a garbage collection during an attempt hides what it allocates.
   expect(() => Array.from({ length: 20 }, () => attempt(decode))).toThrow(message);
 });
 
@@ -41,7 +41,10 @@ test('ignored input bytes are detected, and so is an encoder error', () => {
   expect(() => attempt(first, fails)).toThrow('of the encoder');
 });
 
-/** Why checked rarely: each call returns an object, and the suite measures allocations. */
+/**
+ * The CPU time is checked rarely, because each call returns an object, and the suite measures
+ * allocations.
+ */
 function spin(cpuMs: number): number {
   const start = process.threadCpuUsage().user;
   let turns = 0;

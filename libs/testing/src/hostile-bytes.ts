@@ -5,7 +5,7 @@
  * Whatever the input is, the decoder
  *   1. returns a value or throws one of its own errors
  *   2. allocates at most a small multiple of the input's size, whatever lengths it claims
- *   3. ends soon
+ *   3. finishes quickly
  *   4. accepts no truncated and no extended encoding, unless `isOpenEnded`
  *   5. returns only values that encode to the same bytes (`encode`), unless `isLenient`
  *
@@ -26,7 +26,7 @@ export interface HostileDecoder<Value> {
    */
   readonly samples: readonly Uint8Array[];
   decode(bytes: Uint8Array): Value;
-  /** Set if a value contains everything that its bytes said. */
+  /** Provide this if a decoded value keeps all the information of its bytes. */
   encode?(value: Value): Uint8Array;
   /** The errors that the decoder may throw. Default: `DecodeError`. */
   readonly refusals?: readonly ErrorClass[];
@@ -34,9 +34,7 @@ export interface HostileDecoder<Value> {
   refusalOf?(value: Value): string | undefined;
   /** A message may end after any field, or have further bytes after its end. */
   readonly isOpenEnded?: boolean;
-  /**
-   * Several encodings have the same meaning. Encoding a decoded value again gives the final one.
-   */
+  /** Several encodings have the same meaning. Encoding a decoded value again gives the canonical encoding. */
   readonly isLenient?: boolean;
   /** The directory of the corpus. */
   readonly corpus: string;
@@ -119,7 +117,8 @@ export function attemptOf<Value>(
   bytes: Uint8Array,
 ): Attempt<Value> {
   let { attempt, allocated, cpuMs } = measured(decoder, bytes);
-  // Why again: the engine compiles and collects whenever it likes, and that counts too. A greedy decoder is so each time.
+  // Measure again, because JIT compilation and garbage collection also count. A wasteful decoder
+  // exceeds the limit every time.
   for (let i = 1; i < MEASURES && (allocated > ALLOCATED_BYTES_MAX || cpuMs > CPU_MS_MAX); i++) {
     const again = measured(decoder, bytes);
     attempt = again.attempt;

@@ -71,9 +71,9 @@ export interface LocalClusterOptions {
   ) => MemberStores | Promise<MemberStores>;
   readonly config?: Partial<SequencerConfig>;
   readonly delivery?: Delivery;
-  /** Between two comparisons of what the storages hold. */
+  /** The pause between two comparisons of the storages' data. */
   readonly comparisonRestMs?: number;
-  /** What the consensus of a member speaks over. Default: the memory buses, which are given. */
+  /** Returns the lanes that a member's consensus uses. Default: the memory buses passed as `lanes`. */
   readonly lanesOf?: (node: NodeId, lanes: Lanes) => Promise<Lanes>;
   /** The clock of a member's machine. Default: the real one. */
   readonly clockOf?: (node: NodeId) => Clock;
@@ -125,7 +125,7 @@ export class LocalCluster {
     for (const node of this.nodes) await this.start(node);
   }
 
-  /** Resolves when the node takes part. A node that is no founder waits until it is admitted. */
+  /** Resolves when the node takes part. A node that is not a founder waits until it is admitted. */
   async start(node: NodeId): Promise<void> {
     const { log, hardStates, store } = await this.#options.openStores(node, (error) => {
       this.member(node).replica.failed(error);
@@ -169,7 +169,7 @@ export class LocalCluster {
     await sequencer.start(CLUSTER_ID);
   }
 
-  /** Stops a member in good order. */
+  /** Stops a member gracefully. */
   async stop(node: NodeId): Promise<void> {
     const member = this.member(node);
     this.#members.delete(node);
@@ -223,7 +223,7 @@ export class LocalCluster {
     )?.[0];
   }
 
-  /** `isBeside`: it is in the process of its home, and reads by the lease of that node. */
+  /** If `isBeside`, the client runs in the process of its home, and reads under that node's lease. */
   client(home: NodeId = this.nodes[0] as NodeId, isBeside = false): ClusterClient {
     const client = new ClusterClient({
       ...this.identity,
@@ -254,8 +254,8 @@ const PAUSE_MS_MIN = 5;
 const PAUSE_MS_MAX = 50;
 
 /**
- * Waits until `condition` is true. Fails with `what` after `timeoutMs`. It asks less often the longer it
- * has waited: asking takes the cores from what it waits for.
+ * Waits until `condition` is true. Fails with `what` after `timeoutMs`. Polling backs off over
+ * time, because it takes CPU from the work that is awaited.
  */
 export async function eventually(
   what: string | (() => string),

@@ -16,7 +16,7 @@ const ENTRY_OVERHEAD_BYTES = 64;
 
 export class MemoryLogStore implements LogStore {
   readonly recovered: RecoveredLog;
-  /** While it is closed, nothing becomes durable. */
+  /** While the gate is closed, nothing becomes durable. */
   readonly gate = new Gate();
   readonly #durable: Entry[];
   #entries: Entry[];
@@ -118,7 +118,8 @@ export class MemoryLogStore implements LogStore {
 
   cut(base: LogBase): Promise<void> {
     if (this.#closed) return Promise.reject(new LogError('LOG_CLOSED', 'the log is closed'));
-    // Why not queued behind appends: one of them may be waiting for the space that this frees.
+    // A cut is not queued behind appends, because one of them may be waiting for the space that
+    // this frees.
     return this.#rebase(async () => {
       const gone = base.position.index - this.#start.index;
       if (gone <= 0) return;
@@ -207,7 +208,7 @@ export class MemoryLogStore implements LogStore {
 }
 
 export class MemoryHardState implements HardStateStore {
-  /** While it is closed, nothing becomes durable. */
+  /** While the gate is closed, nothing becomes durable. */
   readonly gate = new Gate();
   #recovered: HardState;
   #repairTerm: Term;

@@ -79,7 +79,7 @@ export class NatsServer {
     return this.#signalAndWait('SIGKILL');
   }
 
-  /** Shuts the server down in order. Resolves when the process has ended. */
+  /** Shuts the server down gracefully. Resolves when the process has ended. */
   stop(): Promise<void> {
     this.resume();
     return this.#signalAndWait('SIGTERM');
@@ -94,7 +94,7 @@ export class NatsServer {
   /** Sends SIGSTOP: connections stay open, but nothing is answered. */
   pause(): void {
     this.#running.kill('SIGSTOP');
-    // Its threads go on until one of them has got the CPU, and with it the signal.
+    // The server's threads keep running until one of them is scheduled and handles the signal.
     const endMs = performance.now() + STOP_MS_MAX;
     while (hasRunningThread(this.pid))
       assert(performance.now() < endMs, 'the nats-server does not stop');
@@ -104,7 +104,7 @@ export class NatsServer {
     this.#running.kill('SIGCONT');
   }
 
-  /** Kills the server if it is running. Removes its directory, unless the caller gave that. */
+  /** Kills the server if it is running. Removes its directory, unless the caller supplied it. */
   async end(): Promise<void> {
     NatsServer.#started.delete(this);
     if (this.#child !== undefined) await this.kill();

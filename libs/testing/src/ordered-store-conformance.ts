@@ -354,7 +354,7 @@ export function replicaStoreConformance(
   storeSnapshotConformance(name, make);
 }
 
-/** After each pair, those that share `sharing` bytes with it are passed. */
+/** After each pair, skips the pairs that share its first `sharing` bytes. */
 function placedPairs(cursor: PairCursor, sharing: number): KeyValue[] {
   const pairs: KeyValue[] = [];
   for (let pair = cursor.next(0); pair !== undefined;) {

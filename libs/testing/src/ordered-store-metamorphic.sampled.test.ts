@@ -32,7 +32,7 @@ afterAll(() => thread.close());
 
 interface Write {
   readonly key: Uint8Array;
-  /** Undefined: a delete. */
+  /** Undefined for a delete. */
   readonly value: Uint8Array | undefined;
 }
 type EntryWrites = readonly Write[];

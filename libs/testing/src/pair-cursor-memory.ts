@@ -1,7 +1,7 @@
 /**
- * A `PairCursor` over a scan of a store in memory. It takes every liberty that the port leaves: other
- * bytes follow a key and surround a value, a key is overwritten by the next step, and every other
- * value is separated.
+ * A `PairCursor` over a scan of a store in memory. It does everything inconvenient that the port
+ * allows: other bytes follow a key and surround a value, a key is overwritten by the next step, and
+ * every other value is separated.
  */
 import { sharesPrefix } from '@kvstore/std';
 import type { KeyValue, PairCursor, PlacedPair } from '@kvstore/state-machine';

@@ -1,4 +1,4 @@
-/** Queries for everything in the namespace `default`, with changes for single tests. */
+/** Queries for everything in the namespace `default`, with overrides for single tests. */
 import type { ChangesQuery, HistoryQuery, LeaseQuery, RangeQuery } from '@kvstore/state-machine';
 import { encodeUtf8, type Revision } from '@kvstore/std';
 
@@ -23,7 +23,7 @@ export function range(more: Partial<RangeQuery> = {}): RangeQuery {
   };
 }
 
-/** Changes in all namespaces after a revision. Undefined: after the present one. */
+/** Changes in all namespaces after a revision. Default: after the current revision. */
 export function changes(after?: number, more: Partial<ChangesQuery> = {}): ChangesQuery {
   return {
     kind: 'changes',

@@ -1,6 +1,7 @@
 /**
- * What a test needs of the machine. A fixture checks its requirement where it uses it, and the runner
- * (`scripts/jest/skips.mjs`) skips the test with the name of what is missing. In a `beforeAll` hook, it skips the whole block.
+ * Requirements that tests have of the machine. A fixture checks its requirement where it uses it,
+ * and the runner (`scripts/jest/skips.mjs`) skips the test with the name of what is missing. In a
+ * `beforeAll` hook, it skips the whole block.
  */
 
 class UnmetRequirement extends Error {
@@ -20,7 +21,10 @@ export function needsRootOnLinux(): void {
   needs(process.platform === 'linux' && process.getuid?.() === 0, 'root on Linux');
 }
 
-/** Returns its path. The global setup of a test run sets the variable, to nothing if the machine has no server. */
+/**
+ * Returns the path of nats-server. The global setup of a test run sets the variable, to an empty
+ * string if the machine has no server.
+ */
 export function needsNatsServer(): string {
   const path = process.env['KVSTORE_NATS_BIN'] ?? 'nats-server';
   needs(path !== '', 'nats-server');

@@ -1,6 +1,7 @@
 /**
- * The seed of the tests that explore new cases at night. It is 1 by default, so every other run has the same cases.
- * The nightly run sets `RUN_SEED`. `SEED` wins, and also narrows tests with a fixed list of seeds to that one.
+ * The seed of the tests that explore new cases at night. It is 1 by default, so every other run has
+ * the same cases. The nightly run sets `RUN_SEED`. `SEED` takes precedence, and also narrows tests
+ * with a fixed list of seeds to that one.
  */
 export function runSeed(): number {
   const given = process.env['SEED'] || process.env['RUN_SEED'] || '1';

@@ -63,7 +63,7 @@ export class MemorySegmentStore implements SegmentStore {
     return new Map(this.#files);
   }
 
-  /** These files are there again, whatever became of them. */
+  /** Restores the files of `copy`, whatever has happened to them since. */
   putBack(copy: ReadonlyMap<string, StoredSegment>): void {
     for (const [file, stored] of copy) this.#files.set(file, stored);
   }
@@ -84,7 +84,7 @@ export class MemorySegmentStore implements SegmentStore {
     this.hurries += 1;
   }
 
-  /** Merges end at once. */
+  /** Does nothing, because merges finish immediately. */
   abandonMerge(): void {}
 
   async write(

@@ -5,15 +5,15 @@ import type { VirtualTime } from './virtual-time.ts';
 
 export class SlowReplicaStore extends MemoryReplicaStore {
   readonly #time: VirtualTime;
-  /** For each read of the newest version of a key. */
+  /** The time taken by each read of the newest version of a key. */
   readMs = 0;
-  /** For each read of a pair by its whole key. */
+  /** The time taken by each read of a pair by its full key. */
   getMs = 0;
   /** Reads of newest versions that took time. */
   slowReads = 0;
   /** If set, only the first read of a key takes time. */
   cache: Set<string> | undefined;
-  /** For each entry. */
+  /** The time taken by each entry. */
   entryMs = 0;
 
   constructor(time: VirtualTime) {

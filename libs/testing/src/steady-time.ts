@@ -1,9 +1,10 @@
 /**
- * A clock and timers that go by themselves, but only while this thread runs: one millisecond for each turn of the event
- * loop at most. A busy machine makes this time slower, and never makes it jump. So parts that share the thread see no
- * timeout that load alone causes, such as an election that the test did not ask for.
+ * A clock and timers that advance automatically, but only while this thread runs: one millisecond
+ * for each turn of the event loop at most. A busy machine makes this time slower, and never makes
+ * it jump. So parts that share the thread see no timeout that load alone causes, such as an
+ * election that the test did not ask for.
  *
- * It stands still while no timer is set, and then keeps no process alive.
+ * The clock stops while no timer is set, and then keeps no process alive.
  */
 import type { Clock, Timer, Timers } from '@kvstore/std';
 import { VirtualTime } from './virtual-time.ts';
@@ -37,7 +38,7 @@ export class SteadyTime implements Clock, Timers {
     setImmediate(callback);
   }
 
-  /** Resolves when so much of this time has passed. */
+  /** Resolves after `ms` of steady time. */
   pass(ms: number): Promise<void> {
     return new Promise((resolve) => this.after(ms, resolve));
   }

@@ -32,7 +32,7 @@ async function receivePiece(
   return piece.length;
 }
 
-/** Copies everything that is missing in pieces. Returns their number. */
+/** Copies all missing data in pieces. Returns the number of pieces. */
 async function receiveAll(from: StoreSnapshot, to: IncomingSnapshot): Promise<number> {
   let pieces = 0;
   for (const [file, { bytes: size, received }] of to.files.entries()) {

@@ -28,7 +28,7 @@ async function dial(): Promise<Socket> {
   return socket;
 }
 
-/** Resolves when the socket is closed, in order or by an error. */
+/** Resolves when the socket is closed, gracefully or by an error. */
 function closeOf(socket: Socket): Promise<void> {
   socket.on('error', () => undefined).resume();
   return new Promise((resolve) => {

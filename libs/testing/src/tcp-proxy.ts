@@ -11,7 +11,10 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 
 export type ProxyDirection = 'both' | 'to-server' | 'to-client';
 
-/** By the first bytes that the client of a connection has sent; none yet: an empty array. */
+/**
+ * Decides whether to hold a connection by the first bytes that its client sent. The array is empty
+ * if none have arrived yet.
+ */
 type IsHeld = (greeting: Uint8Array) => boolean;
 
 const QUEUED_BYTES_MAX = 1024 * 1024;
@@ -48,7 +51,7 @@ export class TcpProxy {
     await Promise.all([...TcpProxy.#open].map((proxy) => proxy.close()));
   }
 
-  /** For new connections: a server that is started again has another port. */
+  /** Sends new connections to `targetPort`, because a restarted server has a different port. */
   redirect(targetPort: number): void {
     this.#targetPort = targetPort;
   }
@@ -148,7 +151,8 @@ class Connection {
 
   constructor(client: Socket, server: Socket, { onGreeting, onClosed }: ConnectionEvents) {
     this.#sockets = [client, server];
-    // Why before the pipe, which takes the same bytes: these may be the first that are held.
+    // Registered before the pipe, which gets the same bytes, because this first chunk may already
+    // have to be held.
     client.once('data', (chunk: Uint8Array) => {
       this.greeting = chunk;
       onGreeting();
@@ -157,8 +161,8 @@ class Connection {
     this.toClient = new Pipe(server, client);
     for (const [socket, other] of [this.#sockets, [server, client] as const]) {
       socket.setNoDelay(true);
-      // Why ignored: `close` reports the same. An orderly end passes through the pipe, after the
-      // data.
+      // Errors are ignored, because `close` follows them. An orderly end passes through the pipe,
+      // after the data.
       socket.on('error', () => undefined);
       socket.on('close', (failed) => {
         if (failed) other.destroy();

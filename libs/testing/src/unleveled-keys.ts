@@ -1,8 +1,8 @@
 import type { KeyRules } from '@kvstore/lsm';
 
 /**
- * Rules with which an engine writes as the release does: segments of format 1 that all stay on
- * level 0. It finds no state of an owner that would allow more.
+ * Key rules that make an engine write like the earlier release: segments of format 1 that all stay
+ * on level 0. With these rules, the engine finds no owner state that would allow more.
  */
 export const UNLEVELED_KEYS: KeyRules = {
   filters: [],

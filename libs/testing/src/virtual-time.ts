@@ -67,7 +67,7 @@ export class VirtualTime implements Clock, Timers {
       this.inbox();
       for (const callback of this.#endOfTurn.splice(0)) callback();
     }
-    // A callback may have moved the time on.
+    // A callback may have advanced the time.
     this.nowMs = Math.max(this.nowMs, ms);
   }
 }

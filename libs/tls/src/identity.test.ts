@@ -13,7 +13,7 @@ afterAll(() => folder.remove());
 
 const named = (option: string, path: string) => ({ option, path });
 
-/** In the place of the files of `own`. */
+/** The files of `own`, with the overrides in `more`. */
 const filesOf = (more: { cert?: string; key?: string; ca?: string } = {}): IdentityFiles => ({
   cert: named('cert_file', more.cert ?? own.certFile),
   key: named('key_file', more.key ?? own.keyFile),

@@ -1,4 +1,7 @@
-/** What one side of a connection shows of itself, and what it trusts of the other one. */
+/**
+ * A TLS identity: the certificate and key that one side of a connection uses, and the authorities
+ * that it trusts.
+ */
 import { createSecureContext } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
 import { trustAnchors } from '@kvstore/outbound';
@@ -13,17 +16,17 @@ import {
 export interface IdentityFiles {
   readonly cert: NamedFile;
   readonly key: NamedFile;
-  /** Undefined: certificates of others are not checked. */
+  /** If undefined, peer certificates are not verified. */
   readonly ca: NamedFile | undefined;
 }
 
-/** All in PEM. */
+/** All certificates and keys are in PEM. */
 export interface Identity {
-  /** The own certificate, and those between it and its authority. */
+  /** The leaf certificate, followed by any intermediate certificates. */
   readonly cert: string;
   readonly key: string;
   readonly ca: string | undefined;
-  /** When the own certificate, or one behind it, ends. */
+  /** The earliest expiry time of any certificate in the chain. */
   readonly validToMs: number;
 }
 
@@ -53,7 +56,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   return identity;
 }
 
-/** In PEM. Rejects with a `StartError`. */
+/** Returns the trusted CA certificates in PEM. Rejects with a `StartError`. */
 export async function readAuthorities(file: NamedFile): Promise<string> {
   return trustAnchors(await readCertificates(file));
 }

@@ -1,4 +1,4 @@
-/** tls: certificates from files, and the handshake before a server of another protocol. */
+/** tls: loads certificates from files, and terminates TLS in front of a server for another protocol. */
 export {
   type Identity,
   type IdentityFiles,

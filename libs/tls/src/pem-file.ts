@@ -1,6 +1,6 @@
 /**
- * Certificates and keys as people save them: PEM or DER, with or without a byte-order mark. What cannot
- * be used is a `StartError` with the option that names the file. It never shows a key.
+ * Reads certificates and keys in PEM or DER, with or without a byte-order mark. An unusable file
+ * causes a `StartError` that names the option for that file. Errors never contain a key.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -95,7 +95,7 @@ function unreadable(file: NamedFile, error: unknown): StartError {
   return fault(file, `cannot be read (${code})`, 'Let the user of this process read it.', error);
 }
 
-/** None: the file is not PEM. */
+/** Returns an empty list if the file is not PEM. */
 function blocksOf(bytes: Buffer): readonly Block[] {
   try {
     const text = decodeText(bytes);
@@ -111,7 +111,7 @@ function derKey(key: Buffer): KeyObject {
     try {
       return createPrivateKey({ key, format: 'der', type });
     } catch {
-      // It may have the next format.
+      // Try the next key format.
     }
   }
   return createPrivateKey({ key, format: 'der', type: 'sec1' });

@@ -1,7 +1,7 @@
 /**
- * The TLS handshake before a server of another protocol. That server listens and counts connections
- * as it does without TLS. It gets each socket when its handshake has succeeded, and reads from it as
- * from one without TLS.
+ * Terminates TLS in front of a server for another protocol. That server listens and counts
+ * connections as it does without TLS. It gets each socket when its handshake has succeeded, and
+ * reads from it as from one without TLS.
  *
  * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is asked
  * for. Every such connection has a full handshake: a resumed session would inherit an old verdict on a
@@ -13,14 +13,17 @@ import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
 import type { Identity } from './identity.ts';
 
-/** none: certificates of clients are not asked for. given: one that is sent must be valid. */
+/**
+ * With `none`, client certificates are not requested. With `given`, a certificate is optional, but
+ * must be valid if sent.
+ */
 export type ClientAuth = 'none' | 'given' | 'required';
 
-/** `http/1.1` also for clients that offer no protocol. */
+/** Clients that offer no ALPN protocol get `http/1.1`. */
 export type Protocol = 'http/1.1' | 'h2';
 
 export interface Refusal {
-  /** Short and the same for each cause, as for a metric. */
+  /** A short, fixed identifier, suitable as a metric label. */
   readonly cause: 'no-certificate' | 'certificate' | 'plain-http' | 'version' | 'handshake';
   readonly detail: string;
   readonly address: string | undefined;
@@ -29,25 +32,25 @@ export interface Refusal {
 export interface TlsListenerOptions {
   readonly identity: Identity;
   readonly clientAuth: ClientAuth;
-  /** Of TLS 1.3, in the order of preference. */
+  /** TLS 1.3 cipher suites, in order of preference. */
   readonly cipherSuites: readonly string[];
-  /** The first of them that a client offers is spoken. */
+  /** ALPN protocols in order of preference. The first one that the client offers is used. */
   readonly protocols: readonly Protocol[];
   readonly onSecure: (socket: TLSSocket, protocol: Protocol) => void;
-  /** The connection is closed. */
+  /** Called when a connection is refused. The listener closes the connection. */
   readonly onRefused: (refusal: Refusal) => void;
-  /** What a client is told whose certificate is missing or refused, if it speaks HTTP/1.1. */
+  /** Builds the response for an HTTP/1.1 client whose certificate is missing or refused. */
   readonly farewell?: (refusal: Refusal) => Uint8Array;
 }
 
 const HANDSHAKE_MS_MAX = 10_000;
-/** For the client to read why it was refused: closing at once would reset the connection before. */
+/** Time for the client to read why it was refused. Closing immediately would reset the connection first. */
 const LINGER_MS = 1_000;
 
 export class TlsListener {
   readonly #options: TlsListenerOptions;
   readonly #server: Server;
-  /** Also after their handshake. */
+  /** All open sockets, both during and after their handshake. */
   readonly #sockets = new Set<Socket>();
 
   constructor(options: TlsListenerOptions) {
@@ -56,9 +59,10 @@ export class TlsListener {
       ...contextOf(options, options.identity),
       handshakeTimeout: HANDSHAKE_MS_MAX,
       requestCert: options.clientAuth !== 'none',
-      // Why: `#judge` tells why a certificate is refused, and Node does not.
+      // `#judge` rejects invalid certificates instead, because it reports the reason and Node does
+      // not.
       rejectUnauthorized: false,
-      // Why no list: browsers prefer h2, which here is for gRPC alone.
+      // A callback chooses the protocol, because browsers prefer h2, which here is for gRPC alone.
       ALPNCallback: ({ protocols }) =>
         options.protocols.find((protocol) => protocols.includes(protocol)),
     });
@@ -72,18 +76,18 @@ export class TlsListener {
   /** Begins a handshake. */
   accept(socket: Socket): void {
     this.#sockets.add(socket);
-    // Why: else a peer that leaves during the handshake is waited for.
+    // Otherwise the server would keep waiting for a peer that disconnects during the handshake.
     socket.allowHalfOpen = false;
     socket.once('close', () => this.#sockets.delete(socket));
     this.#server.emit('connection', socket);
   }
 
-  /** Holds for connections from now on. Those that are open stay. */
+  /** The new identity applies to new connections. Open connections are unaffected. */
   replace(identity: Identity): void {
     this.#server.setSecureContext(contextOf(this.#options, identity));
   }
 
-  /** Ends all connections that have come by this listener, and the handshakes under way. */
+  /** Closes all connections that this listener has accepted, including those still in their handshake. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
@@ -101,7 +105,7 @@ export class TlsListener {
     onSecure(socket, protocolOf(socket));
   }
 
-  /** Nothing that the peer sends is looked at. */
+  /** Closes a refused connection, ignoring anything that the peer sends. */
   #part(socket: TLSSocket, refusal: Refusal): void {
     const words = protocolOf(socket) === 'http/1.1' && this.#options.farewell?.(refusal);
     if (!words) {
@@ -114,13 +118,13 @@ export class TlsListener {
   }
 }
 
-/** Undefined: the client may come in. */
+/** Returns undefined if the client is accepted. */
 function certificateFault(
   socket: TLSSocket,
   clientAuth: ClientAuth,
 ): Omit<Refusal, 'address'> | undefined {
   if (clientAuth === 'none') return undefined;
-  // Why first: `authorized` can be true without a certificate (nodejs/node#35317).
+  // Check this first, because `authorized` can be true without a certificate (nodejs/node#35317).
   if (socket.getPeerX509Certificate() === undefined) {
     if (clientAuth === 'given') return undefined;
     return { cause: 'no-certificate', detail: 'the client has sent no certificate' };

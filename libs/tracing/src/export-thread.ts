@@ -34,9 +34,9 @@ const exportTimeoutMillis = getNumberFromEnv('OTEL_BSP_EXPORT_TIMEOUT') ?? 30_00
 assert(parentPort !== null, 'this module runs in a thread of its own');
 const main = parentPort;
 const settings = workerData as ExportSettings;
-/** The span that is being made: it has its ids already. */
+/** The span that is being created in the SDK. Its ids are already assigned. */
 let making: Span | undefined;
-/** Given to the SDK, and neither sent nor lost yet. */
+/** The number of spans passed to the SDK that are neither sent nor lost yet. */
 let queued = 0;
 
 const log: ReloadLog = { event: (...event) => tell({ kind: 'event', event }) };

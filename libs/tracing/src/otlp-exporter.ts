@@ -1,6 +1,7 @@
 /**
- * The exporters of the SDK on the connections of `libs/outbound`, with its trust, reloaded files and address checks.
- * Encoding, compression, time limits and retries stay with the SDK, because OTLP specifies them.
+ * Runs the SDK's exporters over the connections of `libs/outbound`, with its trusted authorities,
+ * TLS file reloading and address checks. Encoding, compression, time limits and retries stay with
+ * the SDK, because OTLP specifies them.
  */
 import { credentials } from '@grpc/grpc-js';
 import { ExportResultCode } from '@opentelemetry/core';
@@ -31,7 +32,7 @@ const GRPC_PROXY_VARIABLES = [
   'no_proxy',
 ];
 
-/** An address without a path is that of a receiver of all signals. */
+/** An endpoint without a path is treated as the base URL for all OTLP signals. */
 export function otlpExporter({ endpoint, protocol }: ExportSettings, log: ReloadLog): SpanExporter {
   const url = new URL(endpoint);
   const tls = tlsOfVariables(process.env, log);
@@ -74,8 +75,8 @@ function judged(url: URL, exporter: SpanExporter): SpanExporter {
 }
 
 /**
- * Rejects with `AddressRefused`. Why variables: grpc-js takes its proxy only from them. The thread of the
- * export has its own copy of the environment.
+ * Rejects with `AddressRefused`. The proxy is set through environment variables, because grpc-js
+ * reads it only from there. The thread of the export has its own copy of the environment.
  */
 async function chooseRoute(url: URL): Promise<void> {
   for (const name of GRPC_PROXY_VARIABLES) delete process.env[name];

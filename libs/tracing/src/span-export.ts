@@ -1,6 +1,6 @@
 /**
- * The serving thread's side of the export: it hands spans over in batches. A receiver that is slow or away, and even the end
- * of the other thread, cost spans and nothing else.
+ * The serving thread's side of the export: it hands spans over in batches. If the receiver is slow
+ * or down, or the export thread exits, spans are lost but nothing else is affected.
  */
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -33,7 +33,7 @@ export class SpanExport {
     this.#thread = new Worker(program, { workerData: settings, env });
     listCertificates(sdkVariables, log);
     let last: Loss | undefined;
-    // Why no query: it may hold a key of the receiver.
+    // Drop the query string, because it may contain an API key for the receiver.
     const [receiver = ''] = settings.endpoint.split('?');
     const tell = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
@@ -66,7 +66,7 @@ export class SpanExport {
     else if (this.#spans.push(span) === 1) setTimeout(() => this.#handOver(), HAND_OVER_MS);
   };
 
-  /** Sends what is left, for a few seconds at most. */
+  /** Flushes the remaining spans, waiting at most a few seconds. */
   async stop(): Promise<void> {
     if (this.#hasEnded) return;
     this.#handOver();
@@ -86,7 +86,10 @@ export class SpanExport {
   }
 }
 
-/** For a receiver that answers 404. Many name a base address, to which other programs append the path. */
+/**
+ * Advice for when the receiver answers 404. Many receivers document a base URL, to which other
+ * programs append the path.
+ */
 function pathHint(receiver: string): string {
   const base = receiver.replace(/\/$/, '');
   if (base.endsWith(TRACES_PATH) || new URL(base).pathname === '/') {

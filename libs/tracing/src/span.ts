@@ -1,21 +1,21 @@
-/** A finished span as plain data, and what else passes between the serving thread and that of the export. */
+/** A finished span as plain data, and the other messages between the serving thread and the export thread. */
 import type { ReloadLog } from '@kvstore/outbound';
 
 export interface Span {
   readonly name: string;
-  /** `server`: a whole request. */
+  /** A `server` span covers a whole request. */
   readonly kind: 'server' | 'internal';
   readonly traceId: string;
   readonly spanId: string;
-  /** Undefined: the trace begins with it. */
+  /** Undefined for the root span of a trace. */
   readonly parentId: string | undefined;
   /** The caller's `tracestate`. */
   readonly state: string | undefined;
-  /** Unix time, with fractions. */
+  /** Unix time in milliseconds, with fractions. */
   readonly startMs: number;
   readonly endMs: number;
   readonly attributes: Readonly<Record<string, string | number | undefined>>;
-  /** Why it failed. */
+  /** The error message, if the operation failed. */
   readonly error?: string | undefined;
 }
 
@@ -35,7 +35,7 @@ export type FromExport =
   | Loss
   | { readonly kind: 'warning'; readonly text: string };
 
-/** So many spans did not reach the receiver. */
+/** Reports that `lost` spans did not reach the receiver. */
 export interface Loss {
   readonly kind: 'loss';
   readonly lost: number;

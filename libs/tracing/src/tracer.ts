@@ -3,8 +3,8 @@
  *
  * Invariants
  *   1. A request that is not traced allocates nothing here.
- *   2. At most `TRACES_PER_SECOND_MAX` are traced in a second, whatever callers ask for.
- *   3. A `traceparent` that is not valid counts as none. It never fails a request.
+ *   2. At most `TRACES_PER_SECOND_MAX` requests are traced in a second, whatever callers ask for.
+ *   3. A `traceparent` that is not valid is ignored. It never fails a request.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
@@ -14,7 +14,7 @@ const TRACES_PER_SECOND_MAX = 1_000;
 /** Later versions may have more after the flags. */
 const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
-/** The last digits of flags whose lowest bit, sampled, is set. */
+/** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
 const SAMPLED = '13579bdf';
 const TRACE_ID_START = 3;
 const FLAGS_END = 54;
@@ -25,20 +25,20 @@ export interface TraceFields {
 }
 
 interface SpanOf extends Pick<Span, 'name' | 'attributes' | 'error'> {
-  /** In the time of `performance.now()`. */
+  /** A `performance.now()` timestamp. */
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** Of one request. */
+/** The trace of one request. */
 export class Trace {
   readonly traceId: string;
-  /** Of the span of the whole request. */
+  /** The id of the span that covers the whole request. */
   readonly spanId = idOf(8);
   readonly #parentId: string | undefined;
   readonly #state: string | undefined;
   readonly #emit: (span: Span) => void;
-  /** Why for each trace: the monotonic clock stands still while a machine sleeps. */
+  /** Computed for each trace, because the monotonic clock stands still while a machine sleeps. */
   readonly #originMs = originMs();
   #isOver = false;
 
@@ -58,7 +58,10 @@ export class Trace {
     return `00-${this.traceId}-${this.spanId}-01`;
   }
 
-  /** A part of the request, or of the span `parentId`. It may come after the end. Returns its id. */
+  /**
+   * Adds a child span to the request, or to the span `parentId`, and returns its id. May be called
+   * after the request has ended.
+   */
   add(span: SpanOf, parentId = this.spanId): string {
     const spanId = idOf(8);
     this.#finish(span, { kind: 'internal', spanId, parentId });
@@ -108,7 +111,7 @@ export class Tracer {
     return trace?.isOver === false ? trace : undefined;
   }
 
-  /** Undefined: the request is not traced. */
+  /** Returns undefined if the request is not traced. */
   begin(request: TraceFields): Trace | undefined {
     const given = request.field('traceparent');
     const parent = given !== undefined && TRACEPARENT.test(given) ? given : undefined;
@@ -118,7 +121,10 @@ export class Tracer {
     return new Trace(parent, (state?.length ?? 0) > TRACESTATE_MAX ? undefined : state, this.#emit);
   }
 
-  /** Also for requests without a trace: one may begin while the one before it on its connection is answered. */
+  /**
+   * Must be used for untraced requests too: a request may start while the previous one on its
+   * connection is being answered, and would inherit its trace.
+   */
   within<Result>(trace: Trace | undefined, work: () => Result): Result {
     return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
   }
@@ -150,7 +156,7 @@ function idOf(bytes: number): string {
   return randomBytes(bytes).toString('hex');
 }
 
-/** `Date.now()` has whole milliseconds, so it is taken only when the precise time is off. */
+/** `Date.now()` has whole milliseconds, so it is used only when the high-resolution clock has drifted. */
 function originMs(): number {
   const byWallClock = Date.now() - performance.now();
   return Math.abs(byWallClock - performance.timeOrigin) < 2 ? performance.timeOrigin : byWallClock;

@@ -1,7 +1,7 @@
 /**
- * Reads JSON as a message of the declaration. Strict, because a mistyped name that is ignored would be a write without
- * its condition or time to live: a name that the message does not have is refused with the nearest one that it has, and
- * so is a value of another type. Throws `FieldError`.
+ * Reads JSON as a message of the declaration. Strict, because a mistyped name that is ignored would
+ * be a write without its condition or time to live: an unknown name is rejected with the nearest
+ * valid one as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
  */
 import { nearestName } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
@@ -18,14 +18,14 @@ type Names = ReadonlySet<string>;
 const NONE: Names = new Set();
 
 /**
- * What `parseJson` has read; `elsewhere` names the fields that the request has outside of its body. Fields that are
- * not there are at their defaults.
+ * `value` is the result of `parseJson`. `elsewhere` names the fields that the request has outside
+ * of its body. Missing fields get their defaults.
  */
 export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, elsewhere = NONE): M {
   return message(schema, value, '', elsewhere) as M;
 }
 
-/** `path` leads to the object, with a dot after it. */
+/** `path` is the path of the object, with a trailing dot. */
 function message(schema: MessageSchema, value: unknown, path: string, elsewhere = NONE): Fields {
   if (!isObject(value)) {
     const names = knownFields(schema, elsewhere)
@@ -86,7 +86,7 @@ function unknown(name: string, known: readonly FieldSchema[], path: string): str
   return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
 }
 
-/** null stands for a field that is unset, where that is something else than its default. */
+/** null means unset for an optional field, where unset differs from the default. */
 function fieldValue(field: FieldSchema, value: unknown, path: string, encoding: Encoding): unknown {
   if (value === null && field.rule === 'optional') return undefined;
   if (field.rule === 'map') return mapOf(value, path);
@@ -97,7 +97,7 @@ function fieldValue(field: FieldSchema, value: unknown, path: string, encoding: 
 
 function mapOf(value: unknown, path: string): Fields {
   if (!isObject(value)) return refuse(`needs ${path}, a JSON object of strings`);
-  // Why no prototype: a name of a client's is a key here.
+  // No prototype, because the keys come from the client.
   const map = Object.create(null) as Fields;
   for (const [name, text] of Object.entries(value)) {
     map[requireString(name, path)] = requireString(text, `${path}.${name.slice(0, 64)}`);

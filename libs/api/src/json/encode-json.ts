@@ -1,8 +1,10 @@
 /**
- * Writes messages as JSON: the names of the declaration, in the order in which the handler gave them; 64-bit numbers
- * as numbers, times in ISO 8601. What is undefined is left out, null is null.
+ * Writes messages as JSON: the names of the declaration, in the order in which the handler gave
+ * them; 64-bit numbers as numbers, times in ISO 8601. Undefined fields are omitted, and null is
+ * written as null.
  *
- * A page has a thousand entries with a dozen members each: how a member is written is found out once for each schema.
+ * A page has a thousand entries with a dozen members each, so the writer of each member is built
+ * only once for each schema.
  */
 import { assert } from '@kvstore/std';
 import type { Draft } from '../draft.ts';
@@ -14,15 +16,15 @@ import { JSON_MEMBER } from './parse-json.ts';
 import { onOneLine, type ValueForm, withJsonMember } from './value-form.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-/** `encoding`: of all the bytes of the message that has the value. */
+/** `encoding` applies to all bytes fields of the message that contains the value. */
 type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
 interface Member {
-  /** Its name as JSON, and the colon. */
+  /** The member's name as JSON, followed by a colon. */
   readonly head: string;
   readonly isBytes: boolean;
   readonly write: Write;
-  /** Of a list: writes one item. */
+  /** Writes one item, if the member is a list. */
   readonly writeItem: Write | undefined;
 }
 
@@ -44,8 +46,8 @@ export function encodeJson<M>(
 }
 
 /**
- * The same text in parts, so that the caller can pause between them: an answer may have a thousand entries. Each item of a
- * list is a part, and a long value is several.
+ * Like `encodeJson`, but yields the text in parts, so that the caller can pause between them: an
+ * answer may have a thousand entries. Each item of a list is a part, and a long value is several.
  */
 export function* jsonParts<M>(
   schema: MessageSchema<M>,
@@ -179,7 +181,7 @@ function listWriter(write: Write): Write {
 
 function writerOfType(type: FieldSchema['type']): Write {
   if (typeof type === 'object') {
-    // Why not at once: a message may have itself within it.
+    // Look up the writer lazily, because message types may be recursive.
     if (type.is === 'message')
       return (value, encoding, form) => writerOf(type)(value, encoding, form);
     return (value) => `"${shownName(value as string)}"`;
@@ -203,12 +205,12 @@ function writerOfType(type: FieldSchema['type']): Write {
 
 const SPECIAL = /[^ !#-[\]-~]/;
 
-/** Most texts need no more than their quotes, which takes a third of the time. */
+/** Most strings need no escaping, and just adding quotes takes a third of the time of `JSON.stringify`. */
 function quoted(text: string): string {
   return SPECIAL.test(text) ? JSON.stringify(text) : `"${text}"`;
 }
 
-/** Of a value of an enum. */
+/** Returns the JSON name of an enum value. */
 export function shownName(name: string): string {
   return name.toLowerCase();
 }

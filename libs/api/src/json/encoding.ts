@@ -1,12 +1,12 @@
 /**
- * Bytes in JSON: text when they are UTF-8, else base64; `encoding` beside them says which. One for all the bytes of a
- * message.
+ * Bytes in JSON are text if they are valid UTF-8, and otherwise base64. The member `encoding` says
+ * which, and applies to all bytes fields of a message.
  */
 import { isUtf8 } from 'node:buffer';
 
 export type Encoding = 'utf8' | 'base64';
 
-/** The member of a JSON object that has bytes. */
+/** The name of the member that gives the encoding of an object's bytes fields. */
 export const ENCODING = 'encoding';
 
 const BASE64 = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/;
@@ -19,7 +19,7 @@ export function textOfBytes(bytes: Uint8Array, encoding: Encoding): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding);
 }
 
-/** Undefined when the text is not base64. With or without padding, of either alphabet (RFC 4648). */
+/** Returns undefined for invalid base64. Accepts both alphabets (RFC 4648), with or without padding. */
 export function bytesOfText(text: string, encoding: Encoding): Uint8Array | undefined {
   if (encoding === 'utf8') return Buffer.from(text, 'utf8');
   const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;

@@ -1,9 +1,12 @@
-/** Times in ISO 8601, UTC with milliseconds: as `toISOString` writes them, in a fifth of its time within one day. */
+/**
+ * Formats times in ISO 8601, as UTC with milliseconds. The output equals that of `toISOString`, but
+ * takes a fifth of the time while the day stays the same.
+ */
 const DAY_MS = 86_400_000;
 const TWO_DIGITS = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, '0'));
 
 let lastDay = NaN;
-/** With its `T`. */
+/** The cached date, including the trailing `T`. */
 let lastDate = '';
 
 export function isoTime(timeMs: number): string {

@@ -1,4 +1,4 @@
-/** Puts integers and times as JSON into reserved bytes. Each function returns where its text ends. */
+/** Writes integers and times as JSON into reserved bytes. Each function returns the end offset. */
 import { literal, LITERAL_SLACK_BYTES, putLiteral } from '../literal.ts';
 import { isoTime } from './iso-time.ts';
 
@@ -17,7 +17,7 @@ const PAIRS = Uint16Array.from(
   (_, n) => (ZERO + Math.floor(n / 10)) | ((ZERO + (n % 10)) << 8),
 );
 
-/** An integer within 2^53-1 of 0. */
+/** Writes a safe integer (within 2^53-1 of 0). */
 export function putInt(view: DataView, at: number, value: number): number {
   if (value < 0 || value > INT32_MAX) return putAscii(view, at, String(value));
   let end = at + 1;
@@ -29,7 +29,7 @@ export function putInt(view: DataView, at: number, value: number): number {
   return end;
 }
 
-/** Milliseconds since 1970, as a string in ISO 8601. */
+/** Writes milliseconds since 1970 as an ISO 8601 string. */
 export function putTime(view: DataView, at: number, timeMs: number): number {
   if (timeMs < 0 || timeMs >= YEAR_10000_MS) return putAscii(view, at, `"${isoTime(timeMs)}"`);
   const end = putLiteral(view, at, TIME);
@@ -61,12 +61,12 @@ function putAscii(view: DataView, at: number, text: string): number {
   return at + text.length;
 }
 
-/** The dates of days that were asked for, by the day's lowest bits. */
+/** The size of the date cache, which is indexed by the low bits of the day number. */
 const KNOWN_DAYS = 1_024;
 const knownDays = new Int32Array(KNOWN_DAYS).fill(-1);
 const knownDates = new Int32Array(KNOWN_DAYS);
 
-/** Century, year of the century, month and day, a byte each, of a day since 1970. */
+/** Converts a day since 1970 to century, year of the century, month and day, packed as one byte each. */
 function dateOf(day: number): number {
   const place = day & (KNOWN_DAYS - 1);
   if (knownDays[place] !== day) {

@@ -3,7 +3,7 @@ import { type Encoding, textOfBytes } from './encoding.ts';
 
 /** Only the last piece of a document is shorter. */
 export const PIECE_BYTES_MIN = 96 * 1024;
-/** The minimum, and one more escaped entry. */
+/** Room for the minimum plus one more escaped entry. */
 export const PIECE_BYTES_MAX = 320 * 1024;
 /** Longer values are converted in slices of this size. A multiple of 3, so that base64 needs no padding. */
 export const SLICE_BYTES = 30 * 1024;

@@ -74,7 +74,7 @@ export class JsonSource {
     });
   }
 
-  /** Undefined: the text is a scalar. */
+  /** Returns undefined if the text is a scalar. */
   #part(text: string): JsonSource | undefined {
     const isNested = text.startsWith('{') || text.startsWith('[');
     return isNested ? new JsonSource(text, this.#opened) : undefined;

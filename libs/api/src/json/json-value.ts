@@ -10,7 +10,10 @@ export function takesJsonValue({ byName }: MessageSchema): boolean {
   return byName.get('value')?.type === 'bytes';
 }
 
-/** The text that is stored, without white space. Undefined: the value has more than `NESTING_MAX` levels. */
+/**
+ * Returns the text to store, without white space, or undefined if the value has more than
+ * `NESTING_MAX` levels.
+ */
 export function storedJson(value: unknown): string | undefined {
   if (value instanceof JsonSource) return value.compact();
   return isDeeperThan(NESTING_MAX, value) ? undefined : JSON.stringify(value);

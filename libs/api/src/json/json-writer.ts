@@ -1,7 +1,7 @@
 /**
- * Writes JSON as UTF-8, with the bytes that `JSON.stringify` gives, and makes no string on the way. One document at a
- * time goes into a scratch buffer that is kept; `finish` hands out a copy, or the scratch itself when it has become
- * large. The caller writes the punctuation, as `literal`s.
+ * Writes JSON as UTF-8, with the bytes that `JSON.stringify` gives, without intermediate strings.
+ * One document at a time goes into a reused scratch buffer; `finish` hands out a copy, or the
+ * scratch itself when it has become large. The caller writes the punctuation, as `literal`s.
  */
 import { isUtf8 } from 'node:buffer';
 import { type Literal, LITERAL_SLACK_BYTES, putLiteral, viewOf } from '../literal.ts';
@@ -9,11 +9,11 @@ import { textOfBytes } from './encoding.ts';
 import { INT_BYTES_MAX, putInt } from './json-numbers.ts';
 
 const SCRATCH_BYTES = 16 * 1024;
-/** A page of a hundred entries fits into a scratch that is kept. */
+/** The largest scratch buffer that is reused. A page of a hundred entries fits. */
 const KEPT_BYTES_MAX = 256 * 1024;
 /** Longer texts are converted faster by the runtime. */
 const ASCII_LOOP_MAX = 64;
-/** Longer bytes are copied as a whole, and then checked eight at a time. */
+/** Longer byte strings are copied in one go, and then checked eight bytes at a time. */
 const LOOP_BYTES_MAX = 32;
 const ESCAPE_BYTES_MAX = '\\u0000'.length;
 const QUOTE = 0x22;
@@ -34,7 +34,7 @@ export class JsonWriter {
     return this;
   }
 
-  /** For a caller that puts up to `count` bytes from `length` on by itself, and then calls `commit`. */
+  /** Lets the caller write up to `count` bytes directly at offset `length`, and then call `commit`. */
   reserve(count: number): DataView {
     this.#reserve(count);
     return this.#view;
@@ -45,14 +45,14 @@ export class JsonWriter {
     return this;
   }
 
-  /** Text that is JSON already. */
+  /** Writes text that is already JSON. */
   raw(json: string): this {
     this.#reserve(Buffer.byteLength(json));
     this.#at += this.#bytes.write(json, this.#at);
     return this;
   }
 
-  /** A string, with its quotes. */
+  /** Writes a string with its quotes. */
   text(text: string): this {
     const { length } = text;
     if (length > ASCII_LOOP_MAX) return this.raw(JSON.stringify(text));
@@ -70,7 +70,7 @@ export class JsonWriter {
     return this;
   }
 
-  /** `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
+  /** Writes `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
   utf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#at;
     this.#reserve(to - from + 2);
@@ -103,7 +103,7 @@ export class JsonWriter {
     return true;
   }
 
-  /** A string. */
+  /** Writes the bytes as a base64 string. */
   base64(bytes: Uint8Array): this {
     const text = textOfBytes(bytes, 'base64');
     this.#reserve(text.length + 2);
@@ -113,12 +113,12 @@ export class JsonWriter {
     return this;
   }
 
-  /** An integer within 2^53-1 of 0. */
+  /** Writes a safe integer (within 2^53-1 of 0). */
   int(value: number): this {
     return this.commit(putInt(this.reserve(INT_BYTES_MAX), this.#at, value));
   }
 
-  /** The document, owned by the caller; the writer starts again empty. */
+  /** Returns the document, which the caller then owns, and resets the writer. */
   finish(): Buffer {
     const length = this.#at;
     const scratch = this.#bytes;
@@ -138,7 +138,10 @@ export class JsonWriter {
     return this;
   }
 
-  /** Copies all to `at`, and returns how many of the first bytes are sure to stand for themselves. */
+  /**
+   * Copies the bytes to offset `at`, and returns the length of the prefix that is known to need no
+   * escaping.
+   */
   #copyPlain(bytes: Uint8Array, from: number, to: number, at: number): number {
     const length = to - from;
     this.#bytes.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
@@ -167,17 +170,20 @@ export class JsonWriter {
   }
 }
 
-/** By the code of a character, up to the backslash. */
+/** The JSON form of each character up to the backslash, indexed by character code. */
 const ESCAPES = Array.from({ length: BACKSLASH + 1 }, (_, code) =>
   JSON.stringify(String.fromCharCode(code)).slice(1, -1),
 );
 
-/** ASCII that stands for itself in a string. */
+/** Whether the code is ASCII that needs no escaping in a string. */
 function isPlain(code: number): boolean {
   return code >= 0x20 && code < 0x80 && code !== QUOTE && code !== BACKSLASH;
 }
 
-/** The high bits of all four bytes are 0 if each `isPlain`: a subtraction sets that of a byte below its bound. */
+/**
+ * Tests four bytes at once. All four high bits of the result are 0 if each byte `isPlain`, because
+ * a subtraction sets the high bit of a byte below its bound.
+ */
 function specialBits(word: number): number {
   const control = (word - 0x2020_2020) | 0;
   const quote = ((word ^ 0x2222_2222) - 0x0101_0101) | 0;

@@ -1,7 +1,7 @@
 /**
- * JSON of a client, read strictly: what `JSON.parse` would guess is an error here. A name that an object has twice is
- * refused, as the first value would be lost. A byte-order mark and UTF-16 with one are read, as editors and shells
- * write them. Throws `FieldError`.
+ * Parses a client's JSON strictly: what `JSON.parse` would guess is an error here. A name that an
+ * object has twice is refused, as the first value would be lost. A byte-order mark, and UTF-16 that
+ * has one, are accepted, because editors and shells write them. Throws `FieldError`.
  */
 import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
@@ -11,7 +11,7 @@ import { checkJsonSyntax, itemsIn } from './json-syntax.ts';
 /** The member that gives a value as JSON, in place of `value`. */
 export const JSON_MEMBER = 'json';
 
-/** A text is dense if it has too many items for a tree: in all, or for its length. */
+/** A text is dense if it has too many items to parse into a tree, in total or relative to its length. */
 const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 
 /** Numbers keep their digits inside of members named `exactMember`. In a dense text, such a member may be a `JsonSource`. */
@@ -54,7 +54,7 @@ function decodeBody(bytes: Uint8Array): string {
   }
 }
 
-/** What a command line sends that lacks the `@` before the name of a file. */
+/** Matches a bare file name, which curl sends if the `@` before it is missing. */
 const FILE_NAME = /^[\w~./-]{1,255}[.]\w{1,9}$/;
 
 function fileHint(name: string): string {
@@ -72,9 +72,9 @@ const BACKSLASH = 0x5c;
 const [OPEN_OBJECT, CLOSE_OBJECT] = [0x7b, 0x7d];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
 
-/** Of a text that is JSON: the first name that comes a second time in its object. */
+/** Returns the first member name that occurs twice in one object. The text must be valid JSON. */
 export function repeatedName(text: string): string | undefined {
-  /** Of the open objects and arrays; an array has no names. */
+  /** The names seen in each open object, and undefined for each open array. */
   const open: (Set<string> | undefined)[] = [];
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

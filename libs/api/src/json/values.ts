@@ -1,4 +1,4 @@
-/** What a number or a value of an enum may be, for JSON and for query parameters alike. */
+/** The valid values of numbers and enums, for JSON and query parameters alike. */
 import type { EnumSchema, ScalarKind } from '../schema.ts';
 
 export interface NumberRange {
@@ -19,7 +19,10 @@ export function numberRange(kind: ScalarKind): NumberRange {
   return RANGES[kind] ?? UINT64;
 }
 
-/** Names are written in lower case, and read in any. The value 0 is what stands for none: it has no name here. */
+/**
+ * Names are written in lower case, and read case-insensitively. The value 0 means "none", and has
+ * no name here.
+ */
 export function enumValue({ numbers }: EnumSchema, text: string): string | undefined {
   const name = text.toUpperCase();
   return (numbers.get(name) ?? 0) === 0 ? undefined : name;

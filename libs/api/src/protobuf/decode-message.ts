@@ -1,8 +1,8 @@
 /**
  * Reads the messages of the declaration. Throws `DecodeError`, and `FieldError` where it can say what is wrong.
  *
- * A field that comes twice: the last one counts, messages are merged, lists joined. Unknown fields are skipped.
- * Bytes are views of the message.
+ * If a field occurs twice, the last value wins, messages are merged, and lists are concatenated.
+ * Unknown fields are skipped. Bytes are views of the message.
  */
 import { DecodeError } from '@kvstore/std';
 import { NO_BYTES, NO_TEXTS } from '../defaults.ts';
@@ -10,7 +10,10 @@ import { FieldError } from '../field-error.ts';
 import type { EnumSchema, FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import { ProtoReader, WireType } from './proto-reader.ts';
 
-/** Of all lists and maps of a message together: a peer must not make us collect a million. */
+/**
+ * The limit on items in all lists and maps of a message together, so that a peer cannot make us
+ * collect millions.
+ */
 const ITEMS_MAX = 100_000;
 /** The limit for all text fields of a message, which handlers split, escape and parse. A batch with the longest keys and tags fits. */
 const TEXT_CHARS_MAX = 7 * 1024 * 1024;
@@ -25,7 +28,7 @@ export function decodeMessage<M>(schema: MessageSchema<M>, bytes: Buffer): M {
   return message as M;
 }
 
-/** Every field at its default. */
+/** Creates a message with every field at its default. */
 export function newMessage<M>(schema: MessageSchema<M>): M {
   if (schema.create !== undefined) return schema.create() as M;
   const message: Fields = {};
@@ -90,7 +93,7 @@ class MessageReader {
     into[name] = value;
   }
 
-  /** One item, or a packed list of numbers. */
+  /** Reads one item, or a packed list of numbers. */
   #takeItem(reader: ProtoReader, field: FieldSchema, into: unknown[]): void {
     const wireType = wireTypeOf(field.type);
     if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
@@ -179,7 +182,7 @@ function enumName(reader: ProtoReader, type: EnumSchema, field: string): string 
   return name;
 }
 
-/** google.protobuf.Timestamp. Like any message, it is merged into an `earlier` one. */
+/** Reads a `google.protobuf.Timestamp`. Like any message, it is merged into an `earlier` one. */
 function milliseconds(reader: ProtoReader, name: string, earlier = 0): number {
   const millis = ((earlier % 1_000) + 1_000) % 1_000;
   let seconds = Math.round((earlier - millis) / 1_000);

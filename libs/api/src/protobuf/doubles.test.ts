@@ -1,4 +1,4 @@
-/** Doubles in both codecs. Those of protobuf are compared with protobufjs. */
+/** Doubles in both codecs. The protobuf encoding is compared with protobufjs. */
 import fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { decodeJson } from '../json/decode-json.ts';

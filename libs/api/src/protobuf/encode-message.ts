@@ -4,7 +4,7 @@ import type { MessageSchema } from '../schema.ts';
 import { ProtoWriter } from './proto-writer.ts';
 import { SchemaWriters } from './schema-writers.ts';
 
-/** One for all: a message is written without interruption. */
+/** One writer can be shared, because each message is written synchronously. */
 const shared = new ProtoWriter();
 const writers = new SchemaWriters(itemWriters);
 

@@ -1,4 +1,7 @@
-/** Every message of the declaration, beside the codec of proto-loader, which reads the proto file by itself. */
+/**
+ * Compares our codec with that of proto-loader for every declared message. proto-loader reads the
+ * proto file independently.
+ */
 import { join } from 'node:path';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import { hostileBytes } from '@kvstore/testing';
@@ -58,7 +61,7 @@ function objectOf(
   return type.is === 'enum' ? fc.constantFrom(...type.numbers.keys()) : inner(type);
 }
 
-/** As proto-loader has it: a time is a message, what is unset is not there or null. */
+/** Converts to proto-loader's form: a time is a message, and unset fields are absent or null. */
 function foreign(schema: MessageSchema, message: Fields): Fields {
   const shown = schema.fields.flatMap((field): [string, unknown][] => {
     const value = message[field.name];

@@ -1,6 +1,6 @@
 /**
- * Puts varints and times into reserved bytes. Each function returns where its bytes end, and may overwrite three more within
- * its maximum.
+ * Writes varints and times into reserved bytes. Each function returns the end offset, and may
+ * overwrite up to three further bytes within its maximum size.
  */
 export const VARINT = 0;
 export const BYTES = 2;
@@ -10,14 +10,14 @@ export const TIME_BYTES_MAX = 1 + 2 * (1 + VARINT_BYTES_MAX);
 const TWO_28 = 0x1000_0000;
 const CONTINUED = 0x8080_8080 | 0;
 
-/** An integer of 0..2^53-1. */
+/** Writes an integer from 0 to 2^53-1. */
 export function putVarint(view: DataView, at: number, value: number): number {
   if (value < TWO_28) return putShort(view, at, value | 0);
   view.setInt32(at, spread(value | 0) | CONTINUED, true);
   return putShort(view, at + 4, (value / TWO_28) | 0);
 }
 
-/** Two's complement in 64 bits. */
+/** Writes a negative integer as 64-bit two's complement. */
 export function putNegative(view: DataView, offset: number, value: number): number {
   let at = offset;
   let rest = BigInt.asUintN(64, BigInt(value));
@@ -26,7 +26,10 @@ export function putNegative(view: DataView, offset: number, value: number): numb
   return at + 1;
 }
 
-/** A google.protobuf.Timestamp with its length, of milliseconds since 1970: any integer within 2^53-1 of 0. */
+/**
+ * Writes a length-prefixed `google.protobuf.Timestamp`. `time` is milliseconds since 1970, and may
+ * be any integer within 2^53-1 of 0.
+ */
 export function putTimestamp(view: DataView, start: number, time: number): number {
   let seconds = Math.floor(time / 1_000);
   // Why: far from 1970 the quotient may be rounded up to the next second.
@@ -45,14 +48,14 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
   return at;
 }
 
-/** An integer below 2^28, in one store. */
+/** Writes an integer below 2^28 with a single 32-bit store. */
 function putShort(view: DataView, at: number, value: number): number {
   const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
   view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
   return at + length;
 }
 
-/** The lowest 28 bits, seven in each byte. */
+/** Spreads the lowest 28 bits over four bytes, seven bits each. */
 function spread(value: number): number {
   const halves = (value & 0x3fff) | ((value & 0xfff_c000) << 2);
   return (halves & 0x007f_007f) | ((halves & 0x3f80_3f80) << 1);

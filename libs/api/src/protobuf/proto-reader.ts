@@ -1,9 +1,9 @@
 /**
- * Reads the fields of a protobuf message in order (protobuf encoding, proto3). Bounds-checked and strict: what
- * is not well-formed, text that is not UTF-8 among it, throws `DecodeError`. Unknown fields, and known ones
- * with another wire type than they should have, are skipped by the caller's `skip`.
+ * Reads the fields of a protobuf message in order (protobuf encoding, proto3). Bounds-checked and
+ * strict: malformed input, including invalid UTF-8, throws `DecodeError`. Unknown fields, and known
+ * ones with the wrong wire type, are skipped by the caller's `skip`.
  *
- * 64-bit integers are numbers: exact up to 2^53, above it merely above 2^53.
+ * 64-bit integers are read as JavaScript numbers: exact up to 2^53, and rounded above that.
  */
 import { isUtf8 } from 'node:buffer';
 import { DecodeError } from '@kvstore/std';
@@ -79,14 +79,15 @@ export class ProtoReader {
     throw new DecodeError('a number without an end');
   }
 
-  /** In two's complement; exact for numbers from -2^53. */
+  /** Reads a two's complement integer. Negative values are exact down to -2^53. */
   int64(): number {
     const start = this.#at;
     const value = this.uint64();
     const last = this.#at - 1;
     if (last - start < VARINT_BYTES_MAX - 1 || ((this.#bytes[last] as number) & 1) === 0)
       return value;
-    // Why: of a small negative number, only the distance to -1 is exact.
+    // Why: the unsigned form of a small negative number loses precision, but its distance to -1
+    // does not.
     let distance = 0;
     let scale = 1;
     for (let at = start; at < last; at++) {
@@ -96,7 +97,7 @@ export class ProtoReader {
     return -1 - distance;
   }
 
-  /** In two's complement, and exact. */
+  /** Reads a two's complement integer without rounding. */
   bigInt64(): bigint {
     const start = this.#at;
     const rounded = this.uint64();
@@ -121,7 +122,7 @@ export class ProtoReader {
     return value !== 0;
   }
 
-  /** A view. */
+  /** Returns a view of the input, not a copy. */
   bytes(): Buffer {
     return this.#bytes.subarray(this.#pass(), this.#at);
   }
@@ -132,7 +133,7 @@ export class ProtoReader {
     return start === this.#at ? '' : this.#bytes.toString(encoding, start, this.#at);
   }
 
-  /** Text as its bytes: a view. */
+  /** Returns the validated UTF-8 bytes of a string, as a view of the input. */
   utf8(): Buffer {
     const start = this.#pass();
     this.#checkText(start);
@@ -144,7 +145,7 @@ export class ProtoReader {
     return new ProtoReader(this.#bytes, this.#pass(), this.#at);
   }
 
-  /** Moves behind a value with a length, and returns where it begins. */
+  /** Advances past a length-delimited value, and returns its start offset. */
   #pass(): number {
     const length = this.uint64();
     const start = this.#at;
@@ -153,7 +154,7 @@ export class ProtoReader {
     return start;
   }
 
-  /** Checks that the value just passed is UTF-8. True: it is known to be ASCII. */
+  /** Checks that the value just read is UTF-8. Returns true if it is also known to be ASCII. */
   #checkText(start: number): boolean {
     if (isAscii(this.#bytes, start, this.#at)) return true;
     if (isUtf8(this.#bytes.subarray(start, this.#at))) return false;
@@ -198,7 +199,7 @@ export class ProtoReader {
 
 const ASCII_LOOP_MAX = 64;
 
-/** Only short ones are looked at: for others the platform is faster. */
+/** Returns false for long values without scanning them, because the native check is faster there. */
 function isAscii(bytes: Buffer, start: number, end: number): boolean {
   if (end - start > ASCII_LOOP_MAX) return false;
   for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;

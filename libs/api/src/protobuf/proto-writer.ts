@@ -1,6 +1,6 @@
 /**
- * Writes protobuf messages (proto3: a value that is the default is not written). One message at a time into
- * a scratch buffer that is kept; `finish` hands out a copy, or the scratch itself when it has become large.
+ * Writes proto3 messages, omitting default values. Messages are written one at a time into a reused
+ * scratch buffer; `finish` returns a copy, or the buffer itself if it has grown large.
  */
 import { isUtf8 } from 'node:buffer';
 import { viewOf } from '../literal.ts';
@@ -15,7 +15,7 @@ import {
 } from './proto-numbers.ts';
 
 const SCRATCH_BYTES = 16 * 1024;
-/** A page of a hundred entries fits into a scratch that is kept. */
+/** Size limit for reusing the scratch buffer. A page of a hundred entries fits. */
 const KEPT_BYTES_MAX = 256 * 1024;
 const ASCII_LOOP_MAX = 64;
 const FIXED64 = 1;
@@ -24,14 +24,17 @@ export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
   #at = 0;
-  /** What the length of the last message took: the next one will be similar. */
+  /** Size of the last message's length prefix in bytes, used as an estimate for the next message. */
   #room = 1;
 
   get length(): number {
     return this.#at;
   }
 
-  /** For a caller that puts up to `count` bytes from `length` on by itself, and then calls `commit`. */
+  /**
+   * Lets the caller write up to `count` bytes directly at offset `length`. The caller must then
+   * call `commit`.
+   */
   reserve(count: number): DataView {
     this.#reserve(count);
     return this.#view;
@@ -51,7 +54,7 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Any integer within 2^53-1 of 0; written when it is 0, too. */
+  /** Writes any safe integer, even 0. */
   entryInt(field: number, value: number): this {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | VARINT);
@@ -80,7 +83,7 @@ export class ProtoWriter {
     });
   }
 
-  /** Written when it is 0, too. */
+  /** Writes a double, even 0. */
   entryDouble(field: number, value: number): this {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | FIXED64);
@@ -114,7 +117,10 @@ export class ProtoWriter {
     return this.close(start);
   }
 
-  /** Begins a nested message; `close` takes what it returns, and the same `room`: the bytes left for its length. */
+  /**
+   * Begins a nested message, reserving `room` bytes for its length prefix. Pass the result and the
+   * same `room` to `close`.
+   */
   open(field: number, room = 1): number {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
@@ -141,13 +147,13 @@ export class ProtoWriter {
     return message;
   }
 
-  /** Forgets what was written: whoever wrote it failed. */
+  /** Discards a partly written message after a failure. */
   clear(): this {
     this.#at = 0;
     return this;
   }
 
-  /** Text that is written when it is empty, too. */
+  /** Writes a string, even an empty one. */
   entryText(field: number, value: string): this {
     const { length } = value;
     if (length > ASCII_LOOP_MAX) return this.entryBytes(field, Buffer.from(value, 'utf8'));
@@ -169,7 +175,7 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Bytes that are written when there are none, too. */
+  /** Writes a bytes field, even an empty one. */
   entryBytes(field: number, value: Uint8Array): this {
     this.#begin(field, value.length);
     this.#bytes.set(value, this.#at);
@@ -208,13 +214,13 @@ export class ProtoWriter {
     return this;
   }
 
-  /** google.protobuf.Timestamp of milliseconds since 1970, any integer within 2^53-1 of 0. */
+  /** Writes milliseconds since 1970 (any safe integer) as a google.protobuf.Timestamp. */
   entryTime(field: number, time: number): this {
     const view = this.reserve(VARINT_BYTES_MAX + TIME_BYTES_MAX);
     return this.commit(putTimestamp(view, putVarint(view, this.#at, (field << 3) | BYTES), time));
   }
 
-  /** A map of texts by text. */
+  /** Writes a `map<string, string>`. */
   entryTexts(field: number, texts: Readonly<Record<string, string | null | undefined>>): this {
     for (const name in texts) {
       if (!Object.hasOwn(texts, name)) continue;
@@ -226,7 +232,10 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Begins bytes that the caller adds after what `finish` returns. */
+  /**
+   * Writes only the tag and length of a bytes field. The caller appends the content to the result
+   * of `finish`.
+   */
   bytesToFollow(field: number, length: number): this {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
@@ -253,7 +262,7 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Writes the head of a field of `length` bytes, and reserves these and a few more. */
+  /** Writes the tag and length of a field, and reserves at least `length` bytes for its content. */
   #begin(field: number, length: number): void {
     this.#reserve(VARINT_BYTES_MAX * 2 + length);
     const view = this.#view;

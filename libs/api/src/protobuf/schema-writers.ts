@@ -1,8 +1,9 @@
 /**
- * Writes the messages of the declaration: a field at its default is left out, unless it is optional.
+ * Writes protobuf messages from their schemas. A field with its default value is omitted, unless it
+ * is optional.
  *
- * How a field is written is found out once for each schema. Messages of which a reply has many are written by
- * generated functions, which are faster and write the same bytes.
+ * Field encoders are chosen once per schema. Messages that occur many times in a reply are written
+ * by generated functions, which are faster and write the same bytes.
  */
 import type { FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import type { ProtoWriter } from './proto-writer.ts';
@@ -10,7 +11,7 @@ import type { ProtoWriter } from './proto-writer.ts';
 type Fields = Readonly<Record<string, unknown>>;
 type Write = (writer: ProtoWriter, value: unknown) => void;
 
-/** Generated functions by the name of their message, which is what they take. */
+/** Generated writers, keyed by the name of the message that they write. */
 export type ItemWriters = Readonly<Record<string, (writer: ProtoWriter, message: never) => void>>;
 
 interface Member {

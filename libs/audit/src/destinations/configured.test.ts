@@ -1,7 +1,7 @@
 import { loadConfig } from '@kvstore/config';
 import { configuredDestinations } from './configured.ts';
 
-/** As the specification has it. Nothing here opens or connects to these destinations. */
+/** A complete example of the `audit` section. Nothing here opens or connects to these destinations. */
 const SPECIFIED = `
 audit:
   enabled: true

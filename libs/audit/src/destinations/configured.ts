@@ -17,7 +17,10 @@ import { SyslogDestination } from './syslog.ts';
 import { WebhookDestination } from './webhook.ts';
 
 export interface Configured {
-  /** In records and metrics: its type, with a number from the second of that type on. */
+  /**
+   * The name in records and metrics: the destination's type, plus a number for all but the first of
+   * that type.
+   */
   readonly name: string;
   readonly destination: Destination;
   readonly queueBytesMax: number;
@@ -25,7 +28,7 @@ export interface Configured {
 
 export interface Surroundings extends Pick<ConfigSources, 'env' | 'exists'> {
   readonly gateway: string;
-  /** False: other gateways may have the same configuration and the same disk. */
+  /** False if other gateways may share this configuration and disk. */
   readonly isAlone: boolean;
   readonly log: ReloadLog;
 }
@@ -38,7 +41,7 @@ const TYPES = {
   syslog: { fields: ['address', 'facility', 'severity', ...TLS_FIELDS], make: syslog },
   webhook: { fields: ['url', 'headers', ...TLS_FIELDS], make: webhook },
 };
-/** By their numbers in RFC 5424, section 6.2.1. */
+/** Syslog facilities, indexed by their numbers in RFC 5424, section 6.2.1. */
 const FACILITIES = [
   ...'kern user mail daemon auth syslog lpr news uucp cron authpriv ftp'.split(' '),
   ...'ntp audit alert clock local0 local1 local2 local3 local4 local5 local6 local7'.split(' '),

@@ -1,16 +1,25 @@
 /** Where records go. `prepare` and `write` are called one at a time, and again after a failure. */
 export interface Destination {
-  /** For messages. It has no secret. */
+  /** The destination's path or address, for messages. Contains no secrets. */
   readonly place: string;
   /** Records leave this machine in plain text. */
   readonly isPlain?: boolean;
   /** Set while lines that counted as accepted may have been refused afterwards. The destination still has them. */
   readonly refusal?: string | undefined;
-  /** After such a refusal, `listener` has to cause a `write`, even of no lines. That sends them again. */
+  /**
+   * Registers a callback for late refusals. `listener` must trigger a `write`, even an empty one,
+   * which resends the refused lines.
+   */
   onRefused?(listener: () => void): void;
-  /** Before each `write`. Describes the file if the next line is the first since it was opened. */
+  /**
+   * Called before each `write`. Describes the file if the next line is the first since the file was
+   * opened.
+   */
   prepare?(): Promise<OpenedFile | undefined>;
-  /** Resolves when the destination has accepted all lines. Each ends with a line feed. `signal` ends the wait for a server. */
+  /**
+   * Resolves when the destination has accepted all lines. Each line ends with a line feed. `signal`
+   * aborts the wait for a server.
+   */
   write(lines: Uint8Array, signal: AbortSignal): Promise<void>;
   /** Resolves when accepted lines survive a power failure. */
   sync?(): Promise<void>;
@@ -22,6 +31,6 @@ export interface Destination {
 export interface OpenedFile {
   /** The size of the file when it was opened. */
   readonly offset: number;
-  /** Set if another program has destroyed records of the file that was written until then. */
+  /** Set if another program deleted or truncated the previously open file. */
   readonly previous: 'deleted' | 'truncated' | undefined;
 }

@@ -12,7 +12,7 @@ import { acquireDirectoryLock, type DirectoryLock } from '@kvstore/sqlite';
 import type { Destination, OpenedFile } from './destination.ts';
 
 export interface FileOptions {
-  /** Absolute. */
+  /** Absolute path of the audit file. */
   readonly path: string;
   readonly bytesMax: number;
   /** Rotated files that are kept. */
@@ -39,7 +39,7 @@ export class FileDestination implements Destination {
   async prepare(): Promise<OpenedFile | undefined> {
     const { path, bytesMax } = this.#options;
     this.#lock ??= acquireDirectoryLock(join(dirname(path), `.${basename(path)}.lock`));
-    // Why each time: an operator may have moved, deleted or emptied the file.
+    // Checked before every write, because an operator may have moved, deleted or emptied the file.
     const found = await stat(path).catch(ignoreMissing);
     if (found?.isFile() === false) throw new Error('it is not a regular file');
     const isFull = found !== undefined && found.size >= bytesMax;

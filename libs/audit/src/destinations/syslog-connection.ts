@@ -1,12 +1,16 @@
-/** One TCP or TLS connection to a syslog server, and what its end says about the frames that were sent on it. */
+/**
+ * One TCP or TLS connection to a syslog server. Infers from how the connection closed whether the
+ * server may have refused the frames.
+ */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { Clock, Timers } from '@kvstore/std';
 
 const KEEP_ALIVE_MS = 10_000;
 /**
- * Up to which age an end without a TLS alert may be a refusal. A server that closes a socket with unread data
- * resets it. Why an orderly close has less time: servers and proxies also end idle connections that way.
+ * Maximum connection age at which a disconnect without a TLS alert may be a refusal. A server that
+ * closes a socket with unread data resets it. The limit for an orderly close is lower, because
+ * servers and proxies also close idle connections that way.
  */
 export const REFUSAL_AGE_MS_MAX = { reset: 300_000, close: 20_000 } as const;
 
@@ -33,7 +37,7 @@ export class SyslogConnection {
       this.#error ??= error;
       socket.destroy();
     });
-    // It is read only to notice its end.
+    // The socket is read only to detect that the server has closed it.
     socket.on('end', () => socket.destroy());
     socket.setKeepAlive(true, KEEP_ALIVE_MS).resume();
   }
@@ -50,7 +54,7 @@ export class SyslogConnection {
     return String(this.#error?.code).includes('_ALERT_');
   }
 
-  /** Valid at the moment when it closes. */
+  /** Valid only at the moment the connection closes. */
   get mayBeRefused(): boolean {
     if (this.hasAlert) return true;
     if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;
@@ -58,7 +62,7 @@ export class SyslogConnection {
     return this.#hasTls && this.ageMs < REFUSAL_AGE_MS_MAX.close;
   }
 
-  /** Its end as a refusal, with the remedy. */
+  /** Describes the disconnect as a refusal, with a remedy. */
   get refusal(): string {
     const cause = this.hasAlert ? ` (${this.#error?.code})` : '';
     const check = this.#hasTls ? 'the certificate in cert_file' : 'this sender without TLS';
@@ -77,7 +81,8 @@ export class SyslogConnection {
   async staysOpenFor(ms: number): Promise<boolean> {
     const { timers } = this.#time;
     const { promise, resolve } = Promise.withResolvers<void>();
-    // Why the end of the turn: after a stall of this process, timers run before the socket is polled.
+    // Wait for the end of the event loop turn: after this process stalls, timers run before the
+    // socket is polled.
     const timer = timers.after(ms, () => timers.endOfTurn(resolve));
     await Promise.race([promise, this.closed]);
     timer.cancel();

@@ -1,4 +1,4 @@
-/** What is sent again after each way in which a connection can end. The test sets the clock. */
+/** Tests which frames are resent after each way in which a connection can end. The test sets the clock. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -46,7 +46,7 @@ function write(frames: string): Promise<void> {
   return stream.write(frames, new AbortController().signal);
 }
 
-/** All that the last connection has carried, once it ends with `frames`. */
+/** Waits until the data on the latest connection ends with `frames`, and returns all of it. */
 async function receivedUpTo(frames: string): Promise<string> {
   await eventually('they have arrived', () => peers.at(-1)?.received.endsWith(frames) === true);
   return peers.at(-1)!.received;

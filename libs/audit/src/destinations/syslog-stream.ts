@@ -1,13 +1,13 @@
 /**
- * Sends frames to a syslog server over TCP or TLS, on one connection after another.
+ * Sends frames to a syslog server over TCP or TLS, reconnecting as needed.
  *
- * A server refuses a client by closing a connection that looked established: in TLS 1.3 it checks the
- * client certificate after the client has finished its handshake, and rsyslog checks names later still.
- * It never says that it has accepted one.
+ * A server refuses a client by closing a connection that looked established: in TLS 1.3 it checks
+ * the client certificate after the client has finished its handshake, and rsyslog checks names
+ * later still. A server never confirms that it has accepted a client.
  *
  * Invariants
- *   1. The frames of successful writes are kept until their connection has proven itself: it has carried more
- *      than socket buffers hold, or it has ended in a way that is no refusal.
+ *   1. The frames of successful writes are kept until their connection has proven itself: it has
+ *      carried more than socket buffers hold, or it has closed without a sign of refusal.
  *   2. A new connection sends the kept frames first, in their order.
  *
  * The first write of a connection also waits for a probation period. So a prompt refusal fails that write, and
@@ -18,13 +18,19 @@ import type { Socket } from 'node:net';
 import { crash } from '@kvstore/std';
 import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
 
-/** `usual` is well within the second that an administrative change or a stop waits for its record. */
+/**
+ * `usual` is well below the one second for which an administrative change or a shutdown waits for
+ * its record.
+ */
 const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
-/** More than the socket buffers of both sides take while the server does not read. */
+/**
+ * More than the socket buffers of both sides can hold, so sending this much proves that the server
+ * is reading.
+ */
 const PROOF_BYTES = 16 * 1024 * 1024;
 
 export class SyslogStream {
-  /** Called when kept frames wait for the next write. */
+  /** Called after a refusal, when the kept frames need another write to be resent. */
   onRefused: (() => void) | undefined;
   readonly #dial: () => Socket;
   readonly #time: Time;
@@ -33,7 +39,7 @@ export class SyslogStream {
   #kept = '';
   #resending = Promise.resolve();
   #wasRefused = false;
-  /** It is reported until a connection reaches the age `untilAgeMs`. */
+  /** A late refusal is reported until a connection reaches the age `untilAgeMs`. */
   #lateRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
 
   constructor(dial: () => Socket, time: Time) {
@@ -82,7 +88,8 @@ export class SyslogStream {
     frames: string,
     signal: AbortSignal,
   ): Promise<void> {
-    // Why the connection outlives the signal here: on a slow link, the kept frames take several calls.
+    // An abort leaves the connection open here, because on a slow link resending the kept frames
+    // takes several calls.
     await Promise.race([this.#resending, once(signal, 'abort')]);
     signal.throwIfAborted();
     await connection.within(signal, connection.write(frames));

@@ -40,7 +40,8 @@ async function startHoldingProxy(serverPort: number) {
     ends.push(() => folder.remove());
     const rsyslog = await startRsyslog(folder.path, 'gateway');
     ends.push(rsyslog.stop);
-    // Why no certificate with a wrong name: rsyslog sometimes accepts one, and stores its records.
+    // A certificate with a wrong name is not tested, because rsyslog sometimes accepts one, and
+    // stores its records.
     const certificates = {
       foreign: new Authority(folder.path, 'other-ca').issue('foreign', SUBJECT),
       expired: rsyslog.authority.issue('expired', { ...SUBJECT, days: -1 }),

@@ -2,8 +2,9 @@
  * Sends each record as a syslog message (RFC 5424): a datagram over UDP (RFC 5426), or with its
  * length in front over TCP and TLS (RFC 6587, RFC 5425).
  *
- * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken it,
- * and the server has not refused the connection. `SyslogStream` sends it again if the server does so later.
+ * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken
+ * it, and the server has not refused the connection. `SyslogStream` resends the record if the
+ * server refuses later.
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { once } from 'node:events';
@@ -27,7 +28,10 @@ export interface SyslogOptions {
 }
 
 const TIME_LENGTH = '2026-01-01T00:00:00.000Z'.length;
-/** Sent without a pause. The default receive buffer of Linux holds about twice as many. */
+/**
+ * Number of datagrams sent without a pause. The default receive buffer of Linux holds about twice
+ * as many.
+ */
 const DATAGRAMS_AT_ONCE = 64;
 
 export class SyslogDestination implements Destination {
@@ -71,7 +75,7 @@ export class SyslogDestination implements Destination {
     this.#stream.close();
   }
 
-  /** Why a connected socket for each batch: it learns of a closed port, and follows a name to a new address. */
+  /** Uses a new connected socket for each batch, to detect a closed port and to pick up DNS changes. */
   async #sendDatagrams(messages: readonly string[]): Promise<void> {
     const { host, port } = this.#options;
     const addresses = await judgedAddresses(host, { isLocal: false });
@@ -85,7 +89,7 @@ export class SyslogDestination implements Destination {
       for (let at = 0; at < messages.length; at += DATAGRAMS_AT_ONCE) {
         const some = messages.slice(at, at + DATAGRAMS_AT_ONCE);
         await Promise.all(some.map((message) => sendDatagram(socket, message)));
-        // Why twice: the socket is polled for errors between two timers.
+        // Sleep twice, because the socket is polled for errors between two timers.
         await sleep(1);
         await sleep(1);
         if (refusal !== undefined) throw refusal;

@@ -9,7 +9,7 @@ export interface WebhookOptions {
 }
 
 export class WebhookDestination implements Destination {
-  /** Without path and query, which may hold a token. */
+  /** The URL without path and query, which may hold a token. */
   readonly place: string;
   readonly #options: WebhookOptions;
   readonly #client: HttpClient;

@@ -21,7 +21,7 @@ function framesOf(role: SenderRole, name: string): FrameCodec {
   return new FrameCodec({ cluster: 'test', group: 'g0', secret: new Uint8Array(32), sender });
 }
 
-/** Of a backup whose only storage gives these refusals in turn, and the last one from then on. */
+/** Sets up a backup whose only storage returns these refusals in turn, and then repeats the last one. */
 async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
   const storage = framesOf(SenderRole.storage, NODE);
   let asked = 0;

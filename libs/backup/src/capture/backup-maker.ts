@@ -84,8 +84,9 @@ export class BackupMaker {
   }
 
   /**
-   * Why not always the current time: a backup id consists of the second and the revision, and must
-   * be unique. A clock that was set back further is followed.
+   * Keeps backup times at least a second apart, because a backup id consists of the second and the
+   * revision, and must be unique. Uses the current time anyway if the clock was set back by
+   * `SET_BACK_MS` or more.
    */
   #nextTime(nowMs: number): number {
     const next = this.#timeMs + SECOND_MS;
@@ -128,7 +129,8 @@ export class BackupMaker {
       await repository.backups.finish(record);
       return { record, sentBytes };
     } catch (error) {
-      // Why ignored: its marker is removed by the next backup, or after two days.
+      // A failure is ignored, because the upload's marker is removed by the next backup, or after
+      // two days.
       await upload.abandon().catch(() => undefined);
       throw error;
     }

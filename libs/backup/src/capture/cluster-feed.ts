@@ -23,9 +23,9 @@ export interface ClusterFeedOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
-  /** The nodes to begin with. Marks name the members later. */
+  /** The initial nodes. Later, the members are taken from marks. */
   readonly nodes: readonly NodeId[];
-  /** The tag of the data already in the target. Undefined: the first mark decides. */
+  /** The tag of the data already in the target. If undefined, the first mark decides. */
   readonly clusterTag?: number | undefined;
 }
 

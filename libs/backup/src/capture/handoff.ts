@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { assert } from '@kvstore/std';
 
-/** Pieces of a snapshot have 256 KiB. So many arrive while a folder syncs. */
+/** Snapshot pieces are 256 KiB each. About this many arrive while a folder syncs. */
 const PARTS_MAX = 16;
 
 export class Handoff implements AsyncIterable<Uint8Array> {
@@ -16,7 +16,10 @@ export class Handoff implements AsyncIterable<Uint8Array> {
   #wakeReader: () => void = () => undefined;
   #wakeWriter: () => void = () => undefined;
 
-  /** One at a time. It waits while the buffer is full. `bytes` must not be changed afterwards. */
+  /**
+   * Must not be called concurrently. Waits while the buffer is full. `bytes` must not be changed
+   * afterwards.
+   */
   async write(bytes: Uint8Array): Promise<void> {
     assert(this.#parts.length < PARTS_MAX && !this.#isEnded, 'a write beside another one');
     if (this.#isLeft) return;
@@ -51,7 +54,8 @@ export class Handoff implements AsyncIterable<Uint8Array> {
       const part = this.#parts.shift();
       if (part !== undefined) {
         this.#wakeWriter();
-        // Why: the request for the next part has to leave before this thread is busy with this one.
+        // Yield, so that the request for the next part is sent before this thread gets busy with
+        // the current part.
         await setImmediate();
         yield part;
       } else if (this.#isEnded) {

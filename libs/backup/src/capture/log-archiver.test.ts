@@ -1,4 +1,4 @@
-/** How the log is cut into pieces, over a target in memory. */
+/** Tests how the log is cut into pieces, over a target in memory. */
 import type { LogEntry } from '@kvstore/contract';
 import { LOG_START, logIndex, nextChain, term } from '@kvstore/std';
 import { eventually, realTimers } from '@kvstore/testing';

@@ -20,7 +20,7 @@ export class LogHold {
     this.#timers = timers;
   }
 
-  /** The first entry that is needed. */
+  /** Sets the first entry that the members must retain. */
   from(needs: LogIndex): void {
     const wasKnown = (this.#needs ?? 0) > 0;
     this.#needs = needs;

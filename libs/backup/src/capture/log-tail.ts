@@ -1,6 +1,7 @@
 /**
  * The committed log as it grows, from some entry on. A storage reads it in the same way: from the
- * consensus process of any member, and from the archive in JetStream where those have cut it off.
+ * consensus process of any member, and from the archive in JetStream for entries that the members
+ * have truncated.
  *
  * Invariant: entries come in order, without gaps, and each continues the chain of the one before.
  */
@@ -27,7 +28,7 @@ export class LogChainError extends Error {
 export interface LogTailOptions {
   readonly pulls: ConsensusPulls;
   readonly archive: EntryArchive | undefined;
-  /** The newest mark of the leader. Undefined: none was heard yet. */
+  /** The leader's latest mark, or undefined if none has been received yet. */
   readonly marked: () => Mark | undefined;
   readonly timers: Timers;
 }
@@ -36,7 +37,8 @@ const PULL_BYTES = 1024 * 1024;
 /** Poll interval for the mark, and the delay after a round without answers. */
 const PAUSE_MS = 100;
 /**
- * Rounds in which every member that answers reports a later first entry. One of them may be behind.
+ * Rounds before a gap is reported. A round counts if every responding member's log starts after the
+ * needed entry. Several are needed because a member may be lagging.
  */
 const GAP_ROUNDS = 3;
 /** Pulls after `stop`: more would delay the shutdown. */
@@ -45,7 +47,7 @@ const LAST_PULLS = 8;
 export class LogTail {
   readonly #options: LogTailOptions;
   #position: LogPosition;
-  /** Set by `stop`: what was committed then is still read. */
+  /** The commit index when `stop` was called. Entries up to it are still read. */
   #last: LogIndex | undefined;
 
   /** `position`: the last entry that is known already. */
@@ -59,10 +61,7 @@ export class LogTail {
     return this.#position;
   }
 
-  /**
-   * The reader gets what is committed by now, as far as it is available at once, then the stream
-   * ends.
-   */
+  /** Ends the stream after the entries committed so far, as far as they are available without waiting. */
   stop(): void {
     this.#last ??= this.#options.marked()?.commitIndex ?? logIndex(0);
   }
@@ -94,7 +93,7 @@ export class LogTail {
     }
   }
 
-  /** 'gone': every process that answers has cut the log above `from`. */
+  /** Returns 'gone' if every responding process has truncated its log past `from`. */
   async #entries(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
     const { pulls } = this.#options;
     let isGone = false;

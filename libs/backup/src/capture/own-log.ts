@@ -3,11 +3,14 @@ import { logIndex, type LogPosition, nextChain } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { LogTailOptions } from './log-tail.ts';
 
-/** `unknown`: the members have cut their logs after that entry. */
+/** `unknown` means that the members have already truncated the entry from their logs. */
 export type Ancestry = 'own' | 'foreign' | 'unknown';
 
 export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'marked' | 'timers'> {
-  /** Not below any entry that was committed before the call. Undefined: no leader confirms one now. */
+  /**
+   * Returns a commit index that covers every entry committed before the call, or undefined if no
+   * leader confirms one.
+   */
   readonly confirmedCommit: () => Promise<number | undefined>;
 }
 
@@ -23,7 +26,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const found = await compare(entry, options);
     if (found !== undefined) return found;
-    // Why not the mark: it may be that of a deposed leader, or of one that has just been elected.
+    // The mark is not enough here: it may come from a deposed or newly elected leader.
     const committed = await options.confirmedCommit();
     if (committed !== undefined && committed < entry.index) return 'foreign';
     await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));
@@ -35,7 +38,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   );
 }
 
-/** Undefined: no member that answers has committed the entry. */
+/** Returns undefined if no responding member has committed the entry. */
 async function compare(
   { index, chain }: ArchivedEntry,
   { pulls, marked }: OwnLogOptions,

@@ -11,7 +11,7 @@ import { SnapshotUpload } from './snapshot-upload.ts';
 
 afterAll(cleanUp);
 
-/** What the record of a backup says. Its files are not sent. */
+/** Returns the revision in the backup's record, without uploading the files. */
 async function revisionIn({ manifest }: TestBackup): Promise<number | undefined> {
   const upload = new SnapshotUpload(new Repository(new MemoryTarget(), CLUSTER, []), 0);
   const snapshot = await upload.receive(manifest);

@@ -17,13 +17,13 @@ import type { Repository } from '../repository/repository.ts';
 import { backupManifest } from './backup-manifest.ts';
 import { Handoff } from './handoff.ts';
 
-/** What a backup has, once all of it is in the target. */
+/** A snapshot that is completely uploaded to the target. */
 export interface UploadedSnapshot {
   readonly id: string;
   readonly position: LogPosition;
   /**
-   * The current revision of its state. 0 for data from before feature level 5. Lower if the state
-   * has skipped revisions and nothing was written since.
+   * The current revision of the snapshot's state. 0 for data from before feature level 5. Lower if
+   * the state has skipped revisions and nothing was written since.
    */
   readonly revision: Revision;
   readonly manifest: string;
@@ -48,7 +48,7 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   #sentBytes = 0;
   #incoming: IncomingFiles | undefined;
 
-  /** `timeMs` is that of the backup. `keyring` opens the data keys of an encrypted store. */
+  /** `timeMs` is the time of the backup. `keyring` opens the data keys of an encrypted store. */
   constructor(repository: Repository, timeMs: number, keyring?: Keyring) {
     this.#keyring = keyring;
     this.#repository = repository;
@@ -69,7 +69,8 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   async receive(received: Uint8Array): Promise<IncomingSnapshot> {
     const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
-    // Why also `historyFrom`: the last change may be a removal that was dropped with other history.
+    // `historyFrom` counts too, because the last change may be a removal that was dropped with
+    // other history.
     const revisions = segments.map(({ newestRevision }) => newestRevision);
     const newest = revision(Math.max(historyFrom, ...revisions));
     const id = backupIdOf(this.#timeMs, newest);
@@ -126,7 +127,7 @@ class IncomingFiles implements IncomingSnapshot {
     await this.#sending.parts.write(bytes);
   }
 
-  /** False: the content does not match the manifest. */
+  /** Returns false if the content does not match the manifest. */
   async finish(): Promise<boolean> {
     const sending = this.#sending;
     this.#sending = undefined;
@@ -169,7 +170,7 @@ class IncomingFiles implements IncomingSnapshot {
   }
 }
 
-/** What is compressed or encrypted does not shrink again. A small file does: much of it is padding. */
+/** Compressed or encrypted files do not shrink further, except small ones, which are largely padding. */
 function compressionFor({ compression, dataKey, bytes }: SnapshotSegment): ObjectCompression {
   const isDense = compression !== Compression.none || dataKey !== undefined;
   return isDense && bytes > FRAME_BYTES ? ObjectCompression.none : ObjectCompression.zstd;

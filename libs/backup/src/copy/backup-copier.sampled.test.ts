@@ -26,7 +26,7 @@ class Site {
   source = new Repository(this.first, CLUSTER, this.keys);
   nowMs = Date.parse('2026-01-01T02:00:00Z');
   end = 0;
-  /** Entries of logs with different numbers differ. */
+  /** Identifies the log. Different numbers produce different entries. */
   log = 1;
   copier!: BackupCopier;
   #claim!: WriterClaim;
@@ -73,7 +73,7 @@ class Site {
     return this;
   }
 
-  /** The code of its error, if any. */
+  /** Runs one round of the copier, and returns its error code, if any. */
   async round(): Promise<string | undefined> {
     await new Promise<void>((resolve) => {
       this.#ended = resolve;
@@ -89,7 +89,7 @@ class Site {
     this.end = Math.max(this.end, last);
   }
 
-  /** As the archiver does. */
+  /** Merges small log pieces, as the archiver does. */
   async merge(first: number): Promise<void> {
     const small = await this.source.log.list(first);
     if (small.length < 2) return;
@@ -97,7 +97,7 @@ class Site {
     await this.source.log.remove(small);
   }
 
-  /** On the next day. */
+  /** Advances the clock by a day, and makes a backup. */
   async backUp(): Promise<BackupRecord> {
     await this.archive();
     this.nowMs += DAY_MS;
@@ -109,7 +109,10 @@ class Site {
     return this.#newest;
   }
 
-  /** Reads every backup of the copy, and the log after the oldest. Returns their ids and its end. */
+  /**
+   * Reads every backup of the copy, and the log after the oldest. Returns the backup ids and the
+   * end of the log.
+   */
   async restorable(): Promise<{ ids: string[]; end: number }> {
     const { backups, files, log } = this.copy;
     const records = (await backups.list()).backups;

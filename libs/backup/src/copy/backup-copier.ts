@@ -1,16 +1,17 @@
 /**
- * Keeps a copy of the current history in a second target. It runs beside the jobs of the service, and
- * none of them waits for it.
+ * Keeps a copy of the current history in a second target. It runs concurrently with the jobs of the
+ * service, and none of them waits for it.
  *
- * A round copies the newest pieces of the log. A full round compares all backups and pieces, and applies
- * the retention of the copy. One is made at the start, after each backup, after a failure, and every hour.
+ * A round copies the newest pieces of the log. A full round compares all backups and pieces, and
+ * applies the retention of the copy. A full round runs at startup, after each backup, after a
+ * failure, and every hour.
  *
  * Invariants
  *   1. Nothing is removed from the copy because the source lacks it.
  *   2. A history of the copy holds one log: it is claimed like one of the source, and only if its last
  *      entry is not of another log.
- *   3. Unless verification is off, retention runs only while the newest backup of the copy is proven
- *      restorable. What is damaged there is copied again.
+ *   3. Unless verification is off, retention runs only while the newest backup of the copy is
+ *      proven restorable. Damaged objects in the copy are copied again.
  */
 import { randomUUID } from 'node:crypto';
 import { backoffMs, type Clock, type Timer } from '@kvstore/std';
@@ -39,9 +40,9 @@ export interface CopySettings {
 }
 
 export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
-  /** Undefined: the service has no history or no backup yet. */
+  /** Returns undefined if the service has no history or no backup yet. */
   readonly source: () => CopySource | undefined;
-  /** Undefined: verification is off. */
+  /** Undefined if verification is off. */
   readonly health?: DestinationHealth | undefined;
   readonly guard?: Pick<DestinationGuard, 'admit'> | undefined;
   /** Host and data directory of this service. */
@@ -57,22 +58,22 @@ export interface CopySource extends Pick<History, 'repository' | 'claim'> {
   readonly newest: BackupRecord;
   /** See `prune`. */
   readonly sharedTo: number;
-  /** Id of the backup that has passed verification. Undefined: the source is not restorable now. */
+  /** Id of the backup that has passed verification. Undefined if the source is not restorable now. */
   readonly proven?: string | undefined;
 }
 
 export interface CopyState {
   /** The folder, or `s3://bucket/prefix`. */
   readonly target: string;
-  /** The copy has what the source had so long ago. Counts from the start until the first round ends. */
+  /** How far the copy lags behind the source. Until the first round ends, this is the time since startup. */
   readonly lagMs: number;
-  /** The newest backup in the copy. Undefined: there is none, or the copy was not read yet. */
+  /** The newest backup in the copy. Undefined if there is none, or the copy was not read yet. */
   readonly newest: BackupRecord | undefined;
   readonly error: BackupError | undefined;
   readonly health: HealthState | undefined;
 }
 
-/** What a full round leaves for the rounds after it. */
+/** State that a full round passes on to later rounds. */
 interface Progress {
   readonly source: CopySource;
   readonly copy: Repository;
@@ -84,7 +85,7 @@ interface Progress {
 }
 
 const ROUND_MS = 5_000;
-/** While there is nothing to copy yet. */
+/** Poll interval while there is nothing to copy yet. */
 const WAIT_MS = 250;
 const FULL_ROUND_MS = 3_600_000;
 const NOTHING_PRUNED: Pruned = { backups: [], objects: 0, unreadable: [] };
@@ -96,9 +97,9 @@ export class BackupCopier {
   #timer: Timer | undefined;
   #isStopped = false;
   #failures = 0;
-  /** The next round reads the copy again, and then resolves this. */
+  /** A pending `verify` call. The next round re-reads the copy and then resolves it. */
   #verification: PromiseWithResolvers<void> | undefined;
-  /** Monotonic clock: when the last round began that left nothing out. */
+  /** Start time of the last round that skipped nothing, on the monotonic clock. */
   #completeAtMs: number;
   #newest: BackupRecord | undefined;
   #error: BackupError | undefined;
@@ -149,7 +150,7 @@ export class BackupCopier {
     if (this.#progress !== undefined) await this.#attempt();
   }
 
-  /** Returns the time until the next one. */
+  /** Returns the delay in milliseconds until the next attempt. */
   async #attempt(isVerification = false): Promise<number> {
     const { clock, health, onNotice } = this.#options;
     const source = this.#options.source();
@@ -173,7 +174,7 @@ export class BackupCopier {
     return againInMs;
   }
 
-  /** Returns why an object was left out. */
+  /** Returns the error for a skipped object, if there was one. */
   async #copy(source: CopySource, isVerification: boolean): Promise<BackupError | undefined> {
     const { health } = this.#options;
     const last = this.#progress;
@@ -192,7 +193,7 @@ export class BackupCopier {
     if (health?.isCheckDue) {
       const wasRestorable = health.state.isRestorable;
       await health.check(last.copy);
-      // A full round repairs it.
+      // Force a full round to repair the new fault.
       if (wasRestorable && health.state.fault !== undefined) this.#progress = undefined;
     }
     return last.skipped ?? transfer.skipped;
@@ -205,7 +206,8 @@ export class BackupCopier {
     await source.claim.check();
     const { copy, claim } = await this.#claim(source);
     await health?.load(copy);
-    // Why: otherwise it would stay full, even after its retention was lowered.
+    // Prune a full target first. Otherwise it would stay full, even after its retention was
+    // lowered.
     if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
     const stored = (await copy.backups.list()).backups;
     this.#newest = stored[0];
@@ -213,7 +215,8 @@ export class BackupCopier {
       ({ id }) => !stored.some((each) => each.id === id),
     );
     const { rule, nowMs } = await this.#retention();
-    // Why by the rule: what it does not keep would be copied and removed in every round.
+    // Copy only the backups that retention keeps. Others would be copied and removed again in every
+    // round.
     const kept = retainedBackups([...stored, ...lacking], rule, nowMs, sharedTo);
     const [newest, ...older] = lacking.filter((backup) => kept.has(backup));
     const keptByRule = retainedBackups([...kept], rule, nowMs);
@@ -279,7 +282,7 @@ export class BackupCopier {
     const { clusterId: history, keys } = repository.folder;
     const found = new Repository(target, history, keys);
     const writer = await readWriter(found.folder);
-    // Why by the claim: links, mounts and endpoints give one place many names.
+    // Compare writer claims, not names: links, mounts and endpoints give one location many names.
     if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
       throw new BackupError(
         'TARGET_INVALID',

@@ -22,7 +22,10 @@ const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
 export class Transfer {
   readonly #source: Repository;
   readonly #copy: Repository;
-  /** Why the first object was left out that the source has in a bad state. The others are still copied. */
+  /**
+   * The error for the first object that was skipped because it is bad in the source. Other objects
+   * are still copied.
+   */
   skipped: BackupError | undefined;
 
   constructor(source: Repository, copy: Repository) {
@@ -43,15 +46,15 @@ export class Transfer {
       await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
       await folder.confirm(name);
     } catch (error) {
-      // A backup that retention has removed meanwhile is no failure.
+      // A backup that retention has removed meanwhile does not count as a failure.
       if (!isGone(error) || (await this.#isListed(record))) this.#skip(error);
     }
     await backups.abandon(record.id);
   }
 
   /**
-   * The wanted pieces that begin at `from` or later. Returns the `from` of the next call. Throws
-   * `BackupError` if a target fails.
+   * Copies the wanted pieces that begin at `from` or later. Returns the `from` of the next call.
+   * Throws `BackupError` if a target fails.
    */
   async log(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
     const { log, folder } = this.#copy;
@@ -67,7 +70,7 @@ export class Transfer {
         await folder.confirm(pieceName(piece));
         stored.push(piece);
       } catch (error) {
-        // It was merged. Later pieces wait for the merged one, so that the copy has no gap.
+        // The piece was merged. Later pieces wait for the merged one, so that the copy has no gap.
         if (isGone(error)) return from;
         this.#skip(error);
       }
@@ -83,7 +86,7 @@ export class Transfer {
       if (piece.first > index) return;
       if (piece.last < index) continue;
       await this.#sealed(pieceName(piece)).catch((error: unknown) => {
-        // It was merged, and the next round copies the merged piece.
+        // The piece was merged, and the next round copies the merged piece.
         if (!isGone(error)) this.#skip(error);
       });
     }
@@ -118,7 +121,7 @@ export class Transfer {
   }
 }
 
-/** Those that no other piece contains, in the order of the log. Of equal ones, the first. */
+/** Returns the pieces that no other piece contains, in log order. Keeps the first of any duplicates. */
 function outermost(pieces: readonly LogPiece[]): readonly LogPiece[] {
   const found: LogPiece[] = [];
   for (const piece of pieces.toSorted((a, b) => a.first - b.first || b.last - a.last)) {

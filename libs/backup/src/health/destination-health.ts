@@ -1,6 +1,6 @@
 /**
- * Whether one destination can be restored from. It runs one check at a time, stores the result in the
- * destination, and tells the repository which files it must not reuse.
+ * Tracks whether one destination can be restored from. It runs one check at a time, stores the
+ * result in the destination, and tells the repository which files it must not reuse.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@kvstore/std';
@@ -23,7 +23,7 @@ export interface HealthOptions {
 }
 
 export interface HealthState extends HealthRecord {
-  /** Undefined: it was never checked. */
+  /** Undefined until the destination has been checked. */
   readonly isRestorable: boolean | undefined;
   /** The fault, or the reason why the destination cannot be checked. */
   readonly error: BackupError | undefined;
@@ -39,7 +39,7 @@ export class DestinationHealth {
   #stored = UNCHECKED;
   #outage: BackupError | undefined;
   #last: Promise<unknown> = Promise.resolve();
-  /** Monotonic clock. */
+  /** Time of the last check, on the monotonic clock. */
   #checkedAtMs = -Infinity;
 
   constructor(options: HealthOptions) {
@@ -108,7 +108,8 @@ export class DestinationHealth {
       await writeHealth(folder, this.#record);
       this.#stored = this.#record;
     } catch (error) {
-      // Why ignored: a full destination needs its proof for retention. The next check stores it.
+      // A failed write is ignored, because a full destination still needs the proof to run
+      // retention. The next check stores the record.
       if (!(error instanceof BackupError)) throw error;
     }
   }

@@ -8,7 +8,7 @@ import { positionSchema } from '../repository/backup-record.ts';
 import type { ClusterFolder } from '../repository/cluster-folder.ts';
 
 const NAME = 'health.json';
-/** These errors concern one object, and not the destination as a whole. */
+/** Errors that concern one object, and not the destination as a whole. */
 const FAULT_CODES = [
   'DAMAGED',
   'NOT_FOUND',
@@ -39,12 +39,18 @@ const recordSchema = z.object({
   point: pointSchema.optional(),
   /** Why a restore of the latest state would fail, or would skip the newest backup. */
   fault: faultSchema.optional(),
-  /** By the SHA-256 of a file, or by the id of a backup that failed although its files are intact. */
+  /**
+   * Faults, keyed by the SHA-256 of a file, or by the id of a backup that failed although its files
+   * are intact.
+   */
   damage: z.record(z.string(), faultSchema),
   damagedBackups: z.array(z.string()),
-  /** Entries at which the log was found damaged. They outlast the repair by a new backup, as their gaps do. */
+  /**
+   * Entries at which the log was found damaged. They stay listed after a repair by a new backup,
+   * because their gaps remain.
+   */
   damagedEntries: z.array(z.number()).optional(),
-  /** The last fault that has ended. */
+  /** The most recently resolved fault. */
   repaired: z.object({ atMs: z.number(), message: z.string() }).optional(),
 });
 
@@ -78,7 +84,7 @@ export function faultOf(error: unknown): Fault {
   return { code: error.code, message: error.message };
 }
 
-/** The object may be intact, and the service may have the wrong key or version. */
+/** Whether the fault may come from the service's key or version rather than from a damaged object. */
 export function isOfSetup({ code }: Fault): boolean {
   return code === 'WRONG_KEY' || code === 'NEWER_FORMAT';
 }

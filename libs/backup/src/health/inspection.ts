@@ -16,7 +16,7 @@ import { type Fault, faultOf, type HealthRecord, isOfSetup } from './health-reco
 import { type LogProof, proveLog } from './prove-log.ts';
 
 export interface CheckOptions {
-  /** Reads the newest backup and its log again, also what was proven before. */
+  /** Reads the newest backup and its log again, including parts that are already proven. */
   readonly isFull?: boolean;
   /** The log must reach this entry. */
   readonly archived?: number | undefined;

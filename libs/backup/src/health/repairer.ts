@@ -3,14 +3,15 @@
  * archived again. Any other fault, and a gap that stays, gets a new backup, which sends the damaged
  * files again.
  *
- * A wrong key is not repaired: that would encrypt the files of older backups with it.
+ * A wrong key is not repaired: a repair would encrypt the files of older backups with the wrong
+ * key.
  */
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { DestinationHealth } from './destination-health.ts';
 import { isOfSetup } from './health-record.ts';
 
-/** The functions throw `BackupError`, and have reported it. */
+/** The callbacks throw `BackupError` after reporting it themselves. */
 export interface RepairerOptions {
   readonly health: DestinationHealth;
   readonly timers: Timers;
@@ -21,7 +22,7 @@ export interface RepairerOptions {
   readonly backUp: () => Promise<void>;
 }
 
-/** A destination that damages whatever it gets must not be filled with backups. */
+/** Limits repair backups, so that they do not fill a destination that corrupts every write. */
 const BACKUPS_MAX = 3;
 /** The archiver writes a piece after one second. */
 const REFILL_MS = 3_000;

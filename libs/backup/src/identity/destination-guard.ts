@@ -1,8 +1,6 @@
 /**
- * Keeps a backup service out of a destination that only has the name of the right one.
- *
- * Invariant: a history is claimed only after `admit`, and the cluster remembers only a backup of a destination
- * that was admitted.
+ * Stops a backup service from using a destination that has the expected name but is actually a
+ * different one.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs, type Clock } from '@kvstore/std';
@@ -29,7 +27,7 @@ export class DestinationGuard {
   #known: KnownDestination | undefined;
   #remembered: string | undefined;
   #failures = 0;
-  /** Monotonic clock. Infinite while a write is under way. */
+  /** Earliest time of the next write, on the monotonic clock. Infinite while a write is in flight. */
   #nextAtMs = -Infinity;
 
   constructor(target: BackupTarget, options: GuardOptions) {
@@ -37,7 +35,7 @@ export class DestinationGuard {
     this.#options = options;
   }
 
-  /** Throws `BackupError`, TARGET_INVALID for another destination. */
+  /** Throws `BackupError`: TARGET_INVALID if this is not the cluster's destination. */
   async admit(): Promise<void> {
     const { registry, location } = this.#options;
     const { name } = this.#target;

@@ -38,7 +38,10 @@ export type RegistryClient = Pick<
   'write' | 'query' | 'featureLevel' | 'upgradePending' | 'notReady'
 >;
 
-/** Released versions store any kind, and keep one with this prefix out of mirrors. So it needs no feature level. */
+/**
+ * Released versions store definitions of any kind, and do not mirror kinds with this prefix. So
+ * this kind needs no feature level.
+ */
 const KIND = 'region-backups';
 const TIMEOUT_MS = 10_000;
 

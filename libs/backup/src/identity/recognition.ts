@@ -11,9 +11,9 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { KnownDestination } from './destination-registry.ts';
 
 /**
- * Resolves to `emptied` if the backups may begin again there: it is the very same directory, or the operator
- * has prepared it. `writer`: the location of the service that asks. Throws `BackupError`, TARGET_INVALID for
- * another destination.
+ * Resolves to `emptied` if the backups may begin again there: it is the very same directory, or the
+ * operator has prepared it. `writer` is the location of the calling service. Throws `BackupError`:
+ * TARGET_INVALID if this is not the cluster's destination.
  */
 export async function recognize(
   target: BackupTarget,
@@ -66,7 +66,7 @@ async function historiesIn(target: BackupTarget, clusterId: string): Promise<Rep
   return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));
 }
 
-/** By the revisions with which the ids end, and then by their times. */
+/** Compares backup ids by their revision suffix, then by time. */
 function isOlder(id: string, other: string): boolean {
   const difference = Number(id.split('-')[1]) - Number(other.split('-')[1]);
   return difference === 0 ? id < other : difference < 0;

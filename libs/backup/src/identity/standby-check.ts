@@ -1,6 +1,6 @@
 /**
- * Checks whether a node that stands by could continue the backups. This file is an entry point of its own, so
- * that such a node does not load the service.
+ * Checks whether a standby node could continue the backups. This file is an entry point of its own,
+ * so that such a node does not load the service.
  *
  * Invariant: nothing is written to a destination that is not the cluster's.
  */
@@ -29,13 +29,13 @@ export interface StandbyCheckOptions {
 /** The cluster's record of its destinations. */
 export interface Expectation {
   readonly known: readonly KnownDestination[];
-  /** The first destination of the service that runs. */
+  /** The first destination of the active backup service. */
   readonly inUse: KnownDestination | undefined;
 }
 
 const ANSWER_MS = 4_000;
 
-/** Undefined: the cluster does not answer. */
+/** Returns undefined if the cluster does not respond. */
 export async function readExpectation({
   client,
   clusterId,
@@ -52,7 +52,7 @@ export async function readExpectation({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // A service of 0.3.0 records nothing, and is stopped for its upgrade next.
+    // A 0.3.0 service does not record its destination, and is about to be stopped for its upgrade.
     if (report.ranges === undefined) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
@@ -72,7 +72,7 @@ export class DestinationProbe {
     this.#options = options;
   }
 
-  /** `writes`: also stores and removes an object. Takes as long as the destination does. */
+  /** With `writes`, also stores and removes an object. Takes as long as the destination does. */
   async check(expectation: Expectation, writes: boolean): Promise<DestinationTrouble | undefined> {
     try {
       this.#target ??= await this.#open();

@@ -14,8 +14,8 @@ const NO_SALT = new Uint8Array(0);
 
 export class BackupKey {
   /**
-   * 16 hex digits, stored in everything written with the key. Why derived from the key: it then
-   * needs no name, and a wrong key can be distinguished from damage.
+   * 16 hex digits, stored in everything written with the key. The id is derived from the key, so
+   * the key needs no name, and a wrong key can be distinguished from damage.
    */
   readonly id: string;
   readonly #secret: Uint8Array;
@@ -43,7 +43,7 @@ export class BackupKey {
   }
 }
 
-/** Throws `BackupError` WRONG_KEY if it is not among `keys`. */
+/** Throws `BackupError` WRONG_KEY if none of `keys` has this id. */
 export function keyOf(path: string, id: string, keys: readonly BackupKey[]): BackupKey {
   const key = keys.find((each) => each.id === id);
   if (key !== undefined) return key;

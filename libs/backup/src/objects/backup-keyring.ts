@@ -14,7 +14,7 @@ import {
 } from '@kvstore/encryption';
 import { BACKUP_KEY_BYTES, type BackupKey } from './backup-key.ts';
 
-/** Each data key is wrapped under a key of its own, derived from its id. */
+/** A fixed nonce is safe, because each data key is wrapped under a separate key derived from its id. */
 const NONCE = new Uint8Array(NONCE_BYTES);
 
 export class BackupKeyring implements Keyring {
@@ -32,7 +32,7 @@ export class BackupKeyring implements Keyring {
     return keys[0] && new BackupKeyring(keys[0], keys);
   }
 
-  /** It never rotates: a scratch store lives for one restore. */
+  /** The data key never rotates: a scratch store lives for one restore. */
   current(): DataKey {
     if (this.#current === undefined) {
       const secret = randomBytes(BACKUP_KEY_BYTES);
@@ -59,7 +59,7 @@ export class BackupKeyring implements Keyring {
     return this.wrap(key, (await from.open(key)).secret);
   }
 
-  /** The same bytes each time, so a manifest that has not changed is stored once. */
+  /** Wrapping is deterministic, so a manifest that has not changed is stored once. */
   wrap({ id, createdAt }: Pick<WrappedKey, 'id' | 'createdAt'>, secret: Uint8Array): WrappedKey {
     const wrapped = cipherOf(this.#first, id).seal(NONCE, secret);
     return { id, createdAt, masterKey: nameOf(this.#first), wrapped };

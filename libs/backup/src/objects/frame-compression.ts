@@ -1,14 +1,14 @@
 /**
- * zstd for each frame separately, off the main thread. Why not one stream per object: the output of
- * a frame is bounded whatever its bytes claim, and an object needs one context at a time, with a
- * window of at most 1 MiB.
+ * Compresses each frame separately with zstd, off the main thread. Unlike one stream per object,
+ * this bounds the output of a frame whatever its bytes claim, and an object needs only one context
+ * at a time, with a window of at most 1 MiB.
  */
 import { promisify } from 'node:util';
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib';
 
 /** Uncompressed size of every frame but the last. */
 export const FRAME_BYTES = 1 << 20;
-/** What zstd adds to a frame that it cannot compress (`ZSTD_COMPRESSBOUND`), rounded up. */
+/** The bytes that zstd adds to a frame that it cannot compress (`ZSTD_COMPRESSBOUND`), rounded up. */
 const OVERHEAD_BYTES = 8 << 10;
 export const COMPRESSED_BYTES_MAX = FRAME_BYTES + OVERHEAD_BYTES;
 
@@ -26,7 +26,7 @@ export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return compressed(bytes, {
     chunkSize: pieceBytes(bytes.length + OVERHEAD_BYTES),
     params: {
-      // Why the lowest: the service shares its cores with the store.
+      // Use the fastest level, because the service shares its cores with the store.
       [constants.ZSTD_c_compressionLevel]: 1,
       [constants.ZSTD_c_windowLog]: WINDOW_LOG,
     },

@@ -14,7 +14,7 @@ export interface FrameGuard {
   readonly tagBytes: number;
   /** The frame as it is stored. */
   seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array;
-  /** `sealed` begins with the length. Undefined: verification failed. */
+  /** `sealed` begins with the length. Returns undefined if verification fails. */
   open(number: number, sealed: Uint8Array): Uint8Array | undefined;
 }
 

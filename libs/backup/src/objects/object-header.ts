@@ -3,8 +3,8 @@
  *
  *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8+key id · 32 bytes salt
  *
- * The salt has 16 random bytes, then 16 bytes of the SHA-256 of these and of the object's path. So
- * a swapped object can be distinguished from a damaged one, also without a key.
+ * The salt has 16 random bytes, then 16 bytes of the SHA-256 of those random bytes and the object's
+ * path. So a swapped object can be distinguished from a damaged one, also without a key.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
@@ -15,7 +15,7 @@ export type ObjectCompression = (typeof ObjectCompression)[keyof typeof ObjectCo
 
 export interface ObjectHeader {
   readonly compression: ObjectCompression;
-  /** Undefined: not encrypted. */
+  /** Undefined if the object is not encrypted. */
   readonly keyId: string | undefined;
   readonly salt: Uint8Array;
 }
@@ -27,7 +27,7 @@ const KEY_ID_BYTES = 8;
 const SALT_BYTES = 32;
 const RANDOM_BYTES = 16;
 
-/** Up to the length of the key id. */
+/** Size of the header's fixed prefix, which ends with the length of the key id. */
 export const HEADER_START_BYTES = MAGIC.length + 4;
 export const HEADER_BYTES_MIN = HEADER_START_BYTES + SALT_BYTES;
 
@@ -47,8 +47,8 @@ export function encodeObjectHeader({ compression, keyId, salt }: ObjectHeader): 
 }
 
 /**
- * How many bytes the header has after its first `HEADER_START_BYTES`. Throws `BackupError` if these
- * begin no object that this version reads.
+ * How many bytes the header has after its first `HEADER_START_BYTES`. Throws `BackupError` if
+ * `start` is not the beginning of an object that this version can read.
  */
 export function headerRestBytes(path: string, start: Uint8Array): number {
   if (start.length < HEADER_START_BYTES) throw damaged(path, 'is truncated within its header');
@@ -67,7 +67,7 @@ export function headerRestBytes(path: string, start: Uint8Array): number {
   return keyIdBytes + SALT_BYTES;
 }
 
-/** The whole header. Throws `BackupError`, also if the object was stored at another path. */
+/** Decodes the whole header. Throws `BackupError`, also if the object was stored at another path. */
 export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeader {
   const restBytes = headerRestBytes(path, bytes.subarray(0, HEADER_START_BYTES));
   if (bytes.length < HEADER_START_BYTES + restBytes)

@@ -25,14 +25,14 @@ import { PartReader } from './part-reader.ts';
 export interface OpenOptions {
   /** The object's path in the target. */
   readonly path: string;
-  /** Keys that it may be encrypted with. */
+  /** Keys that the object may be encrypted with. */
   readonly keys: readonly BackupKey[];
   /**
    * Rejects an unencrypted object. Why: anyone who can write to the target could substitute one.
    * Not needed if the SHA-256 of the content is known.
    */
   readonly mustBeEncrypted?: boolean;
-  /** Gives the memory for a frame, of which the yielded part may be a view. Default: new memory. */
+  /** Allocates the buffer for a frame. The yielded part may be a view of it. Defaults to a new buffer. */
   readonly allocate?: (bytes: number) => Uint8Array;
 }
 
@@ -53,7 +53,8 @@ export async function* open(
           : await decompressFrame(frame.bytes).catch((error: unknown) => {
               throw damaged(path, `cannot be decompressed in frame ${number}`, error);
             });
-      // Why before the content: a reader that stops at a known length must learn of it, too.
+      // Check before yielding the content, so that a reader that stops at a known length also gets
+      // the error.
       if (isLast && !(await reader.isAtEnd())) throw damaged(path, 'has data after its last frame');
       if (plain.length > 0) yield plain;
     }
@@ -62,7 +63,7 @@ export async function* open(
   }
 }
 
-/** The id of the key that an object is encrypted with, of which only the header is read. */
+/** Returns the id of the key that an object is encrypted with. Reads only the header. */
 export async function keyIdOf(
   parts: AsyncIterable<Uint8Array>,
   path: string,

@@ -16,7 +16,7 @@ export class PartReader {
     return this.readInto(Buffer.allocUnsafe(length), 0);
   }
 
-  /** Fills `into` from the offset `from` on. Returns it, or its beginning if the stream ends. */
+  /** Fills `into` from the offset `from` on. Returns `into`, or only the filled prefix if the stream ends. */
   async readInto(into: Uint8Array, from: number): Promise<Uint8Array> {
     let filled = from;
     while (filled < into.length && (await this.#fill())) {
@@ -39,7 +39,7 @@ export class PartReader {
     await this.#parts.return?.();
   }
 
-  /** False at the end. */
+  /** Returns false at the end of the stream. */
   async #fill(): Promise<boolean> {
     while (this.#left.length === 0) {
       if (this.#isEnded) return false;

@@ -12,7 +12,7 @@ export async function* readAhead(
       const present = await next;
       if (present.done === true) return;
       next = source.next();
-      // Why: it may reject before it is awaited.
+      // Why: the prefetch may reject before it is awaited.
       next.catch(() => undefined);
       yield present.value;
     }

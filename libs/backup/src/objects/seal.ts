@@ -10,7 +10,7 @@ import { encodeObjectHeader, ObjectCompression, saltFor } from './object-header.
 export interface SealOptions {
   /** The object's path in the target. It cannot be opened at any other. */
   readonly path: string;
-  /** Undefined: it is not encrypted. */
+  /** If undefined, the object is not encrypted. */
   readonly key: BackupKey | undefined;
   /** Default: zstd. */
   readonly compression?: ObjectCompression | undefined;

@@ -21,7 +21,7 @@ const withAndWithoutKey = [{ key }, plain];
 const opened = (bytes: Uint8Array, keys: readonly BackupKey[] = [key], partBytes?: number) =>
   joined(open(partsOf(bytes, partBytes), { path, keys }));
 
-/** Cannot be compressed. */
+/** Incompressible data. */
 const noise = (length: number): Buffer => randomBytes(length);
 
 test.each([0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES + 5])(

@@ -8,7 +8,10 @@ interface Positioned {
 /** A backup, and the log that continues it without a gap. Later backups within it add nothing. */
 export interface LogSpan<Backup> {
   readonly backup: Backup;
-  /** The pieces with the first entry after the backup, and with the last one. Undefined: no log continues it. */
+  /**
+   * The pieces that hold the first entry after the backup and the span's last entry. Undefined if
+   * no log continues the backup.
+   */
   readonly pieces: { readonly first: LogPiece; readonly last: LogPiece } | undefined;
   /** The archive has later entries, so those that follow the span are missing and not merely late. */
   readonly endsAtGap: boolean;

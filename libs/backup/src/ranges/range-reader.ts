@@ -1,6 +1,6 @@
 /**
- * Reads from when to when a destination can be restored. It lists all backups and pieces, and reads only the
- * pieces at the ends of ranges and those that were found damaged before.
+ * Determines the time ranges that can be restored from a destination. It lists all backups and
+ * pieces, and reads only the pieces at the ends of ranges and those that were found damaged before.
  *
  * Invariant: a restore accepts both ends of a range as its time, unless they are equal.
  */
@@ -15,16 +15,19 @@ import { type LogSpan, logSpans } from './log-spans.ts';
 
 export type KnownDamage = Pick<HealthRecord, 'damagedBackups' | 'damagedEntries'>;
 
-/** Each pass leaves out the unreadable pieces that the one before has met. */
+/** Each pass skips the pieces that the previous pass found unreadable. */
 const PASSES_MAX = 8;
 
 export class RangeReader {
-  /** Log times by piece and entry: those of the present call, and of the one before. */
+  /** Caches of log times by piece and entry, for the current call and the previous one. */
   #stamps = new Map<string, number>();
   #earlierStamps = new Map<string, number>();
   readonly #unreadable = new Set<string>();
 
-  /** The oldest first. Undefined: too many pieces are unreadable. One call at a time. Throws `BackupError`. */
+  /**
+   * Returns the ranges, oldest first, or undefined if too many pieces are unreadable. Must not be
+   * called concurrently. Throws `BackupError`.
+   */
   async read(
     repository: Repository,
     damage: KnownDamage | undefined,
@@ -53,7 +56,7 @@ export class RangeReader {
     return undefined;
   }
 
-  /** The next call reads its pieces again. */
+  /** Clears the cache, so that the next `read` reads the pieces again. */
   forget(): void {
     this.#stamps.clear();
   }
@@ -64,11 +67,13 @@ export class RangeReader {
   ): Promise<RestoreRange> {
     const madeMs = Date.parse(backup.time);
     if (pieces === undefined) return { backup: backup.id, fromMs: madeMs, toMs: madeMs, endsAtGap };
-    // Why the next entry: a snapshot may have writes from after the time in its record.
+    // Use the next entry's time, because a snapshot may have writes from after the time in its
+    // record.
     const nextMs = await this.#stampOf(repository, pieces.first, backup.position.index + 1);
     const lastMs = await this.#stampOf(repository, pieces.last, pieces.last.last);
     const fromMs = Math.max(madeMs, nextMs);
-    // Why before a gap: a missing entry may have the same time as the last one.
+    // Before a gap, the range ends 1 ms earlier, because a missing entry may have the same time as
+    // the last one.
     const toMs = Math.max(fromMs, endsAtGap ? lastMs - 1 : lastMs);
     return { backup: backup.id, fromMs, toMs, endsAtGap };
   }
@@ -95,7 +100,7 @@ export class RangeReader {
   }
 }
 
-/** The oldest first. */
+/** Returns the backups oldest first. */
 async function usableBackups(
   { backups, folder }: Repository,
   damage: KnownDamage | undefined,

@@ -32,14 +32,17 @@ export class RangeSurvey {
   #gaps: ReadonlySet<number> | undefined;
   #running: Promise<void> | undefined;
   #endedAtMs = -Infinity;
-  /** The shorter of the last two counts, because one may have waited for a target that hung. */
+  /**
+   * Durations of the last two surveys. The shorter is used, because one survey may have waited for
+   * a hung target.
+   */
   #durationsMs: readonly [number, number] = [0, 0];
 
   constructor(options: SurveyOptions) {
     this.#options = options;
   }
 
-  /** Undefined: the destination was not read yet, or cannot be read. */
+  /** Undefined if the destination was not read yet, or cannot be read. */
   get ranges(): readonly RestoreRange[] | undefined {
     return this.#ranges;
   }
@@ -68,7 +71,8 @@ export class RangeSurvey {
     const { clock } = this.#options;
     const beganMs = clock.monotonicMs();
     let ranges = await this.#read().catch(ifBackupError);
-    // Why again: a listing during a merge or a removal may show a gap that does not exist.
+    // Read again to confirm, because a listing during a merge or a removal may show a gap that does
+    // not exist.
     if (ranges?.some((range) => this.#isUnreported(range))) {
       ranges = await this.#read().catch(ifBackupError);
     }

@@ -18,14 +18,17 @@ export interface BackupFile {
 export interface Verification {
   /** ISO 8601, in UTC. */
   readonly time: string;
-  /** What was done: `read` checked the files alone, `restored` also compared keys with the cluster. */
+  /**
+   * The verification method: `read` checked the files alone, `restored` also compared keys with the
+   * cluster.
+   */
   readonly how: string;
 }
 
 export interface BackupRecord {
   readonly id: string;
   readonly cluster: { readonly id: string; readonly name: string };
-  /** The version of kvstore that wrote it. */
+  /** The version of kvstore that wrote the backup. */
   readonly version: string;
   /** The backup holds everything up to this entry. */
   readonly position: LogPosition;
@@ -38,7 +41,7 @@ export interface BackupRecord {
   readonly manifest: string;
   /** The segments, in the order of the manifest. */
   readonly files: readonly BackupFile[];
-  /** Undefined: it is not encrypted. The repository sets it. */
+  /** Id of the backup key, set by the repository. Undefined if the backup is not encrypted. */
   readonly keyId?: string | undefined;
   readonly verified?: Verification | undefined;
 }
@@ -85,7 +88,7 @@ export function filesOf({
   return [manifest, ...files.map(({ sha256 }) => sha256)];
 }
 
-/** By position, not by time: the clock of a cluster may have been wrong. */
+/** Sorts by log position rather than time, because the cluster's clock may have been wrong. */
 export function newestFirst(
   a: Pick<BackupRecord, 'id' | 'position'>,
   b: Pick<BackupRecord, 'id' | 'position'>,

@@ -1,8 +1,9 @@
 /**
- * The backups of a cluster. One exists when its record does, `backups/<id>.json`, which is written last.
+ * The backups of a cluster. A backup exists once it has a record, `backups/<id>.json`, which is
+ * written last.
  *
- * Before the first file is sent, `unfinished/<id>.json` names all files that the backup will need, also
- * those that are in the target already. So nothing removes them meanwhile, from whatever process.
+ * Before the first file is sent, `unfinished/<id>.json` names all files that the backup will need,
+ * including those already in the target, so that no process removes them meanwhile.
  */
 import * as z from 'zod';
 import { assert } from '@kvstore/std';
@@ -27,7 +28,7 @@ export interface BackupList {
   readonly unreadable: readonly BackupError[];
 }
 
-/** A backup that has not finished by then was abandoned by a process that died. */
+/** A backup still unfinished after this time counts as abandoned by a crashed process. */
 const UNFINISHED_MS_MAX = 48 * 3_600_000;
 
 export const recordName = (id: string): string => `backups/${id}.json`;
@@ -71,7 +72,7 @@ export class BackupRecords {
     await this.abandon(record.id);
   }
 
-  /** Records how a backup was verified. Needs its key, if it has one. */
+  /** Records how a backup was verified. Needs the backup key if the backup is encrypted. */
   async recordVerified(id: string, verified: Verification): Promise<void> {
     const record = await this.read(id);
     const name = recordName(id);
@@ -81,7 +82,7 @@ export class BackupRecords {
     await this.#folder.writeJson(name, { ...record, verified }, key);
   }
 
-  /** Throws `BackupError`, also NOT_FOUND. */
+  /** Throws `BackupError`, with NOT_FOUND if there is no such backup. */
   async read(id: string): Promise<BackupRecord> {
     if (!isBackupId(id)) {
       throw new BackupError(
@@ -103,7 +104,7 @@ export class BackupRecords {
       } catch (error) {
         if (!(error instanceof BackupError)) throw error;
         if (error.code === 'DAMAGED' || error.code === 'NEWER_FORMAT') unreadable.push(error);
-        // Why not an error: it was removed since its name was listed.
+        // NOT_FOUND is ignored: the record was removed after it was listed.
         else if (error.code !== 'NOT_FOUND') throw error;
       }
     });

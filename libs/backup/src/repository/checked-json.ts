@@ -25,8 +25,8 @@ export function encodeCheckedJson(
 }
 
 /**
- * The fields without the checksums. Throws `BackupError`. Without the key that it was written with, the
- * MAC is not compared: a list of backups can be read without it.
+ * Returns the fields without the checksums. Throws `BackupError`. The MAC check is skipped if its
+ * key is not among `keys`, so that backups can be listed without the key.
  */
 export function decodeCheckedJson(
   path: string,
@@ -73,7 +73,7 @@ function checkedText(path: string, content: object): string {
   try {
     return `${path}\n${JSON.stringify(content)}`;
   } catch (error) {
-    // Why: what can be parsed can still be nested too deep for this.
+    // JSON that parses can still be nested too deeply to serialize again.
     throw damaged(path, 'is not valid backup JSON', error);
   }
 }

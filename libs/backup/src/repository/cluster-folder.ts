@@ -11,19 +11,25 @@ import { checkedFields, decodeCheckedJson, encodeCheckedJson } from './checked-j
 /** The record of a backup with 100,000 files has some 10 MiB. */
 const JSON_BYTES_MAX = 32 << 20;
 
-/** Keeps a second writer out of a folder. Both methods throw `BackupError` if this one may not write any more. */
+/**
+ * Keeps a second writer out of a folder. Both methods throw `BackupError` if this writer may not
+ * write any more.
+ */
 export interface WriteGuard {
-  /** Before each change. */
+  /** Called before each change. */
   check(): Promise<void>;
-  /** After `name` was written. Removes it if another writer came first. */
+  /**
+   * Called after `name` was written. Removes the object if another writer has claimed the folder
+   * meanwhile.
+   */
   confirm(name: string): Promise<void>;
 }
 
 export class ClusterFolder {
   readonly target: BackupTarget;
-  /** Name of the folder: the id of the cluster for its first history, else that of the history. */
+  /** Name of the folder: the cluster id for the first history, and the history id for later ones. */
   readonly clusterId: string;
-  /** The first one encrypts what is written. All of them decrypt. None: nothing is encrypted. */
+  /** The first key encrypts, and any key can decrypt. If the list is empty, nothing is encrypted. */
   readonly keys: readonly BackupKey[];
   readonly #guard: WriteGuard | undefined;
 
@@ -63,18 +69,18 @@ export class ClusterFolder {
     await this.target.put(this.pathOf(name), parts, bytes);
   }
 
-  /** To be called after an object was written that moves the end of the history. */
+  /** Call after writing an object that extends the history. */
   async confirm(name: string): Promise<void> {
     await this.#guard?.confirm(name);
   }
 
-  /** In this order, a few at a time. */
+  /** Removes the objects in the given order, a few concurrently. */
   async remove(names: readonly string[]): Promise<void> {
     if (names.length > 0) await this.#guard?.check();
     await forEachConcurrently(names, (name) => this.target.remove(this.pathOf(name)));
   }
 
-  /** `key` signs it. */
+  /** Writes a JSON object, signed with `key` if given. */
   async writeJson(name: string, fields: object, key: BackupKey | undefined): Promise<void> {
     const bytes = encodeCheckedJson(this.pathOf(name), fields, key);
     await this.put(name, onePart(bytes), bytes.length);

@@ -3,7 +3,8 @@
 const CONCURRENCY = 16;
 
 /**
- * Starts them in order. After an error it starts no more, and rejects once the others have settled.
+ * Starts `work` for the items in order. After an error, starts no more and rejects once the calls
+ * in flight have settled.
  */
 export async function forEachConcurrently<Item>(
   items: readonly Item[],

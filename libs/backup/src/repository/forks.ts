@@ -12,13 +12,13 @@ import { ClusterFolder, isClusterId, readJson } from './cluster-folder.ts';
 import { readWriter } from './writer-claim.ts';
 
 export interface Fork {
-  /** Of the history that began. */
+  /** Id of the new history. */
   readonly id: string;
   /** The history that could not be continued. */
   readonly parent: string;
-  /** Where the parent ended then. What it has up to this entry may be the past of both. */
+  /** The parent's last log index at the time of the fork. Both histories may share the entries up to it. */
   readonly parentEnd: number;
-  /** Wall clock. */
+  /** Time of the fork, on the wall clock. */
   readonly sinceMs: number;
 }
 
@@ -59,7 +59,8 @@ export class Forks {
       return await readJson(this.#target, path, forkSchema, this.#keys);
     } catch (error) {
       if (!(error instanceof BackupError && error.code === 'DAMAGED')) throw error;
-      // Why no error: its name is enough to find the history, and backups must go on.
+      // An unreadable entry is tolerated: its name is enough to find the history, and backups must
+      // continue.
       return { parent: '', parentEnd: 0, sinceMs: 0 };
     }
   }

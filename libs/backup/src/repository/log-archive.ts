@@ -25,7 +25,7 @@ export function pieceName({ first, last }: LogPiece): string {
   return `log/${digits(first)}-${digits(last)}`;
 }
 
-/** Undefined: the object is not a piece of the log. */
+/** Returns undefined if the object is not a piece of the log. */
 export function pieceOfName(name: string): LogPiece | undefined {
   const [, first, last] = PIECE.exec(name) ?? [];
   const [from, to] = [Number(first), Number(last)];
@@ -58,7 +58,7 @@ export class LogArchive {
     await this.#folder.remove(pieces.map(pieceName));
   }
 
-  /** By their first entry, which is `from` or a later one. */
+  /** Yields the pieces that start at `from` or later, ordered by their first entry. */
   async *pieces(from = 0): AsyncGenerator<LogPiece, void, undefined> {
     for await (const name of this.#folder.list(
       'log/',
@@ -76,7 +76,7 @@ export class LogArchive {
     return end;
   }
 
-  /** `pieces`, all at once. */
+  /** Like `pieces`, but returns an array. */
   async list(from: number): Promise<LogPiece[]> {
     const pieces: LogPiece[] = [];
     for await (const piece of this.pieces(from)) pieces.push(piece);
@@ -95,9 +95,9 @@ export class LogArchive {
   }
 
   /**
-   * What to read for all entries from `first` to `last`, or to the end of the archive. Throws
-   * `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them. Pieces that begin
-   * before `listFrom` are not considered.
+   * Yields the pieces that cover all entries from `first` to `last`, or to the end of the archive.
+   * Throws `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them.
+   * Pieces that begin before `listFrom` are not considered.
    */
   async *steps(
     first: LogIndex,
@@ -105,7 +105,7 @@ export class LogArchive {
     listFrom = 0,
   ): AsyncGenerator<LogStep, void, undefined> {
     let from = first;
-    // Of the pieces that have the entry `from`, the one that reaches furthest.
+    // The furthest-reaching piece that contains entry `from`.
     let best: LogPiece | undefined;
     for await (const piece of this.pieces(listFrom)) {
       if (piece.last < from) continue;

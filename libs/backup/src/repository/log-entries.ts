@@ -1,13 +1,13 @@
 /**
  * The entries of a piece of the log, one after the other: u32 length · entry (`encodeEntry`). Pieces can
- * be joined by their bytes.
+ * be merged by concatenation.
  */
 import { decodeEntry, encodeEntry, Limits, type LogEntry } from '@kvstore/contract';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import { damaged } from '../objects/damage.ts';
 
 const LENGTH_BYTES = 4;
-/** Beside its body, an entry has less than this. */
+/** Upper bound on the size of an entry without its body. */
 const OVERHEAD_BYTES_MAX = 1024;
 
 export async function* encodeEntries(
@@ -21,7 +21,7 @@ export async function* encodeEntries(
   }
 }
 
-/** `path` is what errors name. Throws `BackupError` DAMAGED. */
+/** `path` is used in error messages. Throws `BackupError` DAMAGED. */
 export async function* decodeEntries(
   parts: AsyncIterable<Uint8Array>,
   path: string,

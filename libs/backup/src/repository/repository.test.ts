@@ -44,7 +44,8 @@ describe('files', () => {
     await expect(repository.files.put(sha256, wrong)).rejects.toThrow('SHA-256');
     expect(target.objects.size).toBe(0);
 
-    // Both are good objects, without a key: what can write to the target can make them.
+    // Both objects are well-formed and unencrypted, so anyone who can write to the target could
+    // create them.
     const plain = new Repository(target, CLUSTER, []);
     await plain.files.put(sha256Of('two'), partsOf(Buffer.from('two')));
     const other = `${CLUSTER}/files/${sha256Of('two')}`;
@@ -75,7 +76,7 @@ describe('files', () => {
 describe('backups', () => {
   test('a record comes back whole, and the newest is listed first', async () => {
     const old = recordOf('2026-12-22T02:00:00Z', 9);
-    // Its clock was wrong.
+    // The newer backup has an earlier time, as if its clock was wrong.
     const newer = recordOf('2026-12-21T02:00:00Z', 10);
     await store(repository, old);
     await store(repository, newer);
@@ -136,7 +137,7 @@ describe('backups', () => {
     target.objects.set(`${CLUSTER}/backups/notes.txt`, Buffer.from('by hand'));
 
     const { backups, unreadable } = await repository.backups.list();
-    // What has no key is listed as such: it may be older than the key.
+    // An unencrypted backup is listed without a key id, because it may predate the key.
     expect(backups.map(({ id, keyId }) => [id, keyId])).toEqual([
       [forged?.id, undefined],
       [good.id, key.id],

@@ -20,7 +20,7 @@ import { StoredFiles } from './stored-files.ts';
 export interface About {
   /** Name of the cluster. */
   readonly name: string;
-  /** The version of kvstore that wrote it. */
+  /** The version of kvstore that wrote this file. */
   readonly version: string;
 }
 
@@ -33,10 +33,7 @@ export class Repository {
   readonly log: LogArchive;
   readonly backups: BackupRecords;
 
-  /**
-   * The first of `keys` encrypts what is written, all of them decrypt. Without one, nothing is
-   * encrypted.
-   */
+  /** The first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is encrypted. */
   constructor(
     target: BackupTarget,
     clusterId: string,
@@ -64,7 +61,8 @@ export async function clustersIn(target: BackupTarget): Promise<readonly string[
   const ids = new Set<string>();
   for await (const { path } of target.list('')) {
     const [id = '', name] = path.split('/', 2);
-    // Why also the records: a restore needs them, but not `about.json`, which may be lost.
+    // Backup records count too, because a restore needs them but can do without a lost
+    // `about.json`.
     if (name === ABOUT || name === 'backups') ids.add(id);
   }
   return [...ids];

@@ -16,7 +16,7 @@ const FILE = /^files\/([0-9a-f]{64})$/;
 
 export const fileName = (sha256: string): string => `files/${sha256}`;
 
-/** Undefined: the object is no file. */
+/** Returns undefined unless the name has the form `files/<sha256>`. */
 export function sha256OfName(name: string): string | undefined {
   return FILE.exec(name)?.[1];
 }
@@ -29,7 +29,7 @@ export class StoredFiles {
     this.#folder = folder;
   }
 
-  /** These files are damaged, so they are replaced when a backup needs them. */
+  /** Marks files as damaged, so that they are replaced when a backup needs them. */
   distrust(files: Iterable<string>): void {
     this.#distrusted = new Set(files);
   }
@@ -41,8 +41,9 @@ export class StoredFiles {
   }
 
   /**
-   * Whether the file need not be sent: it is there, and encrypted as new files are. So after a change of
-   * the key, the next backup sends everything again, and needs the new key alone.
+   * Whether the file is already stored and encrypted like new files, so that it need not be
+   * uploaded. After a key change, the next backup therefore uploads everything again and depends
+   * only on the new key.
    */
   async has(sha256: string): Promise<boolean> {
     if (this.#distrusted.has(sha256)) return false;
@@ -57,8 +58,8 @@ export class StoredFiles {
   }
 
   /**
-   * False: it was there, and `parts` were not read. Throws `BackupError`, also if `parts` do not have
-   * this SHA-256. Then nothing is stored.
+   * Returns false without reading `parts` if the file is already stored. Throws `BackupError` and
+   * stores nothing on failure, including a SHA-256 mismatch.
    */
   async put(
     sha256: string,
@@ -85,11 +86,11 @@ export class StoredFiles {
   }
 
   /**
-   * From the byte `from` on, and only the checksums of the frames are verified. The store that receives a
-   * segment compares its SHA-256, in another thread and as it is on the disk.
+   * Reads a segment from byte offset `from`, verifying only the frame checksums. The receiving
+   * store checks the SHA-256 of the file on disk, in another thread.
    *
-   * A part is valid while the next one is read, and no longer. Why: new memory for each costs page faults, and
-   * forces full garbage collections.
+   * A part stays valid while the next part is read, and no longer. Buffers are reused because
+   * allocating one per part causes page faults and full garbage collections.
    */
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
@@ -97,7 +98,7 @@ export class StoredFiles {
     return skipped(open(parts, { path, keys: this.#folder.keys, allocate: twoBuffers() }), from);
   }
 
-  /** Those of `files` that are not in the target, by its list. */
+  /** Returns the files that are missing from the target's listing. */
   async missing(files: Iterable<string>): Promise<readonly string[]> {
     const left = new Set(files);
     for await (const name of this.#folder.list('files/')) left.delete(sha256OfName(name) ?? '');
@@ -105,7 +106,7 @@ export class StoredFiles {
   }
 }
 
-/** Hands them out in turn. */
+/** Returns an allocator that alternates between two reused buffers. */
 function twoBuffers(): (bytes: number) => Uint8Array {
   let [last, next] = [Buffer.alloc(0), Buffer.alloc(0)];
   return (bytes) => {

@@ -1,6 +1,6 @@
 /**
- * Who writes to a history: `writer.json` has the token of one running service. Writing the file
- * takes the history from the previous writer.
+ * Records which service writes to a history: `writer.json` has the token of one running service.
+ * Writing the file takes the history from the previous writer.
  *
  * Targets have no locks, so the claim is read before every change, and again after each piece of
  * the log and each record. A new writer claims first and reads the end of the history second. So of
@@ -12,7 +12,7 @@ import { BackupError } from '../backup-error.ts';
 import type { ClusterFolder, WriteGuard } from './cluster-folder.ts';
 
 export interface Writer {
-  /** Random, for each start of a service. */
+  /** A random token, generated at each start of a service. */
   readonly token: string;
   /** Host and data directory, by which an operator can distinguish an original from its copy. */
   readonly location: string;
@@ -22,7 +22,10 @@ const WRITER = 'writer.json';
 const writerSchema = z.object({ token: z.string(), location: z.string() });
 const NOBODY: Writer = { token: '', location: 'an unknown place' };
 
-/** Undefined: the history is empty, or version 0.1 wrote it. Throws `BackupError` if the target fails. */
+/**
+ * Returns undefined if the history is empty, or version 0.1 wrote it. Throws `BackupError` if the
+ * target fails.
+ */
 export async function readWriter(folder: ClusterFolder): Promise<Writer | undefined> {
   try {
     return await folder.readJson(WRITER, writerSchema);
@@ -63,7 +66,8 @@ export class WriterClaim implements WriteGuard {
     if (found?.token === this.#writer.token) return;
     if (found !== undefined) {
       await this.#folder.remove([name]);
-      // Why: the object may have replaced one of the other writer, which now has to check its history again.
+      // Invalidate the other writer's claim, so that it checks its history again: this write may
+      // have replaced one of its objects.
       await this.#folder.writeJson(WRITER, { ...found, token: NOBODY.token }, this.#folder.key);
     }
     throw this.#lose(found);

@@ -138,7 +138,7 @@ test('ranges are counted and removed, and only an empty cluster skips revisions'
   expect(await target.count({})).toBe(0);
   expect(await target.isNew()).toBe(false);
   expect(await target.advanceRevision(to)).toBe(true);
-  // After an interruption it is asked again.
+  // An interrupted restore repeats this call.
   expect(await target.advanceRevision(to)).toBe(true);
   expect(await target.revision()).toBe(to);
 });
@@ -167,7 +167,7 @@ test('keys of a live lease are neither removed nor replaced, and other keys are'
       await differenceOf({ ...key, expiresAt: undefined }, await withoutEnd(key)),
     ).toBeUndefined();
   }
-  // More than one transaction takes, by their number and by their size.
+  // More keys than fit in one transaction, both by count and by size.
   const long = (n: number) => encodeUtf8(`${n}`.padEnd(n < 200 ? 1_024 : 4, '.'));
   await Promise.all(
     Array.from({ length: 800 }, (_, n) => write(client, { ...put, key: long(n) }, 'put')),

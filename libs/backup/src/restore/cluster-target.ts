@@ -54,12 +54,15 @@ export interface ClusterTargetOptions {
 }
 
 const NOTHING = new Uint8Array(0);
-/** These commands concern all namespaces, but every write names one. */
+/** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
 const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
-/** A new store takes two revisions for each gateway that is called on its etcd port, and one for an index. */
+/**
+ * Limit on the revisions that a new store uses by itself: two for each gateway whose etcd port is
+ * used, and one for an index.
+ */
 const OWN_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
-/** What one transaction can compare and delete. */
+/** A page of keys small enough for one transaction to compare and delete. */
 const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
 const ENTRIES_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
@@ -108,7 +111,7 @@ export class ClusterTarget implements RestoreTarget {
     if (present > OWN_REVISIONS_MAX) return false;
     const changes = await this.#retrier.until(() => retainedChanges(this.#client));
     const isOwn = ({ namespace }: Change): boolean => namespace === ETCD_PORT_NAMESPACE;
-    // Why the keys, too: older changes may have been dropped.
+    // Count the keys too, because older changes may have been dropped.
     return changes?.every(isOwn) === true && (await this.count({})) === 0;
   }
 
@@ -122,7 +125,7 @@ export class ClusterTarget implements RestoreTarget {
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
     let kept = 0;
-    // A namespace may be on several pages of their list.
+    // A namespace may appear on several pages of the listing.
     for (const name of new Set(names)) {
       let resumeAt: Uint8Array | undefined;
       do {
@@ -148,7 +151,7 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   advanceRevision(to: Revision): Promise<boolean> {
-    // Why it reads first: an attempt that timed out may have succeeded.
+    // Read first, because an attempt that timed out may have succeeded.
     return this.#retrier.until(
       async () => (await this.revision()) >= to || advance(this.#client, to),
     );
@@ -241,7 +244,10 @@ export class ClusterTarget implements RestoreTarget {
     if (waitMs > 0) await sleep(waitMs);
   }
 
-  /** Returns when its claim expires. A conflict with the gateway that stores the cursor is retried. */
+  /**
+   * Returns the expiry time of the definition's claim. A conflict with the gateway that stores the
+   * cursor is retried.
+   */
   #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
@@ -254,7 +260,7 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  /** Older processes keep the cluster below this feature level. */
+  /** Whether older processes keep the cluster below this feature level. */
   #isBelow(level: number): boolean {
     const { featureLevel, upgradePending } = this.#client;
     return featureLevel < level && upgradePending.length > 0;
@@ -339,7 +345,10 @@ export class ClusterTarget implements RestoreTarget {
   }
 }
 
-/** An attempt that timed out or was interrupted has written the key. Another write would raise its version. */
+/**
+ * Whether an earlier attempt wrote the key before it timed out or was interrupted. Another write
+ * would raise the key's version.
+ */
 function isWrittenBefore(present: KvEntry, { version, createdAt, updatedAt }: LiveKey): boolean {
   return (
     present.version >= version && present.createdAt === createdAt && present.updatedAt === updatedAt

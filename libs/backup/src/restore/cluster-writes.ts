@@ -27,21 +27,21 @@ export interface ClusterCalls extends Pick<
   KvClient,
   'write' | 'query' | 'get' | 'featureLevel' | 'upgradePending'
 > {
-  /** CONDITION_FAILED: the cluster has keys. */
+  /** Fails with CONDITION_FAILED if the cluster has keys. */
   advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure>;
 }
 
 type OutcomeKind = Outcome['kind'];
 type Decided<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 
-/** The principal of these writes, in histories. */
+/** The principal that key histories show for these writes. */
 const PRINCIPAL = 'restore';
 export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 const VERSION_REMEDY = 'Check that all its processes run the version of kvstore that restores.';
-/** The refusals that concern a single key, besides those by a definition. */
+/** Remedies for refusals that concern a single key, other than refusals caused by a definition. */
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.featureLevel]: VERSION_REMEDY,
   [RejectCode.invalidArgument]: VERSION_REMEDY,
@@ -57,7 +57,7 @@ export async function write<Kind extends OutcomeKind>(
   return expected(await decide(client, request), kind);
 }
 
-/** Undefined: a condition of the request does not hold. */
+/** Returns undefined if a condition of the request does not hold. */
 export async function writeIf<Kind extends OutcomeKind>(
   client: ClusterCalls,
   request: WriteRequest,
@@ -111,9 +111,9 @@ export async function entryOf(
 }
 
 /**
- * Removes those of the keys that have no lease, and returns their number. The transaction itself
- * checks the leases, so a lock that is taken meanwhile stays, too. Keys that exceed the work limit
- * together are removed in halves.
+ * Removes the keys that have no lease, and returns their number. The transaction itself checks the
+ * leases, so a lock that is taken meanwhile stays, too. Keys that exceed the work limit together
+ * are removed in halves.
  */
 export async function removeUnleased(
   client: ClusterCalls,
@@ -144,14 +144,17 @@ export async function removeUnleased(
   return keys.length;
 }
 
-/** False: the cluster has keys. */
+/** Returns false if the cluster has keys. */
 export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
   const done = await client.advanceRevision(to, TIMEOUT_MS);
   if (isFailure(done) && done.code !== 'CONDITION_FAILED') throw unavailable(done);
   return !isFailure(done);
 }
 
-/** The changes of all namespaces that the cluster still has. Undefined: all were dropped, or they exceed a page. */
+/**
+ * The changes of all namespaces that the cluster still has. Undefined if all were dropped, or they
+ * exceed a page.
+ */
 export async function retainedChanges(
   client: ClusterCalls,
 ): Promise<readonly Change[] | undefined> {
@@ -168,8 +171,8 @@ interface Upload extends Pick<GetRequest, 'namespace' | 'key'> {
 }
 
 /**
- * Stores the chunks of a value, which the last command then makes the value of a key. Undefined: a condition does
- * not hold.
+ * Uploads the chunks of a value, which a final command then assigns to the key. Returns undefined
+ * if a condition does not hold.
  */
 export async function uploadValue(
   client: ClusterCalls,
@@ -200,7 +203,7 @@ export async function uploadValue(
       for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
         if (sent.length === CHUNK_CONCURRENCY) await sent.shift();
         const done = send(n, part.subarray(at, at + CHUNK_BYTES_MAX));
-        // Why: it may reject before it is awaited.
+        // Why: the promise may reject before it is awaited.
         done.catch(() => undefined);
         sent.push(done);
         n += 1;

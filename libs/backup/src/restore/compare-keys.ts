@@ -14,7 +14,7 @@ export interface Compared {
 
 export interface CompareOptions {
   readonly target: Pick<RestoreTarget, 'read'>;
-  /** As `copyKeys` has left it. These keys were not restored. */
+  /** The keys that `copyKeys` skipped because a live lease holds them. */
   readonly held: ReadonlySet<string>;
   readonly nowMs: () => number;
   readonly onCompared: (keys: number) => void;

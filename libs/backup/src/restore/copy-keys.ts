@@ -1,7 +1,8 @@
 /**
  * Copies the live keys of a scratch store into a cluster, in order. After an interruption it
  * resumes after the last acknowledged prefix. Some keys are written again then, with the same
- * values. A key that the cluster refuses does not stop the copy: the old keys are removed by then.
+ * values. A key that the cluster refuses does not stop the copy: the old keys have already been
+ * removed.
  */
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';
@@ -25,12 +26,15 @@ export interface RefusedKeys {
 
 export interface CopyOptions {
   readonly target: Pick<RestoreTarget, 'put'>;
-  /** What an earlier call has done, with the same keys in the same order. */
+  /** The progress of an earlier call with the same keys in the same order. */
   readonly before: Copied;
-  /** By `idOf`: keys that were not written, because a live lease has their name. The copy adds to it. */
+  /**
+   * Ids (`idOf`) of the keys skipped because a live lease holds a key of the same name. The copy
+   * adds to this set.
+   */
   readonly held: Set<string>;
   readonly nowMs: () => number;
-  /** Called after each key. The copy waits for it. */
+  /** Called after each key. The copy awaits the callback. */
   readonly onCopied: (copied: Copied) => Promise<void> | void;
 }
 

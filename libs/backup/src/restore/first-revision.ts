@@ -1,7 +1,7 @@
 /**
- * Chooses the revision at which a restored cluster continues. It is above all that clients of the
- * old cluster can remember. It is also random, so that two restores of one backup, which know
- * nothing of each other, do not give equal revisions to different values.
+ * Chooses the revision at which a restored cluster continues. It is above every revision that
+ * clients of the old cluster can remember. It is also random, so that two restores of one backup,
+ * which know nothing of each other, do not give equal revisions to different values.
  */
 import { randomInt } from 'node:crypto';
 import { REVISIONS_AHEAD } from '@kvstore/state-machine';
@@ -13,7 +13,7 @@ const REVISION_MAX = 2 ** 52;
 
 export function firstRevisionAfter(known: number): number {
   const least = known + REVISIONS_AHEAD;
-  // Why a part of what is left: there has to be room for the restores of restores.
+  // Use only a fraction of the remaining range, to leave room for later restores.
   const spread = Math.min(SPREAD, Math.floor((REVISION_MAX - least) / 1_000));
   return least + randomInt(Math.max(1, spread));
 }

@@ -3,9 +3,9 @@ import type { LiveKey } from '../scratch/live-keys.ts';
 
 const KEYS_MAX = 256;
 /**
- * Total size of the values in flight. A larger value is processed alone. Why not more: a leader
- * refuses writes above 4 MiB while its log starts a new file, and each refused write would wait
- * before its retry.
+ * Total size of the values in flight. A larger value is processed alone. The limit is this low
+ * because a leader refuses writes above 4 MiB while its log starts a new file, and each refused
+ * write would wait before its retry.
  */
 const BYTES_MAX = 3 * 1024 * 1024;
 
@@ -14,7 +14,7 @@ interface Working<Result> {
   readonly result: Promise<Result>;
 }
 
-/** After a failure it starts no more, and rejects once all started work has settled. */
+/** After a failure no new work starts, and the generator rejects once all started work has settled. */
 export async function* inOrder<Result>(
   keys: AsyncIterable<LiveKey>,
   work: (key: LiveKey) => Promise<Result>,
@@ -34,7 +34,7 @@ export async function* inOrder<Result>(
         yield await first();
       }
       const result = work(key);
-      // Why: it may reject before it is the first.
+      // Why: the promise may reject before its turn to be awaited.
       result.catch(() => undefined);
       working.push({ bytes: key.bytes, result });
       bytes += key.bytes;

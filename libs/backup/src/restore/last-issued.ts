@@ -1,10 +1,12 @@
 /**
- * Finds how far the revisions and ids of the old cluster had come, also after the restored point.
+ * Finds the highest revision and id that the old cluster issued, even after the restored point.
  *
- * A restore's margin covers ordinary writes, but not a skip: a restore in the old cluster, or its turn into
- * a mirror. The records of later backups show most skips of the revision, and the archived log has the rest.
+ * A restore's margin covers ordinary writes, but not a skip: a restore in the old cluster, or its
+ * conversion into a mirror. The records of later backups show most skips of the revision, and the
+ * archived log has the rest.
  *
- * Invariant: a log that cannot be read after the point fails no restore. Its damage may be why that point was chosen.
+ * Invariant: a log that cannot be read after the point never fails a restore. Its damage may be why
+ * that point was chosen.
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';
@@ -30,7 +32,8 @@ export async function lastIssued(
   signal: AbortSignal,
 ): Promise<LastIssued> {
   const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
-  // Why not the newest backup: its record does not show a skip that no write has followed.
+  // Start from an earlier backup, because the newest backup's record does not show a skip unless a
+  // write followed it.
   const earlier = source.backups.find((each) => each.revision < recorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   const start = { ...backup, position: { ...backup.position, index } };

@@ -1,6 +1,6 @@
 /**
- * Prepares the cluster for the keys of a restore: removes those of the range, and skips the revisions and
- * ids that clients of the old cluster may remember.
+ * Prepares the cluster for the keys of a restore: removes the existing keys in the range, and skips
+ * the revisions and ids that clients of the old cluster may remember.
  *
  * Invariant: nothing here refuses the restore, because the first step already changes the cluster.
  */
@@ -16,7 +16,7 @@ import type { RestoreTarget } from './restore-target.ts';
 
 export interface RoomOptions {
   readonly cluster: RestoreTarget;
-  /** Of the present history of that cluster. */
+  /** Id of the target cluster's current history. */
   readonly clusterId: string;
   readonly progress: RestoreProgress;
 }
@@ -72,7 +72,7 @@ async function removeKeys({ cluster, progress }: RoomOptions, range: KeyChoice):
   progress.update({ keptKeys });
 }
 
-/** Below feature level 18. If clients keep writing, the cluster keeps its revisions. */
+/** Fallback for clusters below feature level 18. If clients keep writing, the cluster keeps its revisions. */
 async function advanceWhenEmpty(
   options: RoomOptions,
   range: KeyChoice,

@@ -26,7 +26,7 @@ import type { Settings } from './settings-plan.ts';
 
 export class MemoryCluster implements RestoreTarget {
   readonly keys = new Map<string, LiveKey>();
-  /** Those of `keys` that belong to a lease. */
+  /** The subset of `keys` that belong to a lease. */
   readonly leased = new Set<string>();
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
@@ -110,7 +110,7 @@ export class MemoryCluster implements RestoreTarget {
 
   async pauseDefinitions(): Promise<void> {}
 
-  /** Writes that are on their way arrive in any order. */
+  /** Writes in flight complete in random order. */
   async put(key: LiveKey): Promise<boolean> {
     for (let turns = this.#random.below(4); turns > 0; turns--) await setImmediate();
     this.onPut((this.puts += 1));
@@ -125,7 +125,7 @@ export class MemoryCluster implements RestoreTarget {
     return this.keys.get(idOf(key));
   }
 
-  /** In the form of `TestHistory.at`. */
+  /** The keys in the format of `TestHistory.at`. */
   lines(): Promise<string[]> {
     const sorted = [...this.keys].toSorted(([a], [b]) => (a < b ? -1 : 1));
     return linesOf(

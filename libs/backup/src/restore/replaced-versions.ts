@@ -1,6 +1,7 @@
 /**
- * A restored key that replaces a live one gets a version above both. The live keys are removed before
- * the first one is written, so their versions are saved in a file of the scratch folder.
+ * A restored key that replaces a live one gets a version above both. The live keys are removed
+ * before the first restored key is written, so their versions are saved in a file of the scratch
+ * folder.
  *
  *   for each key of the backup, in the order of `LiveKeys`: u64 version of the live key (0: none)
  *
@@ -20,7 +21,7 @@ const PAGE_BYTES = 64 * 1024;
 
 type Cluster = Pick<RestoreTarget, 'count' | 'versions'>;
 
-/** `keys` are those of the backup within `range`. Rejects with `BackupError`. */
+/** `keys` are the backup's keys within `range`. Rejects with `BackupError`. */
 export async function saveReplacedVersions(
   folder: string,
   keys: AsyncIterable<LiveKey>,

@@ -17,18 +17,18 @@ export interface RestoreCheckpoint {
   readonly isChanging?: boolean;
   /** The revision from which the cluster continues. Saved before it is sent. */
   readonly base?: number | undefined;
-  /** The cluster has keys of this restore only, as far as the range goes. */
+  /** The range has been emptied, so it holds only keys written by this restore. */
   readonly isEmptied?: boolean;
   /** Keys of the backup that were not written, because a live lease had their name. */
   readonly held?: readonly string[];
   readonly refused?: RefusedKeys | undefined;
   /** The point of the cluster's own backups that undoes the restore. */
   readonly undo?: { readonly history: string; readonly revision: number };
-  /** Wall clock. */
+  /** Time of the last save, on the wall clock. */
   readonly savedMs: number;
 }
 
-/** Undefined if it is missing or damaged: nothing is then known of an earlier restore. */
+/** Undefined if the file is missing or damaged: nothing is then known of an earlier restore. */
 export async function readCheckpoint(path: string): Promise<RestoreCheckpoint | undefined> {
   try {
     const note = JSON.parse(await readFile(path, 'utf8')) as Partial<RestoreCheckpoint> | null;

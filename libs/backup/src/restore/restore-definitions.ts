@@ -1,10 +1,12 @@
 /**
- * What a restore does with stored definitions, such as quotas, indexes and schemas.
+ * Restores stored definitions, such as quotas, indexes and schemas.
  *
  * Invariants
- *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
- *      keeps its own. Kinds with a `pause` are paused before a key is removed. A partial restore changes none.
- *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
+ *   1. A full restore adds the definitions that the cluster lacks, without their claims. The
+ *      cluster keeps its own. Kinds with a `pause` are paused before a key is removed. A partial
+ *      restore changes none.
+ *   2. Definitions are added after the keys, so that a namespace which was above its quota comes
+ *      back whole.
  *   3. A warning names those that the cluster refuses, or has with other content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
@@ -19,7 +21,7 @@ export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'lim
 const WRITES_AT_ONCE = 64;
 const NAMED_MAX = 20;
 
-/** What will become of them, if the cluster takes all that it lacks. */
+/** Predicts the outcomes for the definitions, assuming that the cluster accepts all that it lacks. */
 export async function planDefinitions(
   scratch: ScratchStore,
   cluster: Pick<RestoreTarget, 'definitions'>,
@@ -72,7 +74,7 @@ export async function copyDefinitions(
   return { warnings, outcomes };
 }
 
-/** Returns those that the cluster refuses. */
+/** Returns the definitions that the cluster refuses. */
 async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   const refused: { readonly id: DefinitionId; readonly why: string }[] = [];
   for (const page of pagesOf(scratch, [])) {

@@ -2,8 +2,8 @@
  * Makes the storage of a new node from the files of a backup and the log after it. No key is written
  * again, and the result is that of `runRestore` into an empty cluster.
  *
- * Invariant: the storage is complete and durable when it resolves. Until then, and after a failure, the
- * folder must not be served: the caller sees to that.
+ * Invariant: the storage is complete and durable when `restoreFiles` resolves. Until then, and
+ * after a failure, the folder must not be served: the caller ensures that.
  */
 import { randomInt } from 'node:crypto';
 import type { RestoredSettings, RestoreRequest, RestoreState } from '@kvstore/contract';
@@ -27,7 +27,7 @@ import { planSettings, type Settings } from './settings-plan.ts';
 export interface RestoreFilesOptions
   extends Pick<SourceOptions, 'target' | 'keys'>, Pick<RebuildOptions, 'progress'> {
   readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from' | 'isProtected'>;
-  /** Its folder is empty, or does not exist. */
+  /** The store's folder must be empty or absent. */
   readonly store: ScratchStoreOptions & { readonly storage: NewStorage };
 }
 
@@ -89,8 +89,9 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 }
 
 /**
- * The replay stops between two commands. Expiries after `at` do no harm, because those keys are left out. But
- * a write that finds its key expired takes a revision for that, and then its own.
+ * The replay stops between two commands. Expiries after `at` do no harm, because those keys are
+ * left out. But a write that finds its key expired uses one revision for the expiry, and another
+ * for itself.
  */
 function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const { revision: last } = scratch.machine;
@@ -98,7 +99,7 @@ function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
   const record = changes[0]?.record;
-  // Without a change, it is the step of an index.
+  // A revision without a change is an indexing step.
   if (record === undefined || (record.kind === 'tombstone' && record.cause === 'expire')) return;
   throw new BackupError(
     'OUT_OF_RANGE',

@@ -26,7 +26,7 @@ export class RestoreProgress {
     this.update({ phase, done: 0, of });
   }
 
-  /** Only in memory. */
+  /** Updates the state in memory, without saving a checkpoint. */
   update(state: Partial<RestoreState>): void {
     this.#note = { ...this.#note, state: { ...this.#note.state, ...state } };
   }
@@ -40,12 +40,12 @@ export class RestoreProgress {
     if (this.refusal !== undefined) this.update({ settings: undefined, warnings: undefined });
   }
 
-  /** Why the restore failed, if it has changed nothing. */
+  /** The restore's error, if it failed before changing anything. */
   get refusal(): BackupError | undefined {
     return this.#note.isChanging === true ? undefined : this.#failure;
   }
 
-  /** Durable when it resolves. */
+  /** Resolves when the checkpoint is durable. */
   async save(changes: Partial<Omit<RestoreCheckpoint, 'state' | 'savedMs'>> = {}): Promise<void> {
     this.#note = { ...this.#note, ...changes, savedMs: this.#clock.wallMs() };
     await writeCheckpoint(this.#path, this.#note);

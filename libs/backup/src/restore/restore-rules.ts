@@ -1,6 +1,6 @@
 /**
- * The definitions of the cluster stay during a restore, and refuse its writes like any others.
- * This finds out whether they would, before anything is changed.
+ * Checks, before anything is changed, whether the cluster's definitions would refuse the writes of
+ * a restore. They stay in force during the restore.
  *
  * Each rule is checked against the state after the restore: the keys that it writes, and those that
  * stay because they are outside its range or belong to a lease. A refusal names no key, because a

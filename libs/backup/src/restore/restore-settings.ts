@@ -7,7 +7,7 @@ import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
 
-/** Rules are changed by hand. */
+/** A few retries are enough, because access rules are changed by hand. */
 const TRIES_MAX = 10;
 
 /** `definitions` is only reported. Throws `BackupError`. */
@@ -17,7 +17,7 @@ export async function restoreSettings(
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // Why: after an interruption, what was restored before it looks like the cluster's own.
+  // Why: after an interruption, settings that were already restored look like the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const own = await cluster.settings();

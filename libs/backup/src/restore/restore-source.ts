@@ -10,9 +10,9 @@ import type { BackupTarget } from '../target/backup-target.ts';
 export interface SourceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** Of the present history of the cluster that is written to. */
+  /** Id of the target cluster's current history. */
   readonly clusterId: string;
-  /** No user has written to it, so its own backups have nothing to restore. */
+  /** No user has written to the cluster, so its own backups have nothing to restore. */
   readonly isNew: boolean;
   /** If the cluster has its own backups, they are used without checking for others. */
   readonly prefersOwn: boolean;
@@ -29,7 +29,7 @@ export interface SourceCluster {
    */
   readonly writer?: string | undefined;
   readonly repository: Repository;
-  /** The newest first. At least one. */
+  /** The history's backups, newest first. Never empty. */
   readonly backups: readonly BackupRecord[];
   /** Records that are damaged, or that a later version wrote. */
   readonly unreadable: readonly BackupError[];
@@ -39,7 +39,7 @@ export interface SourceCluster {
 
 const LISTED_MAX = 10;
 
-/** Throws `BackupError` unless exactly one matches. */
+/** Throws `BackupError` unless exactly one cluster matches. */
 export async function sourceCluster(options: SourceOptions): Promise<SourceCluster> {
   const { target, clusterId, isNew, prefersOwn, from } = options;
   if (prefersOwn && !isNew) {

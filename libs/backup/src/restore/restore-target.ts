@@ -19,12 +19,15 @@ export interface PresentVersion {
 /** The cluster refuses one key, and may take the others. */
 export class KeyRefusedError extends BackupError {}
 
-/** Each method waits while the cluster does not answer, with a limit. Then it rejects with `BackupError`. */
+/**
+ * Each method retries for a limited time while the cluster does not respond, and then rejects with
+ * `BackupError`.
+ */
 export interface RestoreTarget {
   /** Rejects if the cluster is a mirror, or was demoted. */
   expectPrimary(): Promise<void>;
   revision(): Promise<Revision>;
-  /** No user has ever written a key. */
+  /** Whether no user has ever written a key. */
   isNew(): Promise<boolean>;
   /** Number of live keys. */
   count(range: KeyChoice): Promise<number>;
@@ -33,30 +36,40 @@ export interface RestoreTarget {
    * stayed. `onRemoved` gets the count of each step.
    */
   remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number>;
-  /** Moves the revision and the id base at least so far. False: older processes do not allow it. */
+  /**
+   * Advances the revision and the id base to at least these values. Returns false if older
+   * processes prevent it.
+   */
   skipAhead(to: Revision, idBase: number): Promise<boolean>;
-  /** Moves the revision in a cluster with older processes. False: it has keys without a lease. */
+  /**
+   * Advances the revision in a cluster with older processes. Returns false if the cluster has keys
+   * without a lease.
+   */
   advanceRevision(to: Revision): Promise<boolean>;
   settings(): Promise<Settings>;
-  /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
+  /** Replaces the access rules of revision `replaces`. Returns false if they have changed since. */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
   entries(namespace: string, prefix: Uint8Array): AsyncIterable<PresentKey>;
   /** The versions of the live keys, in the order of the keys. */
   versions(namespace: string, prefix: Uint8Array): AsyncIterator<PresentVersion, undefined>;
-  /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
+  /** Adds a definition unless its id already exists. Returns the reason if the cluster refuses it. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
-  /** Its standbys and edges keep what they have, and copy nothing that follows. */
+  /** Detaches the cluster's standbys and edges. They keep their data, but copy no later changes. */
   detachMirrors(): Promise<void>;
-  /** Pauses those whose kind has a `pause`, such as sinks, and resolves when no gateway acts on one. */
+  /**
+   * Pauses the definitions whose kind has a `pause`, such as sinks, and resolves when no gateway
+   * acts on one.
+   */
   pauseDefinitions(): Promise<void>;
   /**
-   * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
-   * lease has a key of this name, which stays. Rejects with `KeyRefusedError` if the key breaks a rule.
+   * Writes the key with all its attributes, keeping its absolute `expiresAt`. Returns false, and
+   * writes nothing, if a live lease holds a key of this name. Rejects with `KeyRefusedError` if the
+   * key breaks a rule.
    */
   put(key: LiveKey): Promise<boolean>;
-  /** Older processes have made `put` write a key as a new one, without its version and times. */
+  /** True if older processes forced `put` to write a key without its original version and timestamps. */
   readonly hasResetMetadata: boolean;
   /** The key as it is now. */
   read(key: LiveKey): Promise<KeptValue | undefined>;

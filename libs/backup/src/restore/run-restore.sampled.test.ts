@@ -50,14 +50,15 @@ afterAll(async () => {
   await cleanUp();
 });
 
-/** Begins, or goes on with what the note in `folder` says. */
+/** Starts a restore, or resumes from the note in `folder`. */
 async function restore(
   request: Omit<RestoreRequest, 'kind' | 'replace'> & { readonly replace?: boolean },
   folder = temporaryFolder(),
   from = target,
 ): Promise<RestoreCheckpoint> {
   const path = join(folder, 'restore.json');
-  // Long before any key ends. It goes on so that the note is written now and then.
+  // The clock starts long before any key expires. It advances so that the note is written
+  // periodically.
   let nowMs = 0;
   const clock = { ...realClock, wallMs: () => (nowMs += 100) };
   const state = { since: '', phase: 'waiting', done: 0, keys: 0, expiredKeys: 0, leasedKeys: 0 };
@@ -385,7 +386,8 @@ longTest()(
     for (let n = 0; n < 6; n++) {
       await emptied.touch();
       const backup = await emptied.backup();
-      // As their records say it, which are of one second.
+      // Sets the revision as a real record would, and spreads the times, which would otherwise fall
+      // in the same second.
       backups.push({ ...backup, revision: removed, logTime: backup.logTime + n * 1_000 });
     }
     const from = new MemoryTarget();
@@ -403,7 +405,7 @@ longTest()(
 longTest()('of several clusters one is named', async () => {
   const both = new MemoryTarget();
   for (const [path, bytes] of target.objects) both.objects.set(path, bytes);
-  // Without a backup it does not count.
+  // A cluster without a backup does not count.
   await new Repository(both, OTHER.id, []).introduce({ name: 'shop', version: 'test' });
   await restore({ revision: records[0]!.revision }, undefined, both);
   const small = await TestHistory.begin(5);
@@ -441,7 +443,8 @@ longTest()('a part comes from the own backups only if they can be meant', async 
   const { puts } = cluster;
   for (const point of [
     {},
-    // The own backups have no such keys then, or do not have the point.
+    // For these points, this cluster's own backups have no matching keys, or do not cover the
+    // point.
     { time: new Date(backups[0]!.logTime).toISOString(), prefix: 'none' },
     { revision: history.revision },
     { backup: records[1]!.id },

@@ -55,7 +55,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
   const warnings = [...(source.warnings ?? [])];
   try {
-    // Why fixed after the first attempt: the log may go on, also with what is being restored.
+    // Pin the revision after the first attempt, because the log may keep growing, even with this
+    // restore's own writes.
     const point = state.source === undefined ? request : { revision: state.source.revision };
     const rebuilt = await rebuild(scratch, { ...options, source, request: point }).catch(
       async (error: unknown) => {
@@ -73,12 +74,14 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.update({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
-    // Why not for its own history: a cluster never issues those revisions and ids again.
+    // Not needed for the cluster's own history, because a cluster never reuses its own revisions
+    // and ids.
     const foreign =
       isEmptied === true || id === options.clusterId
         ? undefined
         : await lastIssued(source, backup, scratch.machine, options.signal);
-    // Why not when it resumes: keys may be removed by then, and a refusal would leave it at that.
+    // A resumed restore skips these checks: keys may already be removed, and a refusal would leave
+    // them missing.
     if (isUntouched) {
       await expectEmpty(options, range);
       const nowMs = scratchOptions.clock.wallMs();
@@ -86,7 +89,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const restored = new LiveKeys(scratch, at, range);
       await saveReplacedVersions(scratchOptions.folder, restored, options.cluster, range);
     }
-    // Why before the keys: those of a store that had users must not be open for a moment.
+    // Restore settings before keys, so that keys that were protected by users are never exposed.
     if (isEmptied !== true || state.settings === undefined) {
       const planned = await planDefinitions(
         scratch,
@@ -134,8 +137,8 @@ function rangeOf({ namespace, prefix }: RestoreRequest): KeyChoice {
 }
 
 /**
- * Some keys are to go back to a point of the past. That means the cluster's own past, as long as its own
- * backups have such keys at that point.
+ * Whether the request rolls some keys back to an earlier point. Such a request uses the cluster's
+ * own backups, provided that they have matching keys at that point.
  */
 function looksLikeRollback(request: RestoreRequest): boolean {
   const { namespace, from, time, revision: at, backup } = request;

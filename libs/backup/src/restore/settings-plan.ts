@@ -17,14 +17,14 @@ import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
 
 export interface Settings {
-  /** Revision 0: there are no rules. */
+  /** Revision 0 means that there are no rules. */
   readonly access: { readonly revision: number; readonly document: Uint8Array };
   readonly retention: RetentionRule;
 }
 
 export interface SettingsPlan {
   readonly outcome: RestoredSettings;
-  /** What is to be written. Undefined: the cluster's stays. */
+  /** The access rules to write, or undefined to keep the cluster's. */
   readonly document: Uint8Array | undefined;
   readonly retention: RetentionRule | undefined;
 }
@@ -41,7 +41,7 @@ type Rules = z.infer<typeof rulesSchema>;
 export function planSettings(backup: Settings, cluster: Settings, isWhole: boolean): SettingsPlan {
   const [old, own] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
   const takesRules = isWhole && own.users.length === 0;
-  // The backup's role wins, because its users have to be allowed what they were.
+  // The backup's role wins, because restored users must keep their permissions.
   const ownRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
   const oldLimits = old.limits.filter(
     ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),

@@ -3,7 +3,7 @@ import { checkZone } from '../time-zone.ts';
 
 export interface Periods {
   readonly day: string;
-  /** Its Monday. */
+  /** The date of the week's Monday. */
   readonly week: string;
   readonly month: string;
 }

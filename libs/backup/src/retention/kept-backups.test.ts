@@ -60,7 +60,7 @@ test('the newest backup is always kept, and never more than the rule allows', ()
       expect(kept[0]).toBe(backups.at(-1));
       const limit = rule.daily + rule.weekly + rule.monthly;
       expect(kept.length).toBeLessThanOrEqual(Math.max(1, limit));
-      // Each of the latest days with a backup has one that stays.
+      // One backup is kept for each of the latest days that have any.
       const day = (backup: BackupRecord): string =>
         calendarOf(rule.timeZone)(Date.parse(backup.time)).day;
       const days = [...new Set(backups.map(day))].slice(-rule.daily || Infinity);

@@ -1,8 +1,9 @@
 /**
- * Which backups stay: the last one of each of the latest days, weeks and months that have one. One
- * backup may be all three. Days without a backup do not count, so an outage costs none.
+ * Selects the backups to keep: the last backup of each of the most recent days, weeks and months.
+ * One backup may count for all three. Periods without a backup do not count, so an outage does not
+ * reduce the number kept.
  *
- * Applied after every backup, it keeps what it would keep if it were applied once at the end.
+ * Applying the rule after every backup gives the same result as applying it once at the end.
  */
 import { type BackupRecord, newestFirst } from '../repository/backup-record.ts';
 import { calendarOf, type Periods } from './calendar.ts';
@@ -11,9 +12,9 @@ export interface RetentionRule {
   readonly daily: number;
   readonly weekly: number;
   readonly monthly: number;
-  /** Where days begin, e.g. `Europe/Berlin`. */
+  /** The time zone that defines day boundaries, e.g. `Europe/Berlin`. */
   readonly timeZone: string;
-  /** A backup is removed only if it would also be removed without these. */
+  /** A backup is removed only if it would also be removed without these clock jumps. */
   readonly jumps?: readonly ClockJump[];
 }
 
@@ -25,7 +26,7 @@ export interface ClockJump {
 
 export type DatedBackup = Pick<BackupRecord, 'id' | 'position' | 'time'>;
 
-/** The newest first. It always stays, whatever the rule says. */
+/** Returns the kept backups, newest first. The newest is always kept, whatever the rule says. */
 export function keptBackups<Backup extends DatedBackup>(
   backups: readonly Backup[],
   { daily, weekly, monthly, timeZone }: RetentionRule,

@@ -33,7 +33,10 @@ async function fill(days: number, other?: BackupTarget): Promise<void> {
   }
 }
 
-/** Every backup has its files, and the log goes on from the oldest one to the end. */
+/**
+ * Asserts that every backup has its files, and that the log is continuous from the oldest backup to
+ * `end`.
+ */
 async function checkWhole(end: number): Promise<readonly BackupRecord[]> {
   const { backups } = await repository.backups.list();
   for (const each of backups) expect(await repository.files.missing(filesOf(each))).toEqual([]);

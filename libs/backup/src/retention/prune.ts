@@ -1,5 +1,5 @@
 /**
- * Removes the backups that a rule does not keep, then what only they needed.
+ * Removes the backups that a rule does not keep, then the objects that only they needed.
  *
  * Records are removed first, which keeps every remaining backup complete. If the process dies,
  * objects are left that nothing needs, and the next run removes them.
@@ -16,15 +16,16 @@ export interface Pruned {
   /** Number of removed files and pieces of the log. */
   readonly objects: number;
   /**
-   * Records that cannot be read. While there is one, only records are removed: the files that it needs
-   * are not known.
+   * Records that cannot be read. While any exists, only records are removed, because the files that
+   * it needs are unknown.
    */
   readonly unreadable: readonly BackupError[];
 }
 
 /**
- * Objects removed between two checks for backups in progress. Why so few: a backup that begins
- * meanwhile may rely on files that are about to be removed. It detects that when it finishes.
+ * Objects removed between two checks for backups in progress. Kept small, because a backup that
+ * begins meanwhile may rely on files that are about to be removed. It detects that when it
+ * finishes.
  */
 const BATCH = 1_000;
 /**
@@ -34,7 +35,7 @@ const BATCH = 1_000;
 const RECENT_MS = 24 * 3_600_000;
 
 /**
- * `sharedTo`: up to this entry the history is also the past of another one, and nothing is removed. Throws
+ * Nothing up to entry `sharedTo` is removed, because another history shares that part. Throws
  * `BackupError` if the target fails.
  */
 export async function prune(
@@ -46,14 +47,14 @@ export async function prune(
   const { backups, unreadable } = await repository.backups.list();
   const kept = retainedBackups(backups, rule, nowMs(), sharedTo);
   const removed = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
-  // The oldest first: a process that dies here has kept the better ones.
+  // Remove the oldest first, so that a crash here leaves the newer backups.
   await repository.backups.remove(removed.toReversed());
   const objects =
     unreadable.length > 0 ? 0 : await removeUnneeded(repository, rule, nowMs, sharedTo);
   return { backups: removed, objects, unreadable };
 }
 
-/** The backups that `prune` does not remove. Without `sharedTo`: those that it keeps whatever other histories need. */
+/** The backups that `prune` does not remove. Without `sharedTo`, ignores what other histories need. */
 export function retainedBackups(
   backups: readonly BackupRecord[],
   rule: RetentionRule,
@@ -88,7 +89,7 @@ async function removeUnneeded(
   }
 }
 
-/** Why all is read again for each batch: another process may have begun or ended a backup. */
+/** Re-reads everything for each batch, because another process may have started or finished a backup. */
 async function nextUnneeded(
   repository: Repository,
   rule: RetentionRule,
@@ -96,7 +97,8 @@ async function nextUnneeded(
   sharedTo: number,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  // In this order: a backup that ends between the two is in one of them.
+  // Read unfinished backups first, so that a backup that finishes between the two reads appears in
+  // at least one.
   const unfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;

@@ -1,8 +1,9 @@
 /**
  * The time by which backups age: log time, and the jumps that it has made (ADR 42).
  *
- * A jump is log time that the monotonic clock has not seen pass. A store of one node has no second clock,
- * so there the time between two runs of the service counts as a jump, too.
+ * A jump is an advance of log time without a matching advance of the monotonic clock. A store of
+ * one node has no second clock, so there the time between two runs of the service counts as a jump,
+ * too.
  *
  * Invariant: a reading has every jump up to its `nowMs`.
  */
@@ -23,12 +24,15 @@ export interface RetentionClockOptions {
   /** The file that keeps the last reading across restarts. */
   readonly notePath: string;
   readonly isSingleNode: () => boolean;
-  /** Read if there is no such file. Throws `BackupError`. */
+  /** The fallback if the file at `notePath` does not exist. Throws `BackupError`. */
   readonly backups: () => Promise<readonly DatedBackup[]>;
   readonly onJump: (ms: number) => void;
 }
 
-/** The longest time between two readings. It is well below the smallest jump, so backups on both sides of one can be told apart. */
+/**
+ * The longest time between two readings. It is well below the smallest jump, so backups on both
+ * sides of a jump can be told apart.
+ */
 export const RETENTION_CLOCK_MS = 5 * 60_000;
 const JUMP_MS_MIN = 15 * 60_000;
 const DAY_MS = 86_400_000;
@@ -43,7 +47,7 @@ const noteSchema = z.object({
 export class RetentionClock {
   readonly #options: RetentionClockOptions;
   #last: RetentionTime | undefined;
-  /** Monotonic clock: the last reading, or the start. */
+  /** Time of the last reading, or of startup, on the monotonic clock. */
   #readAtMs: number;
   #reading: Promise<unknown> = Promise.resolve();
 
@@ -77,7 +81,10 @@ export class RetentionClock {
     return this.#last;
   }
 
-  /** The latest time that is known to have passed when the service started. Undefined: the target does not answer. */
+  /**
+   * The latest time that is known to have passed when the service started. Undefined if the target
+   * does not answer.
+   */
   async #atStart(): Promise<RetentionTime | undefined> {
     const { clock, notePath, isSingleNode, backups } = this.#options;
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#readAtMs);

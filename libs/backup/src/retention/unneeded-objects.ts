@@ -1,4 +1,4 @@
-/** Which objects no backup needs any more. */
+/** Finds the objects that no backup needs any more. */
 import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
 import { pieceOfName } from '../repository/log-archive.ts';
 import { sha256OfName } from '../repository/stored-files.ts';
@@ -7,9 +7,9 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
 
 /**
  * Decides by an object's name whether it can be removed. The log stays from the oldest kept backup
- * on, so that every moment since then can be restored. Without a backup all of it stays. What is
- * neither a file nor a piece of the log always stays. Backups up to `sharedTo` keep the log up to
- * there, and no further, unless they are among `keptByRule`.
+ * on, so that every moment since then can be restored. Without a backup all of it stays. Objects
+ * other than files and log pieces always stay. Backups up to `sharedTo` keep the log up to there,
+ * and no further, unless they are among `keptByRule`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],

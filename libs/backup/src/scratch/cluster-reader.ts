@@ -40,7 +40,7 @@ async function* chunksOf(
     const answer = await client.query({ kind: 'chunk', upload, n }, options, TIMEOUT_MS);
     if (isFailure(answer)) throw unreadable(answer, atRevision);
     const { chunk } = answer.result;
-    // What is missing makes the value differ.
+    // A missing chunk truncates the value, so the comparison reports a difference.
     if (chunk === undefined) return;
     yield chunk;
   }

@@ -12,12 +12,12 @@ import type { ScratchStore } from './scratch-store.ts';
 export interface ComparisonOptions {
   readonly revision: Revision;
   readonly choice?: KeyChoice;
-  /** Part of the keys that is compared, from 0 to 1. */
+  /** Fraction of the keys that is compared, from 0 to 1. */
   readonly rate: number;
   readonly random: Random;
   /**
-   * What another source has at the same revision. Undefined: it does not have the key. Rejects with
-   * `BackupError` OUT_OF_RANGE if it no longer has the revision.
+   * Reads a key from the other source at the same revision, or returns undefined if the key is
+   * missing. Rejects with `BackupError` OUT_OF_RANGE if the source no longer has the revision.
    */
   readonly read: (key: LiveKey) => Promise<KeptValue | undefined>;
 }
@@ -25,16 +25,16 @@ export interface ComparisonOptions {
 export interface Difference {
   readonly namespace: string;
   readonly key: Uint8Array;
-  /** What differs. `key`: the other reader does not have it. */
+  /** The part that differs. `key` means that the other reader lacks the key. */
   readonly in: 'key' | (typeof ATTRIBUTES)[number] | 'value';
 }
 
 export interface Comparison {
-  /** All keys. Each was read, so damaged data was noticed. */
+  /** The total number of keys. Every key was read, so any damaged data was detected. */
   readonly keys: number;
   readonly compared: number;
   readonly differing: number;
-  /** The first hundred. */
+  /** The first 100 differences. */
   readonly differences: readonly Difference[];
   /** The other source no longer has the revision, or nothing was to be compared. The keys were only read. */
   readonly isFilesOnly?: boolean;
@@ -60,7 +60,8 @@ export async function compareWith(
   let isFilesOnly = rate === 0;
   for await (const live of new LiveKeys(scratch, revision, choice)) {
     keys += 1;
-    // Why always the first: otherwise a store with few keys might pass without any comparison.
+    // Always compare the first key. Otherwise a store with few keys might pass without any
+    // comparison.
     const isChosen = random.below(STEPS) < rate * STEPS || keys === 1;
     if (!isChosen || isFilesOnly) continue;
     let place: Difference['in'] | undefined;
@@ -80,7 +81,7 @@ export async function compareWith(
   return { keys, compared, differing, differences, isFilesOnly };
 }
 
-/** Undefined: the two are equal. */
+/** Returns undefined if the two values are equal. */
 export async function differenceOf(
   ours: KeptValue,
   other: KeptValue | undefined,
@@ -102,7 +103,7 @@ function serialize(attribute: KeptValue[(typeof ATTRIBUTES)[number]]): string {
   return JSON.stringify(attribute) ?? '';
 }
 
-/** Of the whole value. The two sources may cut it into different chunks. */
+/** Hashes the whole value, because the two sources may chunk it differently. */
 async function hashOf(value: KeptValue['value']): Promise<string> {
   const hash = createHash('sha256');
   if (value instanceof Uint8Array) hash.update(value);

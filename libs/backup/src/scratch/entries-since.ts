@@ -1,7 +1,7 @@
 /**
  * The archived log after a backup, for `replay`.
  *
- * The archiver goes on meanwhile: it merges small pieces, and removes them. So a piece may be gone
+ * The archiver runs concurrently: it merges small pieces, and removes them. So a piece may be gone
  * when its turn comes, or a list may show neither it nor the merged one. Then the pieces are listed
  * again.
  */
@@ -14,12 +14,12 @@ import { pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
-/** Lists in a row that bring no further entry. */
+/** Limit on consecutive listings that yield no new entry. */
 const TRIES = 3;
 
 /**
- * Up to the entry that is the last one now, at least. Throws `BackupError` where entries are missing or
- * damaged.
+ * Yields entries at least up to the current end of the archive. Throws `BackupError` where entries
+ * are missing or damaged.
  */
 export async function* entriesSince(
   { log }: Repository,

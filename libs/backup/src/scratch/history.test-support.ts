@@ -1,5 +1,5 @@
 /**
- * For tests: a storage that writes a random history, with the log entries of it, backups at some
+ * For tests: a storage that writes a random history, with its log entries, backups at some
  * positions, and a simple model of what each revision has.
  */
 import { createHash } from 'node:crypto';
@@ -42,7 +42,7 @@ import { ScratchStore } from './scratch-store.ts';
 
 export interface TestBackup {
   readonly manifest: Uint8Array;
-  /** By their SHA-256. */
+  /** File contents by SHA-256. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly revision: number;
   readonly index: number;
@@ -82,7 +82,7 @@ export function temporaryFolder(): string {
 /** Must be called after all tests of a file. */
 export async function cleanUp(): Promise<void> {
   await thread.close();
-  // For the next file of this process.
+  // A new thread, for the next test file in this process.
   thread = new SegmentThread();
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
@@ -96,7 +96,7 @@ export class TestHistory {
   readonly #machine: StateMachine;
   readonly #applier: Applier;
   readonly #versions: Version[] = [];
-  /** Ends of the live leases, by their ids. */
+  /** The expiry times of live leases, by lease id. */
   readonly #leases = new Map<number, { readonly namespace: string; readonly endsAt: number }>();
   #revision = 0;
   #now = START_MS;
@@ -121,7 +121,7 @@ export class TestHistory {
       clock: realClock,
       keys: KEY_RULES,
       keyring,
-      // So small that a backup has several files, also for values.
+      // These limits are small, so that a backup has several files, including value files.
       config: { memtableBytes: 96 * 1024, levelZeroSegments: 3, valueThreshold: 500 },
       setsAside: false,
       thread,
@@ -176,7 +176,7 @@ export class TestHistory {
     expect(this.#machine.revision).toBe(to);
   }
 
-  /** Ends with a removal, and lets go of everything before it. */
+  /** Writes a deletion, and then drops all history before it. */
   async forget(): Promise<void> {
     const onKey = { ...write, namespace: 'a', key: encodeUtf8('last'), conditions: [] };
     const content = { value: new Uint8Array(1), contentType: '', tags: [], ttlMs: undefined };
@@ -195,7 +195,7 @@ export class TestHistory {
     expect(this.#machine.retained).toMatchObject({ revision: at, oldest: at });
   }
 
-  /** The store has access rules from now on, and takes no writes that name none. */
+  /** Sets access rules. From then on, the store refuses writes that do not name the rules. */
   async rule(document: Uint8Array): Promise<void> {
     const command = {
       kind: 'set-access',
@@ -207,7 +207,7 @@ export class TestHistory {
     expect(await this.#apply([command])).toMatchObject([{ kind: 'access-set' }]);
   }
 
-  /** Writes something that is no key. */
+  /** Writes a log entry that changes no key. */
   async touch(): Promise<void> {
     await this.#apply([{ kind: 'keep-alive' }]);
   }
@@ -226,7 +226,7 @@ export class TestHistory {
     return { manifest, files, revision, index: position.index, logTime };
   }
 
-  /** Entries after `index`, as a log that is read. */
+  /** Yields the entries after the index `after`, like a log reader. */
   async *log(after = 0): AsyncGenerator<LogEntry, void> {
     yield* this.entries.slice(after);
   }
@@ -258,7 +258,7 @@ export class TestHistory {
     expect(this.#machine.revision).toBe(this.#revision);
   }
 
-  /** A value that comes in chunks. */
+  /** Writes a value in chunks. */
   async #upload(): Promise<void> {
     const { value, ...put } = this.#put();
     const { namespace, key } = put;
@@ -324,7 +324,7 @@ export class TestHistory {
     return encodeUtf8(`k/${String(this.#random.below(KEYS)).padStart(2, '0')}`);
   }
 
-  /** What an outcome means for the model. */
+  /** Updates the model with the outcome of a command. */
   #note(command: Encodable, outcome: Outcome, checksum?: number): void {
     if (outcome.kind === 'leased' && command.kind === 'lease-grant') {
       const { namespace } = command;
@@ -354,7 +354,7 @@ export class TestHistory {
     this.#versions.push({ revision: this.#revision, id, kept });
   }
 
-  /** What ends by time, before the commands of an entry. */
+  /** Applies expiries to the model, which happens before the commands of an entry. */
   #expire(): void {
     const ids = [...new Set(this.#versions.map(({ id }) => id))].toSorted();
     for (const [lease, { endsAt }] of this.#leases) {
@@ -369,7 +369,7 @@ export class TestHistory {
     for (const id of due.toSorted((a, b) => endOf(a) - endOf(b))) this.#add(id, undefined);
   }
 
-  /** One entry with one batch. Undefined: the entry that opens the term. */
+  /** Applies one entry with one batch. If `commands` is undefined, applies the entry that opens the term. */
   async #apply(commands: readonly Encodable[] | undefined): Promise<readonly Outcome[]> {
     this.#expire();
     if (this.#store.stalled) await this.#store.whenWritable();

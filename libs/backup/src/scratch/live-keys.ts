@@ -14,8 +14,8 @@ import { storedNamespaces } from './stored-namespaces.ts';
 /** A value and its attributes. */
 export interface KeptValue {
   /**
-   * Large values come in chunks of at most 256 KiB. They can be read until the store is closed, those of
-   * a scratch store several times.
+   * Large values come in chunks of at most 256 KiB. They can be read until the store is closed.
+   * Chunks from a scratch store can be read repeatedly.
    */
   readonly value: Uint8Array | AsyncIterable<Uint8Array>;
   /** Size of the whole value. */
@@ -37,7 +37,7 @@ export interface LiveKey
 /** Which keys are wanted. Default: all. */
 export interface KeyChoice {
   readonly namespace?: string;
-  /** Only together with a namespace. */
+  /** Requires `namespace`. */
   readonly prefix?: Uint8Array;
 }
 
@@ -52,7 +52,7 @@ export interface LeftOut {
 
 const NOTHING = new Uint8Array(0);
 const PAGE_KEYS = 1_000;
-/** More than a page can have, which has a limit of its own. */
+/** Deliberately above the query's own page size limit. */
 const PAGE_BYTES = 1024 * 1024;
 
 /** The live keys in order of namespace and key. Can be read once. */

@@ -30,7 +30,7 @@ export async function readOrigin(disk: Disk): Promise<Origin | undefined> {
   }
 }
 
-/** Undefined for damaged content: taking the snapshot again repairs it. */
+/** Undefined for damaged content: taking the snapshot again repairs the file. */
 function parse(bytes: Uint8Array): Origin | undefined {
   try {
     const { manifest, revision, logTime } = JSON.parse(Buffer.from(bytes).toString()) as Origin;

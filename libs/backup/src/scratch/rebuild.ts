@@ -18,7 +18,7 @@ import type { SourceCluster } from '../restore/restore-source.ts';
 
 export interface Rebuilt extends Replayed {
   readonly backup: BackupRecord;
-  /** About the backups that could not be used, and a log that has lost its end. */
+  /** Warnings about unusable backups, and about a log whose end is missing. */
   readonly warnings: readonly string[];
 }
 
@@ -34,9 +34,9 @@ export interface RebuildOptions {
   readonly signal: AbortSignal;
 }
 
-/** Warnings and errors name so many backups. */
+/** Maximum number of backups named in a warning or error. */
 const NAMED_MAX = 5;
-/** Errors that an older backup may not have. */
+/** Errors that may affect only one backup, so that an older backup is worth trying. */
 const OF_ONE_BACKUP = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
 /** Throws `BackupError`. */
@@ -44,7 +44,8 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const { source, request } = options;
   const point = pointOf(request);
   const backups = await backupsBefore(source, request, point);
-  // Why before the log is read: the service may prove a later point meanwhile.
+  // Get the proven point before reading the log, because the service may prove a later point
+  // meanwhile.
   const isLatest = point.kind === 'end' && request.backup === undefined;
   const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
   let failure: unknown;
@@ -57,7 +58,8 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       const isOfThis = error instanceof BackupError && OF_ONE_BACKUP.includes(error.code);
       if (!isOfThis) throw error;
       failure ??= error;
-      // Why some do not count: the record of an empty cluster that skipped revisions has a lower one.
+      // OUT_OF_RANGE does not count as a bad backup: the record of an empty cluster that skipped
+      // revisions understates its revision.
       if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }
@@ -82,7 +84,10 @@ function skippedWarning({ backup, error }: Skipped, { revision: reached }: Repla
   return `The backup ${backup.id} was skipped: ${error.message}. ${result}`;
 }
 
-/** A log that has lost its last pieces looks complete. Only the last check of the destination knows better. */
+/**
+ * A log that has lost its last pieces looks complete. Only the last check of the destination
+ * reveals the loss.
+ */
 function lostEndWarnings(proven: ProvenPoint | undefined, replayed: Replayed): readonly string[] {
   if (proven === undefined || proven.position.index <= replayed.index) return [];
   const [reached, known] = [replayed.logTime, proven.timeMs].map((ms) =>
@@ -98,7 +103,7 @@ function pointOf({ time, revision: at }: RebuildOptions['request']): RestorePoin
   return at === undefined ? { kind: 'end' } : { kind: 'revision', revision: revision(at) };
 }
 
-/** Those that can reach the point. At least one. */
+/** Returns the backups from which the point can be reached. Never empty. */
 async function backupsBefore(
   { repository, backups }: SourceCluster,
   { backup, time }: RebuildOptions['request'],
@@ -106,7 +111,7 @@ async function backupsBefore(
 ): Promise<readonly BackupRecord[]> {
   if (backup !== undefined) {
     const wanted = backups.find(({ id }) => id === backup);
-    // Why read: it may be damaged.
+    // A backup that is not listed may have a damaged record. Read it to get the right error.
     return [wanted ?? (await repository.backups.read(backup).catch(notThere(backup, backups)))];
   }
   const found = backups.filter(
@@ -160,7 +165,7 @@ async function take(
   });
 }
 
-/** With the progress of a replay. */
+/** Returns the log entries after a backup, and reports replay progress as they are read. */
 async function entriesAfter(
   backup: BackupRecord,
   { source: { repository }, progress, signal }: RebuildOptions,
@@ -180,6 +185,6 @@ async function entriesAfter(
 
 const NO_ENTRIES: AsyncIterable<LogEntry> = {
   async *[Symbol.asyncIterator]() {
-    // The backup alone.
+    // Restore only the backup, without any log entries.
   },
 };

@@ -65,7 +65,7 @@ test('random revisions are restored from a backup and the log', async () => {
     const later = history.revision - backup.revision + 1;
     const wanted = Array.from({ length: 5 }, () => backup.revision + random.below(later));
     await within(backup, async (scratch) => {
-      // Why sorted: each is restored by going on from the one before.
+      // The revisions are sorted, because each replay continues from the previous one.
       for (const each of wanted.toSorted((a, b) => a - b)) {
         const { revision } = await replay(scratch, history.log(backup.index), at(each));
         expect(revision).toBe(each);
@@ -144,7 +144,7 @@ longTest()('a replay that was interrupted goes on, and applies nothing twice', a
     expect(scratch.applied.index).toBe(history.entries.length);
     expect(await linesAt(scratch, history.revision)).toEqual(history.at(history.revision));
   };
-  // So small that the replay has to wait for flushes.
+  // The memtable is so small that the replay has to wait for flushes.
   await within(first(), goOn, folder, { memtableBytes: 4_096, numMemtables: 1 });
 });
 

@@ -35,8 +35,8 @@ export interface Replayed {
 const ENTRIES_PER_TURN = 64;
 
 /**
- * `entries` are committed ones in order. They may begin before the backup. Rejects with `BackupError`
- * OUT_OF_RANGE, also for a gap, DAMAGED or FOREIGN_LOG.
+ * `entries` must be committed and in order. They may begin before the backup. Rejects with
+ * `BackupError` OUT_OF_RANGE (also for a gap), DAMAGED or FOREIGN_LOG.
  */
 export async function replay(
   scratch: ScratchStore,
@@ -48,7 +48,7 @@ export async function replay(
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
     throw withLastIntactRevision(error, scratch);
   });
-  // Why: the copy of the keys may take long, and be interrupted.
+  // Flush now, because copying the keys may take long and be interrupted.
   await scratch.flush();
   return { revision, index: scratch.applied.index, logTime: scratch.machine.logTime };
 }
@@ -95,7 +95,7 @@ function reached(scratch: ScratchStore, point: RestorePoint): Revision | undefin
     : undefined;
 }
 
-/** False: the store has the entry already. */
+/** Returns false if the store has the entry already. */
 function isNext({ applied }: ScratchStore, { index, chain }: LogEntry): boolean {
   if (index === applied.index && chain !== applied.chain) throw foreign(index);
   if (index <= applied.index) return false;
@@ -111,7 +111,7 @@ async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
   }
 }
 
-/** For the entry that ends a replay without being applied. */
+/** Checks the chain of the entry that ends a replay without being applied. */
 function expectChained({ applied }: ScratchStore, entry: LogEntry): void {
   const { index, term, kind, body, chain } = entry;
   if (nextChain(applied.chain, index, term, kind, body) !== chain) throw foreign(index);

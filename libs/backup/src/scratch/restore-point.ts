@@ -45,8 +45,8 @@ export function expectNotSkipped(
 }
 
 /**
- * The log has ended before the point. Nothing tells whether the cluster was idle from then on, or lost what
- * it wrote. So the operator decides to take the last state.
+ * The error for a point after the end of the log. The cluster may have been idle since, or its
+ * writes may be lost, so the operator must explicitly choose the last state.
  */
 export function afterTheEnd(
   { machine }: ScratchStore,
@@ -86,7 +86,10 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
   return known as Revision;
 }
 
-/** Of the first change from this revision on. The steps of indexes have none, and may fill whole pages. */
+/**
+ * Returns the time of the first change at or after this revision. Indexing steps have no changes,
+ * and may fill whole pages.
+ */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {

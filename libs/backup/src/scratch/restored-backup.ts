@@ -11,13 +11,13 @@ export interface RestoredBackupOptions extends ScratchStoreOptions {
   readonly backup: Pick<BackupRecord, 'manifest'>;
 }
 
-/** Throws `BackupError`. It reads every file, whatever an earlier call left in the folder. */
+/** Reads every file again, regardless of what an earlier call left in the folder. Throws `BackupError`. */
 export async function withRestored<Result>(
   options: RestoredBackupOptions,
   use: (scratch: ScratchStore) => Promise<Result>,
 ): Promise<Result> {
   const { files, folder } = options.repository;
-  // Why ignored: opening the store reports a folder that cannot be used.
+  // Errors are ignored here, because opening the store reports a folder that cannot be used.
   await rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {

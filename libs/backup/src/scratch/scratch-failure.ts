@@ -46,8 +46,8 @@ function failed(message: string, remedy: string, cause: unknown): BackupError {
 }
 
 /**
- * Waits for `step`, which waits for flushes. Rejects with `DiskError` once these have failed for
- * half a minute. `failure` tells why the last one failed.
+ * Waits for `step`, which waits for flushes. Rejects with `DiskError` once flushes have been
+ * failing for half a minute. `failure` returns the last flush error.
  */
 export async function whileFlushing(
   step: Promise<void>,
@@ -56,8 +56,8 @@ export async function whileFlushing(
   let failingMs = 0;
   let timer: NodeJS.Timeout | undefined;
   const givenUp = new Promise<never>((_, reject) => {
-    // Why not `Timers`: those do not keep the process alive, and nothing else runs between
-    // attempts.
+    // Uses `setInterval`, because `Timers` do not keep the process alive, and nothing else runs
+    // between attempts.
     timer = setInterval(() => {
       const why = failure();
       failingMs = why === undefined ? 0 : failingMs + POLL_MS;

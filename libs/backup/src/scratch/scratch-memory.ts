@@ -1,4 +1,4 @@
-/** Keeps a scratch store within its container, which it may share with a serving node. */
+/** Keeps a scratch store within the memory limit of its container, which it may share with a serving node. */
 import type { LsmConfig } from '@kvstore/lsm';
 import type { EntryMonitor } from '@kvstore/replica';
 import { type StateMachine, WORK_LIMIT_MAX, workLimitFor } from '@kvstore/state-machine';
@@ -7,14 +7,17 @@ import { containerMemoryBytes } from '@kvstore/system';
 import { BackupError } from '../backup-error.ts';
 
 const MIB = 1024 ** 2;
-/** Why less than a storage has: each entry and each key is read once, in order. */
+/** Smaller than for a storage, because each entry and key is read only once, in order. */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
 const MEMORY_PER_SIZE = 128;
-/** The work limit leaves room for caches and requests. So many times that limit would kill the process. */
+/**
+ * The multiple of the work limit that would kill the process. The limit itself leaves room for
+ * caches and requests.
+ */
 const LIMITS_MAX = 3;
 
-/** Infinity without a limit. */
+/** The container's memory limit in bytes, or Infinity if there is none. */
 export function containerMemory(): number {
   return containerMemoryBytes() ?? Infinity;
 }
@@ -32,8 +35,9 @@ export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
 }
 
 /**
- * Ends a replay at an entry that a larger machine has accepted and that would kill this process. A restore
- * resumes at each start, so the node would never serve again. Entries within this machine's own limit always pass.
+ * Ends a replay at an entry that a larger machine has accepted and that would kill this process. A
+ * restore resumes at each start, so without this guard the node would never serve again. Entries
+ * within this machine's own limit always pass.
  */
 export function replayGuard(
   machine: Pick<StateMachine, 'workLimit'>,

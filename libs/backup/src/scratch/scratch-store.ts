@@ -54,16 +54,16 @@ import { containerMemory, replayGuard, scratchSizes } from './scratch-memory.ts'
 import { type ReadFile, receiveFiles } from './snapshot-files.ts';
 
 export interface ScratchStoreOptions {
-  /** Absolute path. It is created, and must hold nothing else. */
+  /** Absolute path of the folder, which is created and must hold nothing else. */
   readonly folder: string;
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly config?: Partial<LsmConfig>;
-  /** They open an encrypted snapshot. The first one encrypts what is replayed. */
+  /** The keys that decrypt a snapshot. The first also encrypts replayed entries. */
   readonly backupKeys?: readonly BackupKey[];
   /** Shared by all stores of a process. The caller closes it after them. */
   readonly thread?: SegmentThread;
-  /** Set if the store is to become that of a node. */
+  /** Set if the store is to become a node's storage. */
   readonly storage?: NewStorage;
   /** No command is applied after this revision. */
   readonly lastRevision?: number | undefined;
@@ -71,10 +71,13 @@ export interface ScratchStoreOptions {
 
 /** How a node opens its storage. */
 export interface NewStorage {
-  /** Below the folder. */
+  /** The storage directory, relative to `folder`. */
   readonly directory: string;
   readonly label: string;
-  /** Has the node's master key, which takes the place of the backup keys. Undefined: it is not encrypted. */
+  /**
+   * Has the node's master key, which takes the place of the backup keys. Undefined if the storage
+   * is not encrypted.
+   */
   readonly keyring: Keyring | undefined;
 }
 
@@ -87,7 +90,7 @@ interface Content {
   readonly applier: Applier;
 }
 
-/** Why the content must not be used any more. */
+/** Holds the failure, if any, that made the store's content unusable. */
 interface Health {
   failure: Error | undefined;
 }
@@ -143,8 +146,8 @@ export class ScratchStore {
   }
 
   /**
-   * Takes the snapshot that `manifest` describes, instead of what the store has. If it has this one
-   * already, it keeps it, with the entries that were applied since.
+   * Replaces the store's content with the snapshot that `manifest` describes. If that snapshot is
+   * already installed, keeps it and the entries applied since.
    */
   async take(manifest: Uint8Array, read: ReadFile): Promise<void> {
     const id = createHash('sha256').update(manifest).digest('hex');
@@ -181,7 +184,10 @@ export class ScratchStore {
     }
   }
 
-  /** Applies the next entry. Throws `DivergedError` if it does not follow, without any effect. */
+  /**
+   * Applies the next entry. Throws `DivergedError` and changes nothing if the entry does not
+   * continue the log.
+   */
   async apply(entry: LogEntry): Promise<void> {
     const { applier } = this.#taken;
     if (this.#store.stalled) await this.#flushing(this.#store.whenWritable());
@@ -210,7 +216,8 @@ export class ScratchStore {
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, APPLY_FEATURES, start);
-    // Why in the chain: two restores of one backup are different histories.
+    // The revision goes into the chain, so that two restores of one backup become different
+    // histories.
     const body = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
@@ -255,11 +262,11 @@ export class ScratchStore {
   async close(): Promise<void> {
     const { failure } = this.#health;
     try {
-      // Why fenced: the store would otherwise flush what an entry has written in part.
+      // Fence the store, which would otherwise flush a partly applied entry.
       if (failure !== undefined) await this.#store.fence(failure).catch(() => undefined);
       await this.#store.close();
     } catch (error) {
-      // Why ignored: what could not be flushed is applied again the next time.
+      // A failed flush is ignored, because the unflushed entries are applied again next time.
       if (!(scratchFailure(this.#options.folder, error) instanceof BackupError)) throw error;
     } finally {
       this.#lock.release();

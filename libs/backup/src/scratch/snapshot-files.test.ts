@@ -5,7 +5,7 @@ import { type Incoming, receiveFiles } from './snapshot-files.ts';
 class Files implements Incoming {
   readonly files: Incoming['files'];
   readonly steps: string[] = [];
-  /** For each file, whether it is sound when it is finished the next time. */
+  /** For each file, whether it is intact on each successive attempt to finish it. */
   readonly sound: boolean[][];
 
   constructor(...files: readonly { readonly received: number; readonly sound: boolean[] }[]) {

@@ -12,8 +12,8 @@ export type Incoming = Pick<ReceivedSnapshot, 'files' | 'write' | 'finish'>;
 export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Array>;
 
 /**
- * Rejects with `BackupError` DAMAGED if a file differs from the manifest. While one is made durable and
- * verified, the next one is read.
+ * Rejects with `BackupError` DAMAGED if a file differs from the manifest. While one file is made
+ * durable and verified, the next one is read.
  */
 export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<void> {
   let finishing: Promise<boolean> = Promise.resolve(true);
@@ -31,7 +31,7 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
   }
 }
 
-/** After a power cut the parts that were received before it may be damaged. */
+/** Receives a file again, because a power failure may have damaged the parts received earlier. */
 async function receiveAgain(snapshot: Incoming, file: number, read: ReadFile): Promise<void> {
   const { sha256, received } = snapshot.files[file] as ReceivedSnapshot['files'][number];
   if (received > 0) {

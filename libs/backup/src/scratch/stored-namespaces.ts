@@ -1,16 +1,16 @@
 /**
- * The namespaces that a scratch store has, in order. The query for namespaces also counts their keys,
- * which would read everything twice. So it is asked for slices, and each begins after the last
- * namespace.
+ * The namespaces that a scratch store has, in order. The query for namespaces also counts their
+ * keys, which would read everything twice. So the query runs in short slices, each starting after
+ * the last namespace found.
  */
 import type { NamespacesPosition } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { ScratchStore } from './scratch-store.ts';
 
-/** After all keys of a namespace: these have at most 1,024 bytes. */
+/** Sorts after every key of a namespace, because keys have at most 1,024 bytes. */
 const AFTER_ALL = new Uint8Array(1025).fill(0xff);
 
-/** Also gives some that had no live key at the revision. */
+/** May also yield namespaces that had no live key at the revision. */
 export function* storedNamespaces(scratch: ScratchStore, revision: Revision): Generator<string> {
   const at = { revision, logTime: undefined };
   let resumeAt: NamespacesPosition | undefined;

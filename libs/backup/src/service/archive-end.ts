@@ -14,7 +14,7 @@ type Base = Pick<BackupRecord, 'position'>;
 
 /**
  * The last entry that need not be archived. It is before the newest backup if the archive has not
- * reached that yet. `older`: the newest first. Throws `BackupError`.
+ * reached that yet. `older` is sorted newest first. Throws `BackupError`.
  */
 export async function resumePoint(
   repository: Repository,
@@ -32,7 +32,7 @@ export async function resumePoint(
   }
 }
 
-/** Removes damaged pieces at the end: what they had is archived again. */
+/** Removes damaged pieces at the end: their entries are archived again. */
 async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
   for (;;) {
     const last = await lastStep(repository, backup);
@@ -46,7 +46,10 @@ async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosi
   }
 }
 
-/** The furthest entry of any backup or piece. Undefined: there is none. Changes nothing. Throws `BackupError`. */
+/**
+ * The furthest entry of any backup or piece, or undefined if there is none. Changes nothing. Throws
+ * `BackupError`.
+ */
 export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry | undefined> {
   const backup = (await repository.backups.list()).backups[0]?.position;
   const pieces: LogPiece[] = [];
@@ -58,7 +61,7 @@ export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry
       return await endOf(repository, piece);
     } catch (error) {
       const code = error instanceof BackupError ? error.code : undefined;
-      // NOT_FOUND: a writer has merged it with others since it was listed.
+      // NOT_FOUND means that a writer has merged the piece since it was listed.
       const isUnreadable = code === 'WRONG_KEY' || code === 'NEWER_FORMAT' || code === 'NOT_FOUND';
       if (isUnreadable) return { index: piece.last };
       if (code !== 'DAMAGED') throw error;
@@ -72,7 +75,7 @@ async function lastStep({ log }: Repository, { position }: Base): Promise<LogSte
   try {
     for await (const step of log.steps(logIndex(position.index + 1))) last = step;
   } catch (error) {
-    // The archive goes on after a gap, which is filled from here.
+    // The archive continues after a gap, which is filled from here.
     if (!(error instanceof BackupError && error.code === 'OUT_OF_RANGE')) throw error;
   }
   return last;

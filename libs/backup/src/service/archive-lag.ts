@@ -1,6 +1,6 @@
 /**
- * The age of the oldest committed entry that is not archived yet. A service that does not hear the
- * leader cannot know what is committed, so everything since the last mark counts as lag.
+ * The age of the oldest committed entry that is not archived yet. A service that receives no marks
+ * from the leader cannot know what is committed, so everything since the last mark counts as lag.
  */
 import type { Mark } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
@@ -10,13 +10,16 @@ interface Heard {
   readonly atMs: number;
 }
 
-/** Above this the lag is slightly underreported, until the archive has caught up. */
+/**
+ * Maximum number of tracked marks. Beyond it the lag is slightly underreported, until the archive
+ * has caught up.
+ */
 const HEARD_MAX = 1_000;
-/** Beyond the rest that the last mark has announced. An election takes less. */
+/** Allowed silence beyond the idle period that the last mark announced. An election takes less time. */
 const SILENT_MS = 10_000;
 
 export class ArchiveLag {
-  /** In order. Only the first one may be archived. */
+  /** The commit indexes received, in order. Only the first can already be archived. */
   readonly #heard: Heard[] = [];
   #archived = 0;
   #committed = 0;
@@ -27,7 +30,7 @@ export class ArchiveLag {
     this.#markedMs = nowMs;
   }
 
-  /** The newest mark of the leader. */
+  /** Records the leader's latest mark. */
   hear(mark: Mark, nowMs: number): void {
     if (mark === this.#mark) return;
     [this.#mark, this.#markedMs] = [mark, nowMs];
@@ -40,7 +43,10 @@ export class ArchiveLag {
     }
   }
 
-  /** Lower than before if the archive has lost its end, or another history has begun. */
+  /**
+   * Records the last archived entry. `last` decreases if the archive has lost its end, or another
+   * history has begun.
+   */
   archived(last: LogIndex, nowMs: number): void {
     this.#archived = last;
     while (this.#heard[0] !== undefined && this.#heard[0].committed <= last) this.#heard.shift();

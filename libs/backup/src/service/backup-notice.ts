@@ -18,14 +18,14 @@ export type BackupNotice =
   /** A restore ended before it changed anything. */
   | { readonly kind: 'refused'; readonly error: BackupError }
   | { readonly kind: 'removed'; readonly pruned: Pruned }
-  /** `againInMs`: the delay until it is retried automatically. */
+  /** `againInMs`: the delay until the job is retried automatically. */
   | {
       readonly kind: 'failed';
       readonly job: JobKind;
       readonly error: BackupError;
       readonly againInMs: number | undefined;
     }
-  /** The history in use is gone or was taken, or it could not be continued. */
+  /** The history in use is gone or was claimed by another service, or it could not be continued. */
   | { readonly kind: 'history-lost'; readonly error: BackupError }
   /** A copy of the cluster has begun a history of its own in the same target. */
   | { readonly kind: 'copy-found'; readonly history: string }

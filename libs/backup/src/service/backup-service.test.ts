@@ -1,4 +1,4 @@
-/** What a backup service tells while its target or its backups are bad. */
+/** Tests what a backup service reports while its target or its backups are faulty. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import type { BackupNotice } from './backup-notice.ts';
 import { BackupService, type BackupServiceOptions } from './backup-service.ts';
 import { Jobs } from './jobs.ts';
 
-/** Pauses take a twentieth of their time. */
+/** These timers run 20 times as fast as real time. */
 const timers: Timers = {
   endOfTurn: (callback) => realTimers.endOfTurn(callback),
   after: (ms, callback) => realTimers.after(ms / 20, callback),
@@ -28,9 +28,9 @@ let folder: string;
 let target: MemoryTarget;
 let repository: Repository;
 let entries: LogEntry[];
-/** From which entry on the cluster was asked to keep the log. */
+/** The indexes from which the cluster was asked to keep its log. */
 let held: number[];
-/** The log was cut before it. */
+/** The log has been compacted before this index. */
 let firstIndex: number;
 let notices: BackupNotice[];
 let service: BackupService;

@@ -34,18 +34,18 @@ import { verifyBackup, type VerifyOptions } from './verify-backup.ts';
 export interface BackupServiceOptions
   extends CycleSettings, LogTailOptions, VerifyOptions, Omit<HistoriesOptions, 'clock' | 'guard'> {
   readonly timers: Timers;
-  /** Absent: whatever has the name of a target is used. */
+  /** If absent, targets are trusted by name, without an identity check. */
   readonly registry?: DestinationRegistry;
   /** A second target. */
   readonly copy?: CopySettings | undefined;
-  /** A bug. The process must stop. */
+  /** Called on a bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
 
 const TICK_MS = 250;
 /** After this time a listing answers with the ranges of the last survey. */
 const SURVEY_MS = 1_500;
-/** The rest of the process needs time to stop, too. */
+/** Timeout for stopping the service. It leaves the rest of the process time to stop. */
 const STOP_MS = 3_000;
 const STOP_COPY_MS = 1_000;
 /** Interval between scans for histories that copies of the cluster have begun. */
@@ -64,12 +64,12 @@ export class BackupService {
   readonly #progress: ArchiveProgress;
   readonly #forks: ForkMonitor;
   readonly #list: CachedList;
-  /** Both are undefined if verification is off. */
+  /** `#health` and `#repairer` are undefined if verification is off. */
   readonly #health: DestinationHealth | undefined;
   readonly #repairer: Repairer | undefined;
   readonly #verifier: Verifier;
   #timers: readonly Timer[] = [];
-  /** The last one that was chosen. */
+  /** The most recently chosen history. */
   #history: History | undefined;
   #archiving: Promise<void> = Promise.resolve();
 
@@ -183,9 +183,9 @@ export class BackupService {
   }
 
   /**
-   * Resolves when everything that was committed is in the target, or soon if that takes long or the
-   * target does not answer: the rest is archived after the next start. A backup that is being made
-   * is aborted.
+   * Resolves when everything that was committed is in the target, or after a short timeout if that
+   * takes long or the target does not answer: the rest is archived after the next start. A backup
+   * that is being made is aborted.
    */
   async stop(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
@@ -223,7 +223,10 @@ export class BackupService {
     return this.#list.last;
   }
 
-  /** Throws `BackupError`, and soon if the target does not answer. Also updates the ranges of `state`. */
+  /**
+   * Lists the backups. Throws `BackupError`, after a short timeout if the target does not answer.
+   * Also updates the ranges of `state`.
+   */
   async list(): Promise<BackupList> {
     const surveys = Promise.all([
       this.#first.survey.refresh('request'),
@@ -235,7 +238,7 @@ export class BackupService {
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistory(): Promise<string> {
-    // Why ignored: the archive reports it, and a restore needs no right to write.
+    // Errors are ignored: the archive reports them, and a restore does not need write access.
     await this.#histories.current().catch(ifBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
@@ -284,7 +287,7 @@ export class BackupService {
 
   async #prove(): Promise<void> {
     await this.#jobs.ended;
-    // Why ignored: the check of the repairer meets the same error, and stores it.
+    // Errors are ignored here, because the repairer's check hits the same error and stores it.
     const [newest] = (await this.#backups().catch(ifBackupError)) ?? [];
     if (newest !== undefined) await this.verify(newest.id).catch(ifBackupError);
     await this.#repairer?.run();
@@ -345,7 +348,7 @@ export class BackupService {
 
   #onArchived(last: LogIndex): void {
     if (!this.#progress.archived(last)) return;
-    // Why ignored: the job has reported it.
+    // The job has already reported any error.
     if (this.#cycle.wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
   }
 

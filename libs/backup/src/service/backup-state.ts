@@ -8,12 +8,12 @@ import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Job } from './jobs.ts';
 
 export interface BackupState {
-  /** Id of the history that it writes to. Undefined: none was chosen yet. */
+  /** Id of the history that the service writes to. Undefined until one is chosen. */
   readonly history: string | undefined;
-  /** Log time: when the newest history beside the first one began, here or in a copy of the cluster. */
+  /** Log time of the latest fork of the history, here or in a copy of the cluster. */
   readonly forkedAtMs: number | undefined;
   readonly running: Job | undefined;
-  /** Log time. Undefined: no schedule. */
+  /** Log time of the next backup. Undefined if there is no schedule. */
   readonly nextAtMs: number | undefined;
   /** The newest backup that has not failed verification. */
   readonly newest: BackupRecord | undefined;
@@ -22,18 +22,18 @@ export interface BackupState {
   /** Why the log is not archived: the last attempt has failed, or the target hangs. */
   readonly archiveError: BackupError | undefined;
   readonly lag: { readonly entries: number; readonly ms: number };
-  /** Since the start of the service. */
+  /** Number of backups made since the service started. */
   readonly made: number;
   readonly failed: number;
   readonly sentBytes: number;
   /** The newest error that a later success of the same job has not cleared. */
   readonly error: BackupError | undefined;
-  /** Undefined: verification is off. */
+  /** Undefined if verification is off. */
   readonly health: HealthState | undefined;
-  /** Undefined: the target was not read yet, or cannot be read. */
+  /** Undefined if the target was not read yet, or cannot be read. */
   readonly ranges: readonly RestoreRange[] | undefined;
-  /** A call of `verifyAll` has not ended. */
+  /** True while `verifyAll` is running. */
   readonly isVerifyingAll: boolean;
-  /** Undefined: there is no second target. */
+  /** Undefined if there is no second target. */
   readonly copy: (CopyState & Pick<BackupState, 'ranges'>) | undefined;
 }

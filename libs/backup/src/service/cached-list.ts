@@ -21,17 +21,17 @@ export class CachedList {
     this.#timers = timers;
   }
 
-  /** The last one that was read. */
+  /** The most recently read list. */
   get last(): BackupList | undefined {
     return this.#last;
   }
 
-  /** Takes as long as the target does. Throws `BackupError`. */
+  /** Lists the backups without a timeout. Throws `BackupError`. */
   async whole(): Promise<BackupList> {
     return (this.#last = await this.#read());
   }
 
-  /** Throws `BackupError`. */
+  /** Lists the backups within `ANSWER_MS`. Throws `BackupError`. */
   async soon(): Promise<BackupList> {
     const listing = this.#late ?? this.whole();
     const list = await withTimeout(listing, ANSWER_MS, this.#timers);

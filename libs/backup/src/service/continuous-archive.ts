@@ -1,8 +1,8 @@
 /**
  * Keeps the archive of the log up to date. After every failure it resumes where the archive ends,
- * also if a backup was made meanwhile. Only entries that the cluster no longer has are skipped: it
- * then continues the next backup, or has one made. What is not archived yet is held in the cluster.
- * Each round continues the history that `Histories` has chosen.
+ * even if a backup was made meanwhile. Only entries that the cluster no longer has are skipped:
+ * archiving then resumes from the next backup, requesting one if needed. The cluster retains
+ * entries until they are archived. Each round continues the history that `Histories` has chosen.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -17,7 +17,7 @@ import { JOB_RETRY } from './job-retry.ts';
 export interface ContinuousArchiveOptions extends LogTailOptions {
   readonly histories: Histories;
   readonly timers: Timers;
-  /** The newest first. */
+  /** Lists the backups, newest first. */
   readonly backups: () => Promise<readonly BackupRecord[]>;
   readonly makeBackup: () => Promise<BackupRecord>;
   readonly onArchived: (last: LogIndex, history: History) => void;
@@ -30,7 +30,10 @@ interface Monitor {
 }
 
 const CHECK_MS = 5_000;
-/** Why not at once: a released member logs a false gap for a hold without a position. */
+/**
+ * Delay before holding the log without a position. Members running a released version log a false
+ * gap for such a hold.
+ */
 const SLOW_START_MS = 20_000;
 
 export class ContinuousArchive {
@@ -51,7 +54,7 @@ export class ContinuousArchive {
     this.#hold = new LogHold(options.pulls, options.timers);
   }
 
-  /** Ends after `stop`, when everything that was read is in the target. Rejects for bugs only. */
+  /** Resolves after `stop`, when everything that was read is in the target. Rejects for bugs only. */
   async run(): Promise<void> {
     if (this.#isStopped) return;
     this.#slowStart = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
@@ -82,7 +85,7 @@ export class ContinuousArchive {
     this.#endPause();
   }
 
-  /** Begins another round: with the next history if this one was lost, and at the first gap. */
+  /** Starts a new round at the first gap, switching to the next history if the current one was lost. */
   restart(): void {
     this.#tail?.stop();
   }
@@ -158,7 +161,7 @@ export class ContinuousArchive {
     this.#options.onArchived(last, history);
   }
 
-  /** It takes its time, and the log that follows it is needed. */
+  /** Holds the log first, because the backup takes a while and the entries after it are needed. */
   #makeBase(): Promise<BackupRecord> {
     const mark = this.#options.marked();
     if (mark !== undefined) this.#hold.from(logIndex(mark.commitIndex + 1));
@@ -167,7 +170,7 @@ export class ContinuousArchive {
 
   async #renew(): Promise<void> {
     if (this.#isStopped) return;
-    // Why ignored: the service reports it, and the next round finds the gap again.
+    // An error is ignored here: the service reports it, and the next round finds the gap again.
     await this.#makeBase().catch(() => undefined);
   }
 

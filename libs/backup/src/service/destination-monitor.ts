@@ -10,7 +10,7 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { BackupNotice } from './backup-notice.ts';
 
 export interface MonitorOptions extends Omit<GuardOptions, 'registry'> {
-  /** Absent: whatever has the name of a target is used. */
+  /** If absent, targets are trusted by name, without an identity check. */
   readonly registry?: GuardOptions['registry'];
   readonly keys: readonly BackupKey[];
   /** Id of the history in use. Throws `BackupError`. */
@@ -43,7 +43,7 @@ export class DestinationMonitor {
     });
   }
 
-  /** Undefined: they are not known now. */
+  /** The restorable ranges, or undefined while they are unknown. */
   get ranges(): readonly RestoreRange[] | undefined {
     return this.target.stall === undefined ? this.survey.ranges : undefined;
   }

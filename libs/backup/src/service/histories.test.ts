@@ -1,4 +1,7 @@
-/** Stores that are copied and put back, and share one target. Each has a log in memory and a real backup service. */
+/**
+ * Tests stores that are copied and rolled back, and share one target. Each has a log in memory and
+ * a real backup service.
+ */
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,7 +53,7 @@ class Store {
   readonly name = `store-${stores.push(this)}`;
   readonly notices: BackupNotice[] = [];
   entries: LogEntry[] = [];
-  /** The log was cut before it. */
+  /** The log has been compacted before this index. */
   firstIndex = 1;
   hasLeader = true;
   clusterId = CLUSTER;
@@ -65,7 +68,7 @@ class Store {
     return this.service!.state;
   }
 
-  /** Codes of what it has reported of its history. */
+  /** The codes of the notices that the store has reported about its history. */
   get reported(): string[] {
     return this.notices.flatMap((each) => (each.kind === 'history-lost' ? each.error.code : []));
   }
@@ -80,7 +83,7 @@ class Store {
     return this;
   }
 
-  /** As `cp -a` of its data directory. */
+  /** Copies the store, like `cp -a` of its data directory. */
   copy(): Store {
     const copy = new Store();
     [copy.entries, copy.firstIndex] = [[...this.entries], this.firstIndex];
@@ -133,7 +136,7 @@ class Store {
     this.service = undefined;
   }
 
-  /** Resolves when it says that nothing waits, and its history does restore to its present state. */
+  /** Resolves when the service reports no backlog, and its history restores to the store's current state. */
   async archived(): Promise<this> {
     await eventually(`${this.name} is archived`, async () => {
       const { history, archived, lag } = this.state;
@@ -219,7 +222,7 @@ async function backupsOf({ service }: Store): Promise<unknown> {
   return backups;
 }
 
-/** Makes the note of a stopped service one of version 0.3. */
+/** Converts the note of a stopped service to the format of version 0.3. */
 function dropClusterIdFromNote({ name }: Store): void {
   const path = join(folder, name);
   const note = JSON.parse(readFileSync(path, 'utf8')) as object;

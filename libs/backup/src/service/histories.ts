@@ -5,9 +5,9 @@
  * one cluster can have several histories in a target, each in a folder of its own. The first has
  * the id of the cluster.
  *
- * Invariant: a history is continued only if its last entry is in the cluster's log. Where the log
- * is cut and cannot tell, it is continued only if no other service has claimed it since this data
- * directory did.
+ * Invariant: a history is continued only if its last entry is in the cluster's log. If the log is
+ * truncated past that entry, the history is continued only if no other service has claimed it since
+ * this data directory did.
  */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
@@ -37,9 +37,9 @@ export interface HistoriesOptions extends OwnLogOptions {
 }
 
 export interface HistoryListener {
-  /** `isEmpty`: it has no backup yet. */
+  /** `isEmpty` is true if the history has no backup yet. */
   chosen(history: History, isEmpty: boolean): void;
-  /** The history in use is gone or was taken, or it could not be continued. */
+  /** The history in use is gone or was claimed by another service, or it could not be continued. */
   lost(error: BackupError): void;
 }
 
@@ -53,7 +53,7 @@ export interface History {
 interface Candidate {
   readonly id: string;
   readonly writer: Writer | undefined;
-  /** Undefined: it is empty. */
+  /** Undefined if the history is empty. */
   readonly end: { readonly index: number; readonly ancestry: Ancestry } | undefined;
 }
 
@@ -87,7 +87,7 @@ export class Histories {
     this.#index = new Forks(options.target, options.clusterId, options.keys);
   }
 
-  /** As they were last read. */
+  /** The result of the last `readForks`. */
   get forks(): readonly Fork[] {
     return this.#forks;
   }
@@ -97,7 +97,7 @@ export class Histories {
     return (this.#forks = await this.#index.list());
   }
 
-  /** Chooses one if none is claimed. Throws `BackupError`. */
+  /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
   current(): Promise<History> {
     this.#choice ??= this.#choose().catch((error: unknown) => {
       this.#choice = undefined;
@@ -118,7 +118,7 @@ export class Histories {
     }
   }
 
-  /** The history that was last in use, for reading. It needs neither the cluster nor the right to write. */
+  /** The history that was last in use, for reading. Works without the cluster and without write access. */
   async lastUsed(): Promise<Repository> {
     return this.#open((await this.#readNote())?.history ?? this.#options.clusterId);
   }
@@ -163,7 +163,7 @@ export class Histories {
     return { id, writer, end };
   }
 
-  /** Undefined: none can be continued. */
+  /** Returns undefined if no candidate can be continued. */
   #bestOf(candidates: readonly Candidate[], note: Note | undefined): Candidate | undefined {
     const isUnclaimed = ({ writer }: Candidate): boolean =>
       writer === undefined || writer.token === note?.token || writer.token === this.#writer.token;
@@ -243,7 +243,7 @@ export class Histories {
   }
 }
 
-/** The one that this data directory last wrote to, if it is still there. */
+/** Prefers the history that this data directory last wrote to, if it is still there. */
 function parentAmong(candidates: readonly Candidate[], noted: Candidate | undefined): Candidate {
   if (noted?.writer !== undefined) return noted;
   return candidates.find(({ end }) => end) ?? (candidates[0] as Candidate);

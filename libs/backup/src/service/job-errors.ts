@@ -5,7 +5,7 @@ import type { JobKind } from './jobs.ts';
 type Work = JobKind | 'archive';
 
 export class JobErrors {
-  /** The newest last. */
+  /** Ordered from oldest to newest. */
   readonly #errors = new Map<Work, BackupError>();
 
   get newest(): BackupError | undefined {
@@ -25,7 +25,10 @@ export class JobErrors {
     this.#errors.delete(work);
   }
 
-  /** A success also shows that the target is reachable, for all jobs. The archive has to succeed itself. */
+  /**
+   * Also clears TARGET_UNREACHABLE for the other jobs, except for the archive, whose error only its
+   * own success clears.
+   */
   succeeded(work: Work): void {
     this.#errors.delete(work);
     for (const [other, { code }] of this.#errors) {

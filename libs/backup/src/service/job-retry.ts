@@ -1,2 +1,5 @@
-/** For a backup, the archive and the copy: a destination that is back is used within a minute. */
+/**
+ * The retry policy for backups, the archive and the copy. A destination that recovers is used again
+ * within a minute.
+ */
 export const JOB_RETRY = { pauseMsMin: 1_000, pauseMsMax: 60_000 };

@@ -5,7 +5,7 @@ export type JobKind = 'backup' | 'retention' | 'verification' | 'restore';
 
 export interface Job {
   readonly kind: JobKind;
-  /** Log time. */
+  /** Start of the job, in log time. */
   readonly sinceMs: number;
 }
 
@@ -24,7 +24,7 @@ export class Jobs {
     return this.#waiting === 0;
   }
 
-  /** Resolves when the jobs that run or wait now have ended. */
+  /** Resolves when all currently running and queued jobs have finished. */
   get ended(): Promise<unknown> {
     return this.#last;
   }

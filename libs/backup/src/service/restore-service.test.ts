@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterAll(cleanUp);
 
-/** Its cluster never answers. */
+/** Opens a restore service whose cluster never answers. */
 function open(
   target = new MemoryTarget(),
   more: Partial<RestoreServiceOptions> = {},
@@ -65,7 +65,7 @@ test('only one restore runs at a time, and a restore that a stop interrupts is r
   const service = open();
   await service.start();
   expect(service.state).toBeUndefined();
-  // It waits for the cluster, so it has begun.
+  // The restore has started, and is waiting for the cluster.
   await service.restore(REQUEST);
   expect(service.state?.phase).toBe('choosing');
   await expect(service.restore(REQUEST)).rejects.toMatchObject({ code: 'BUSY' });

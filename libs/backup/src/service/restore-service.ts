@@ -38,25 +38,25 @@ export interface RestoreServiceOptions {
   readonly isEncrypted: boolean;
   /** Shared with the backups of the same target. */
   readonly jobs: Jobs;
-  /** Absolute path. It has the checkpoints and the scratch stores of restores. */
+  /** Absolute path of the folder for restore checkpoints and scratch stores. */
   readonly folder: string;
   readonly clock: Clock;
   /** Decides which keys have expired. */
   readonly logClock: Pick<LogClock, 'wallMs' | 'sync'>;
   readonly timers: Timers;
   readonly onNotice: (notice: BackupNotice) => void;
-  /** A bug. The process must stop. */
+  /** Called on a bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** After a longer pause, the cluster may be in use again, and is left alone. */
+/** A restore interrupted for longer than this is not resumed, because the cluster may be in use again. */
 const RESUME_MS_MAX = 24 * 3_600_000;
-/** How long the ticket of a restore is valid after its end. */
+/** How long the ticket of a restore is valid after the restore has ended. */
 const TICKET_MS = 10 * 60_000;
 /** How long a request waits for a refusal. */
 const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
-/** The target may not answer, and the rest of the process needs time to stop, too. */
+/** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
 const STOP_MS = 3_000;
 const UNCHANGED: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
 
@@ -64,7 +64,7 @@ export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
   #progress: RestoreProgress | undefined;
-  /** The restore that the end of the last process interrupted. */
+  /** The restore that was interrupted when the previous process exited. */
   #resumed: RestoreProgress | undefined;
   /** The checkpoint that `load` found. */
   #loaded: RestoreCheckpoint | undefined;
@@ -74,7 +74,10 @@ export class RestoreService {
     this.#options = options;
   }
 
-  /** Must come before the first request: `state` then has the last restore, also before `start`. It changes nothing. */
+  /**
+   * Reads the checkpoint without changing anything. Call it before the first request, so that
+   * `state` shows the last restore even before `start`.
+   */
   async load(): Promise<void> {
     this.#loaded = await this.#readCheckpoint();
   }
@@ -97,7 +100,7 @@ export class RestoreService {
   /** A running restore resumes after the next start. */
   async stop(): Promise<void> {
     this.#stopping.abort(new Stopped());
-    // Why not for one that waits: the work before it may take long.
+    // Do not wait for a restore that is still queued, because the jobs ahead of it may take long.
     if (this.state?.phase === 'waiting' || this.#running === undefined) return;
     await withTimeout(this.#running, STOP_MS, this.#options.timers);
   }
@@ -111,8 +114,8 @@ export class RestoreService {
   }
 
   /**
-   * Resolves when the restore runs. Rejects with `BackupError` if it is refused soon, without any change.
-   * Later, `state` says how it ends.
+   * Resolves once the restore is running. Rejects with `BackupError` if it is refused early, before
+   * any change. Later outcomes appear in `state`.
    */
   async restore(request: RestoreRequest): Promise<void> {
     const { clock, clusterId } = this.#options;
@@ -205,7 +208,8 @@ export class RestoreService {
           : { kind: 'refused', error },
       );
     }
-    // Why ignored: the state is served from memory, and the next restore takes the folder again.
+    // A failed save is ignored: the state is served from memory, and the next restore reuses the
+    // folder.
     await progress.save().catch(() => undefined);
     await removeScratch(this.#scratch).catch(() => undefined);
   }
@@ -227,7 +231,10 @@ const WAITING = {
   trouble: undefined,
 } as const;
 
-/** Why: the cluster may have been restored there since, and be in use again. */
+/**
+ * A restore does not resume after a takeover, because the other node may have restored the cluster,
+ * which may be in use again.
+ */
 function superseded(): BackupError {
   return new BackupError(
     'BUSY',

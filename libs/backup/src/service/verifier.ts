@@ -1,9 +1,10 @@
 /**
  * Runs `backup verify`, and decides what the service reports about the health of its destinations.
  *
- * Invariant: a destination is reported as restorable only if its stored objects are proven, it answers, it takes
- * the log, and the proof reaches what was committed when the last verification was requested. Retention asks only
- * for the first of these, so that a full destination can still be pruned.
+ * Invariant: a destination is reported as restorable only if its stored objects are proven, it
+ * answers, it accepts log pieces, and the proof reaches what was committed when the last
+ * verification was requested. Retention requires only the first condition, so that a full
+ * destination can still be pruned.
  */
 import { backoffMs, type Clock, type Timers } from '@kvstore/std';
 import { BackupError, ifBackupError } from '../backup-error.ts';
@@ -34,7 +35,7 @@ export interface VerifierOptions {
 }
 
 const POLL_MS = 250;
-/** A verification waits for an archive that neither fails nor advances for 45 seconds. */
+/** A verification waits up to 45 seconds for an archive that neither fails nor advances. */
 const IDLE_POLLS_MAX = 180;
 /** Enough to outlast an election. */
 const COMMIT_TRIES = 5;
@@ -46,9 +47,9 @@ export class Verifier {
   #running: Promise<void> | undefined;
   #isRequested = false;
   #isStopped = false;
-  /** The commit index at the request of the last verification that has ended. */
+  /** The commit index at the time when the last completed verification was requested. */
   #goal = 0;
-  /** Why the newest backup could not be tried, or the goal is unknown. */
+  /** The error that prevented a trial restore of the newest backup, or left `#goal` unknown. */
   #obstacle: BackupError | undefined;
   #failures = 0;
   #retryAtMs = Infinity;
@@ -130,7 +131,8 @@ export class Verifier {
     if (copy && copier) {
       await this.#unlessStalled([target, copy.target], async () => {
         await copier.verify();
-        // Why again: a round stops at pieces of the log that are being merged.
+        // A second round may be needed, because a round stops at pieces of the log that are being
+        // merged.
         const { health, error } = copier.state;
         if (health && !error && provenTo(health) < (goal ?? 0)) await copier.verify();
         await copy.survey.repeat();
@@ -148,7 +150,7 @@ export class Verifier {
     }
   }
 
-  /** Also ends when the archive fails again, hangs or stands still. */
+  /** Waits until the archive reaches `goal`, or until it fails again, hangs or stops advancing. */
   async #untilArchived(goal: number): Promise<void> {
     const { archive, target, jobs } = this.#options;
     const errorBefore = archive.error();
@@ -165,7 +167,7 @@ export class Verifier {
     }
   }
 
-  /** Work that hangs in one of the targets is left to end by itself. */
+  /** Stops waiting if one of the targets hangs. The work then continues in the background. */
   async #unlessStalled(targets: readonly BackupTarget[], work: () => Promise<void>): Promise<void> {
     let done: Promise<boolean> | undefined;
     while (!this.#isStopped && targets.every(({ stall }) => stall === undefined)) {

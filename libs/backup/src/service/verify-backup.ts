@@ -1,4 +1,4 @@
-/** Compares a backup with the cluster, and records a match in its record. */
+/** Compares a backup with the cluster, and marks the backup as verified if they match. */
 import type { Clock } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
@@ -6,13 +6,13 @@ import type { Repository } from '../repository/repository.ts';
 import type { Comparison } from '../scratch/compare.ts';
 
 export interface VerifyOptions {
-  /** Compares a backup with the cluster. Undefined: backups are not verified by themselves. */
+  /** Compares a backup with the cluster. Undefined if automatic verification is off. */
   readonly verify:
     ((backup: BackupRecord, repository: Repository) => Promise<Comparison>) | undefined;
   readonly clock: Clock;
 }
 
-/** Throws `BackupError`, DAMAGED if they differ. */
+/** Throws `BackupError`: DAMAGED if the backup differs from the cluster. */
 export async function verifyBackup(
   backup: BackupRecord,
   repository: Repository,

@@ -1,6 +1,9 @@
 import type { Timers } from '@kvstore/std';
 
-/** Undefined: the work did not finish within `ms`, and continues in the background. */
+/**
+ * Resolves to undefined if the work does not finish within `ms`. The work then continues in the
+ * background.
+ */
 export async function withTimeout<Result>(
   work: Promise<Result>,
   ms: number,

@@ -7,7 +7,7 @@ export interface StoredObject {
 }
 
 export interface FolderFacts {
-  /** Differs for another directory at the same path, and on another machine. */
+  /** Identifies the directory. Differs for another directory at the same path, and on another machine. */
   readonly identity: string;
   /** The directory that was asked for exists, and is empty. */
   readonly hasEmptyChild: boolean;
@@ -19,21 +19,20 @@ export interface BackupTarget {
   /** Set while a call is overdue. Only a `MonitoredTarget` has it. */
   readonly stall?: BackupError | undefined;
   /**
-   * Creates an object, or replaces it. Whatever happens, it is there as a whole, or as it was before.
-   * `path` has segments of letters, digits, `.`, `-` and `_`, none of which begins with `.`.
-   * `bytes` is about how many will come.
+   * Creates or replaces an object atomically. `path` has segments of letters, digits, `.`, `-` and
+   * `_`, none of which begins with `.`. `bytes` is the approximate size.
    */
   put(path: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void>;
   /**
-   * From `offset` on. The stream throws `BackupError`, also NOT_FOUND. It may read each part into `buffer`,
-   * over the one before.
+   * Reads an object from `offset`. The stream throws `BackupError`, including NOT_FOUND. Each part
+   * may be read into `buffer`, overwriting the previous part.
    */
   get(path: string, offset?: number, buffer?: Uint8Array): AsyncIterable<Uint8Array>;
   /** All objects whose path begins with `prefix` and sorts after `after`, in the order of their paths. */
   list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   /** No error if there is no such object. */
   remove(path: string): Promise<void>;
-  /** Absent if the target is no folder. `child` is the name of a directory in it. */
+  /** Absent if the target is not a folder. `child` is the name of a directory in it. */
   readonly folderFacts?: ((child: string) => Promise<FolderFacts>) | undefined;
   close(): Promise<void>;
 }

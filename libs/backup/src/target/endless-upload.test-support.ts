@@ -1,4 +1,4 @@
-/** A process that uploads an object without end, until it is killed. `SETTINGS`: those of the target. */
+/** A process that uploads an endless object until it is killed. `SETTINGS` holds the target's settings. */
 import { openTarget, type TargetSettings } from './open-target.ts';
 
 async function* endless(): AsyncGenerator<Uint8Array> {

@@ -1,9 +1,9 @@
 /**
- * Calls to a file system that may hang, as that of a network drive does while its server is away.
+ * Serializes calls to a file system that may hang, such as a network drive whose server is down.
  *
- * Each call blocks a thread of the pool that all files of the process share, also those of the
- * database. So there is one at a time. After the time limit it is an error, and until it returns no
- * other one is made.
+ * Each call blocks a thread of the pool shared by all file I/O of the process, including the
+ * database's. So only one call runs at a time. A call that times out fails, and no other call is
+ * made until it returns.
  */
 import { crash } from '@kvstore/std';
 const LIMIT_MS = 5 * 60_000;
@@ -17,7 +17,7 @@ export class FileCalls {
     this.#limitMs = limitMs;
   }
 
-  /** `call` makes its own calls one after the other. */
+  /** `call` must make its file system calls sequentially. */
   async run<Result>(call: () => Promise<Result>): Promise<Result> {
     while (this.#current) await this.#current;
     const result = call();

@@ -31,7 +31,7 @@ const MEANINGS: ReadonlyMap<string | undefined, Meaning> = new Map([
   ['ELOOP', LINK],
 ]);
 
-/** Why the others are retryable: an unavailable network drive returns many codes, including EIO. */
+/** All other errors are retryable, because an unavailable network drive returns many codes, including EIO. */
 const OTHER: Meaning = [
   'TARGET_UNREACHABLE',
   'Look at the disk or the network drive that the folder is on.',

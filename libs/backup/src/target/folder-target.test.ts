@@ -62,7 +62,7 @@ describe('a folder', () => {
     for (const use of everyUse) await expect(use()).rejects.toMatchObject(bare);
     expect(readdirSync(place)).toEqual([]);
     await useMounted();
-    // What the remedy says.
+    // Follow the remedy in the error message.
     mkdirSync(join(place, clusterId));
     await target.put('c/a', partsOf('a'));
   });

@@ -1,5 +1,5 @@
 /**
- * Backups in a folder: of this machine, or of a network drive. Several processes may use it.
+ * Backups in a local folder or on a network drive. Several processes may use it.
  *
  * Invariants
  *   1. A file under its final name is whole and durable: it is written elsewhere, synced and
@@ -7,7 +7,7 @@
  *   2. Nothing is read, written or removed outside of the folder: paths are checked, and links
  *      inside of it are not followed.
  *   3. The folder itself is never created. When a network drive is not mounted, the backups would
- *      fill the disk below it. For the same reason `MountGuard` refuses a bare mount point.
+ *      fill the underlying disk. For the same reason `MountGuard` refuses a bare mount point.
  *   4. A file system that hangs blocks one thread of the process: all calls go through `FileCalls`.
  */
 import { constants } from 'node:fs';
@@ -25,8 +25,8 @@ import { makeDirectory, UnfinishedFiles } from './unfinished-files.ts';
 
 const READ_BYTES = 256 * 1024;
 /**
- * A file is synced so often while it is written. Otherwise the system collects gigabytes, and the
- * syncs of the database wait for them.
+ * A file is synced each time this many bytes were written. Otherwise the kernel buffers gigabytes,
+ * which delays the database's syncs.
  */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
@@ -98,7 +98,8 @@ export class FolderTarget implements BackupTarget {
       if (systemCodeOf(error) === 'ENOENT') return;
       throw folderError(error, `cannot remove from ${this.name}`);
     }
-    // Why: after a power cut a backup must not come back without the files that were removed next.
+    // Make the removal durable. Otherwise a power failure could bring back a backup's record after
+    // its files were removed.
     await this.#sync(dirname(absolute));
   }
 
@@ -107,7 +108,8 @@ export class FolderTarget implements BackupTarget {
     const names = (await this.#hasDirectory(child))
       ? await this.#try('list', () => readdir(join(this.#root, child)))
       : undefined;
-    // Why the time: a new file system may get the device and inode numbers of the former one.
+    // Include the creation time, because a new file system may get the device and inode numbers of
+    // the former one.
     const { dev, ino, birthtimeMs } = await this.#try('use', () => stat(this.#root));
     return {
       identity: [hostname(), dev, ino, birthtimeMs].join(':'),
@@ -121,7 +123,7 @@ export class FolderTarget implements BackupTarget {
   async *#list(directory: string, start: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
     const entries = await this.#try('list', () => readdir(absolute, { withFileTypes: true }));
-    // Why the slash before sorting: `a-b` comes before `a/b`.
+    // Append the slash before sorting, because `a-b` comes before `a/b`.
     const names = entries
       .filter(({ name }) => name.startsWith(start) && isSegment(name))
       .flatMap((entry) =>
@@ -139,7 +141,7 @@ export class FolderTarget implements BackupTarget {
     }
   }
 
-  /** Undefined for what another process has removed. */
+  /** Returns undefined if another process has removed the file. */
   async #size(path: string): Promise<number | undefined> {
     try {
       return (await this.#calls.run(() => lstat(join(this.#root, path)))).size;
@@ -173,7 +175,7 @@ export class FolderTarget implements BackupTarget {
     }
   }
 
-  /** False if it does not exist. `directory` is relative, `.` for the folder itself. */
+  /** False if the directory does not exist. `directory` is relative, `.` for the folder itself. */
   async #hasDirectory(directory: string): Promise<boolean> {
     await this.#checkRoot();
     for (const path of this.#below(directory)) {
@@ -187,7 +189,7 @@ export class FolderTarget implements BackupTarget {
     return true;
   }
 
-  /** All from the last one up to the folder itself, in the order in which they are synced. */
+  /** Returns the directories in sync order: from the deepest up to the folder itself. */
   async #makeDirectories(directory: string): Promise<readonly string[]> {
     const paths = this.#below(directory);
     for (const path of paths) {
@@ -219,7 +221,8 @@ export class FolderTarget implements BackupTarget {
     try {
       await this.#try('close a file of', () => file.close());
     } catch (error) {
-      // It was not made if another call hangs. Node must not find an open file that nothing uses.
+      // The queued close is skipped while another call hangs, so close directly. Node must not
+      // garbage-collect an open file.
       file.close().catch(() => undefined);
       throw error;
     }

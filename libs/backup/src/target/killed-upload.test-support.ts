@@ -1,4 +1,4 @@
-/** A process of its own that puts an object without end, and is killed. */
+/** Starts a separate process that uploads an endless object, and kills it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import type { TargetSettings } from './open-target.ts';
 
 const PROGRAM = join(import.meta.dirname, 'endless-upload.test-support.ts');
 
-/** The object is `killed/a`. It is killed once `hasBegun`. */
+/** The object is `killed/a`. The process is killed once `hasBegun` returns true. */
 export async function killedWhileItPuts(
   settings: TargetSettings,
   hasBegun: () => boolean | Promise<boolean>,

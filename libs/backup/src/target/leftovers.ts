@@ -1,5 +1,5 @@
 /**
- * Decides when to look for what killed processes have left in a target, and what to remove of it.
+ * Decides when to scan a target for uploads left by killed processes, and which of them to remove.
  *
  * Invariant: an upload is removed only if it has looked abandoned twice, an hour apart by the monotonic
  * clock. A wall clock that jumps makes a running upload look abandoned, too.
@@ -12,7 +12,7 @@ export class Leftovers {
   #suspects: ReadonlySet<string> = new Set();
   #lookedMs = -Infinity;
 
-  /** Whether it is time to look: once a day, and an hour after a find. */
+  /** Whether a scan is due: once a day, or an hour after a scan that found suspects. */
   beginLook(): boolean {
     const pauseMs = this.#suspects.size === 0 ? ABANDONED_AFTER_MS : SECOND_LOOK_MS;
     if (performance.now() - this.#lookedMs < pauseMs) return false;

@@ -9,7 +9,7 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupTarget, StoredObject } from './backup-target.ts';
 
 interface Call {
-  /** Monotonic clock. */
+  /** The time at which the call counts as stalled, on the monotonic clock. */
   overdueAtMs: number;
 }
 

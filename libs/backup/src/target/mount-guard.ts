@@ -1,6 +1,6 @@
 /**
  * Distinguishes a folder of backups from the bare mount point that is left at its path after
- * `umount`. Backups there would fill the disk below, and be hidden by the next `mount`.
+ * `umount`. Backups there would fill the underlying disk, and be hidden by the next `mount`.
  *
  * A directory is refused if it has no backups, is not a mount point, and either has replaced the
  * one in use, or a file system was mounted at its path when it was last used. A state file keeps

@@ -20,7 +20,7 @@ export function checkObjectPath(path: string): void {
   if (!isObjectPath(path)) throw refused(path);
 }
 
-/** What `list` takes: the beginning of a path, also nothing or a whole folder with its slash. */
+/** Validates a prefix for `list`: the start of a path, which may be empty or end with a slash. */
 export function checkPathPrefix(prefix: string): void {
   const segments = prefix.split('/');
   if (segments.at(-1) === '') segments.pop();

@@ -2,8 +2,9 @@
  * Removes what killed processes left of multipart uploads: their parts are in no listing, but take
  * space and cost money.
  *
- * Only uploads that are a day old, since other processes may be writing the younger ones; and only
- * below the folder that this process writes to, since a bucket may have other users.
+ * Uploads are removed only when they are a day old, since other processes may be writing the
+ * younger ones; and only below the folder that this process writes to, since a bucket may have
+ * other users.
  */
 import { ABANDONED_AFTER_MS, Leftovers } from './leftovers.ts';
 import type { S3Access } from './s3-client.ts';
@@ -24,12 +25,12 @@ export class AbandonedUploads {
     if (folder !== this.#folder) this.#leftovers = new Leftovers();
     this.#folder = folder;
     if (!this.#leftovers.beginLook()) return;
-    // Why ignored: what cannot be removed today does not keep a backup from being written. Some
-    // servers have no such listing, and some users no permission for it.
+    // Errors are ignored, because a failed cleanup must not block a backup. Some servers cannot
+    // list uploads, and some users lack the permission.
     await this.#clean(folder).catch(() => undefined);
   }
 
-  /** At most the thousand that one answer lists; the rest later. */
+  /** Handles one listing page of up to 1,000 uploads, and leaves the rest for later. */
   async #clean(folder: string): Promise<void> {
     const { client, sdk } = this.#access;
     const Bucket = this.#bucket;

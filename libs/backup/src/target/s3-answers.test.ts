@@ -1,4 +1,4 @@
-/** What S3Target makes of the answers of servers that are full, broken, or no S3 servers at all. */
+/** Tests how S3Target handles responses from servers that are full, broken or not S3 at all. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -19,7 +19,7 @@ let settings: S3Settings;
 let target: BackupTarget;
 /** Method and address of each request. */
 let requests: string[];
-/** Of the last request. */
+/** The MD5 of the last request's body. */
 let bodyMd5: string;
 
 beforeEach(async () => {
@@ -87,7 +87,7 @@ test('an upload that is refused midway reports the reason', async () => {
     refuse(status, s3Code);
     await expect(target.put('c/a', endless())).rejects.toMatchObject({ code });
   }
-  // It becomes full after the first part, and takes the request to abort.
+  // The bucket becomes full after the first part, and accepts the abort request.
   const started =
     '<InitiateMultipartUploadResult><UploadId>id</UploadId></InitiateMultipartUploadResult>';
   answer = ({ method, url = '' }, response) => {

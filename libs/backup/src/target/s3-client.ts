@@ -1,6 +1,6 @@
 /**
  * The client of an S3 target. Only this file loads the AWS SDK, and only when a target in S3 is
- * opened: it takes a fifth of a second and 30 MB.
+ * opened: loading takes 0.2 s and 30 MB.
  */
 import { createHash } from 'node:crypto';
 import { isUint8Array } from 'node:util/types';
@@ -12,9 +12,12 @@ import { s3Location } from './s3-location.ts';
 
 export interface S3Settings {
   readonly bucket: string;
-  /** Where in the bucket, as `backups/production`. Default: at its root. */
+  /** Key prefix in the bucket, such as `backups/production`. Defaults to the bucket's root. */
   readonly prefix?: string;
-  /** Default: that of the environment or the AWS profile; for other servers `us-east-1`. */
+  /**
+   * Defaults to the region from the environment or the AWS profile, or else `us-east-1` for non-AWS
+   * servers.
+   */
   readonly region?: string;
   /** URL of a server that is not Amazon's. Default: that of the environment or the AWS profile. */
   readonly endpoint?: string;
@@ -70,9 +73,9 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     ...(endpoint !== undefined && { endpoint }),
     ...(region !== undefined && { region }),
     ...(credentials && { credentials }),
-    // Other servers seldom have a host name for each bucket, and refuse newer checksums.
+    // Non-AWS servers seldom have a host name for each bucket, and refuse newer checksums.
     ...(isForeign && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
-    // Objects have checksums of their own, which a download that was continued keeps too.
+    // Objects have checksums of their own, which also cover resumed downloads.
     responseChecksumValidation: 'WHEN_REQUIRED',
     maxAttempts: limits.attempts,
     customUserAgent,
@@ -93,7 +96,10 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
   return { client, sdk, storage };
 }
 
-/** A bucket with Object Lock refuses an upload without a checksum, and this is the one that all servers know. */
+/**
+ * A bucket with Object Lock refuses an upload without a checksum, and Content-MD5 is the checksum
+ * that all servers support.
+ */
 function sendContentMd5(client: S3.S3Client): void {
   client.middlewareStack.add(
     (next) => (args) => {

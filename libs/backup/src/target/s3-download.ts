@@ -1,9 +1,8 @@
 /**
- * The bytes of an object. When a connection breaks, the rest comes over another one.
+ * Downloads an object, resuming on a new connection if the current one breaks.
  *
- * Invariant: all bytes are of one object, in their order, and the last one is the object's last. If
- * it was replaced in between, or the server sends another part than was asked for, that is an
- * error.
+ * Invariant: the stream yields the bytes of one object, in order and up to its end. It fails if the
+ * object is replaced meanwhile, or the server sends the wrong range.
  */
 import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';

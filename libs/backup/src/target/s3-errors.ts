@@ -2,7 +2,7 @@
  * Maps errors of an S3 server, the AWS SDK and the network to `BackupError`.
  *
  * Servers name their errors by the codes of S3. A few have codes of their own for a full disk or a
- * quota. What is not known is judged by its HTTP status.
+ * quota. Unknown errors are classified by their HTTP status.
  */
 import { systemCodeOf } from '@kvstore/std';
 import { BackupError, type BackupErrorCode } from '../backup-error.ts';
@@ -107,7 +107,8 @@ const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ['RequestTimeTooSkewed', CLOCK],
   ['PreconditionFailed', REPLACED],
   ['InvalidObjectState', ARCHIVED],
-  // Damaged or delayed on the way. The last two: an answer was lost, and the request came again.
+  // The request was damaged or delayed in transit. The last two codes occur when a request is
+  // repeated after a lost response.
   ['RequestTimeout', UNREACHABLE],
   ['IncompleteBody', UNREACHABLE],
   ['BadDigest', UNREACHABLE],
@@ -130,7 +131,7 @@ const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
 
 const MESSAGE_LENGTH_MAX = 200;
 
-/** `target` is its name. */
+/** `target` is the target's name, for the message. */
 export function s3Error(error: unknown, target: string): BackupError {
   if (error instanceof BackupError) return error;
   const [code, message, remedy] = meaningOf(error);
@@ -165,19 +166,19 @@ function meaningOf(error: unknown): Meaning {
   return hasS3Code(error) ? REFUSED : NOT_S3;
 }
 
-/** Whether the server has named its error as S3 does. */
+/** Whether the response carried an S3 error code. */
 function hasS3Code(error: unknown): boolean {
   return typeof (error as { readonly Code?: unknown }).Code === 'string';
 }
 
-/** In one line: the message of a proxy may be a page. */
+/** Describes the error in one line, because a proxy's message may be a whole page. */
 function detailOf(error: unknown): string {
   const status = s3Status(error);
   // For a response that it cannot parse, the SDK has only its own message.
   if (status !== undefined && !hasS3Code(error)) return `HTTP ${status}`;
   const { name, message } = error as Partial<Record<'name' | 'message', unknown>>;
   const words = [name, message].filter((text) => typeof text === 'string' && text !== '');
-  // Errors of several addresses of a host have no message, only a code.
+  // An aggregate error for several addresses of a host has a code but no message.
   const text = [...words, ...(message === '' ? [systemCodeOf(error)] : [])].join(': ');
   return text.replaceAll(/\s+/g, ' ').slice(0, MESSAGE_LENGTH_MAX);
 }

@@ -1,12 +1,12 @@
 /**
- * Endpoint and region of an S3 target, from where the AWS command line takes them: the settings, then the environment,
- * then the profile. An empty variable is unset.
+ * Resolves the endpoint and region of an S3 target like the AWS CLI: from the settings, then the
+ * environment, then the profile. An empty variable counts as unset.
  *
- * Why not left to the SDK: it takes an empty region for a region, and the client has to know beforehand whether the
- * server is Amazon's.
+ * This is not left to the SDK, because the SDK treats an empty region as set, and the client must
+ * know beforehand whether the server is Amazon's.
  */
 export interface S3Location {
-  /** Undefined: Amazon's. */
+  /** Undefined for Amazon S3. */
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
 }

@@ -86,7 +86,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     const target = await openS3Target(settings);
     expect(await listed(target, 'killed/')).toEqual([]);
     await expect(contentOf(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
-    // Another process could be writing it: it stays for a day.
+    // The upload is kept for a day, because another process could still be writing it.
     await target.put('killed/b', partsOf('b'));
     expect(await uploadsOf('killed/')).toBe(1);
     await target.put('killed/a', partsOf('a'));
@@ -104,7 +104,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
       parts.push(part);
       bytes += part.length;
       if (bytes > (4 - faults.length) * 2 * MIB) faults.shift()?.();
-      // Silence ends with the connection that has it.
+      // The stall affects only this one connection.
       if (faults.length === 1) setTimeout(() => proxy.heal(), 1500);
     }
     expect(faults).toEqual([]);

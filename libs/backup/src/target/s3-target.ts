@@ -17,7 +17,7 @@ import { download } from './s3-download.ts';
 import { notS3Error, s3Error, s3Status } from './s3-errors.ts';
 
 const PART_BYTES = 8 * 1024 * 1024;
-/** S3 takes 10,000. Room for an object that becomes larger than was said. */
+/** Below S3's limit of 10,000 parts, to leave room for an object that exceeds its estimated size. */
 const PARTS = 8000;
 const PARTS_AT_A_TIME = 2;
 
@@ -90,7 +90,8 @@ class S3Target implements BackupTarget {
     try {
       tag = (await upload.done()).ETag;
     } catch (error) {
-      // Why compared: when the upload fails first, the source sees that as an error too.
+      // Check where the error came from, because a failed upload also surfaces as an error in the
+      // source.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
     if (tag === undefined) throw notS3Error(this.name);
@@ -125,7 +126,7 @@ class S3Target implements BackupTarget {
     do {
       const command = new sdk.ListObjectsV2Command({ ...where, ContinuationToken });
       const page = await this.#try(client.send(command));
-      // Any page of any server can be read as an answer in which everything is absent.
+      // The SDK parses a response from a non-S3 server as a listing with all fields absent.
       if (page.IsTruncated === undefined) throw notS3Error(this.name);
       for (const { Key = '', Size = 0 } of page.Contents ?? []) {
         const path = Key.slice(this.#prefix.length);
@@ -172,7 +173,7 @@ class S3Target implements BackupTarget {
     }
   }
 
-  /** Why an error: a backup that is missing in a listing would lose its files. */
+  /** A bad listing is an error, because the files of a backup missing from it would be pruned. */
   #listsBadly(how: string): BackupError {
     const remedy = 'Use a general purpose bucket, and a server that lists as S3 does.';
     return new BackupError('TARGET_INVALID', `${this.name}: ${how}`, remedy);

@@ -26,7 +26,7 @@ export async function listed(
   return objects;
 }
 
-/** `open` gives a target of the same place each time. Each test uses a folder of its own in it. */
+/** `open` returns a target for the same location each time. Each test uses a folder of its own in it. */
 export function targetConformance(name: string, open: () => Promise<BackupTarget>): void {
   describe(`${name} as a BackupTarget`, () => {
     let target: BackupTarget;

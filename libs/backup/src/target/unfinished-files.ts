@@ -2,8 +2,8 @@
  * Files that are being written to a folder: they stay in a separate directory until they are
  * complete.
  *
- * What a crash left there is removed when it is a day old. Why not at once: another process may be
- * writing it. Its age is measured by the clock of the file system, which may be on another machine.
+ * Files left by a crash are removed only after a day, because another process may still be writing
+ * them. Their age is measured by the clock of the file system, which may be on another machine.
  */
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, lstat, mkdir, open, readdir, unlink } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { systemCodeOf } from '@kvstore/std';
 import { ABANDONED_AFTER_MS, Leftovers } from './leftovers.ts';
 
-/** No path of an object begins with a dot. */
+/** Cannot collide with an object, because object paths never begin with a dot. */
 const DIRECTORY = '.unfinished';
 
 export interface UnfinishedFile {
@@ -27,13 +27,13 @@ export class UnfinishedFiles {
     this.#directory = join(root, DIRECTORY);
   }
 
-  /** The errors are those of the file system. */
+  /** Throws raw file system errors. */
   async create(): Promise<UnfinishedFile> {
     await makeDirectory(this.#directory);
     const path = join(this.#directory, randomUUID());
     const file = await open(path, 'wx', 0o600);
     if (this.#leftovers.beginLook()) {
-      // Why ignored: what cannot be removed today does not keep a backup from being written.
+      // Errors are ignored, because a failed cleanup must not block a backup.
       await this.#clean(file).catch(() => undefined);
     }
     return { path, file };
@@ -51,7 +51,7 @@ export class UnfinishedFiles {
   }
 }
 
-/** Its parent must exist. No error if it exists itself. */
+/** Creates a directory unless it already exists. The parent must exist. */
 export async function makeDirectory(path: string): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 });

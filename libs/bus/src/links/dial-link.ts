@@ -30,7 +30,7 @@ export async function dialLink(
   const tls = identity.tls?.();
   const peer = { host, port, ...dialOptions() };
   const socket = tls === undefined ? connect(peer) : secure({ ...peer, ...linkTlsOptions(tls) });
-  // `close` comes after each error.
+  // Errors need no handling here, because a `close` event follows each.
   socket.on('error', () => undefined);
   const end = (): void => void socket.destroy();
   signal.addEventListener('abort', end, { once: true });

@@ -4,7 +4,7 @@
  * binding, if any. So nothing can be replayed, reflected or relayed by a third process.
  *
  * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
- * Version 0.1 takes the offer for random bytes, and makes none.
+ * Version 0.1 treats the offer as random bytes, and makes no offer itself.
  *
  * Frames on the link carry a link tag in place of a MAC (`link-frames.ts`) if both nonces offer that
  * too. Version 0.2 does not.
@@ -12,7 +12,8 @@
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
  *      test guesses of the secret against.
- *   2. It ends within `HANDSHAKE_MS`, and buffers at most one short piece from an unauthenticated peer.
+ *   2. The handshake ends within `HANDSHAKE_MS`, and buffers at most one short piece from an
+ *      unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
  *   4. A wrong proof is answered, so that both sides learn that they have different secrets.
  *   5. Both sides derive the same link tag, or neither has one. Only a link with TLS has one, and its
@@ -70,9 +71,9 @@ export interface AuthenticatedLink {
 export const HANDSHAKE_MS = 5_000;
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
-/** How the nonce of a side that can encrypt begins. */
+/** The nonce prefix with which a side offers encryption. */
 const OFFER = Buffer.from('KVLINKTL', 'latin1');
-/** How it begins if the side also accepts a link tag. The rest of a nonce is random. */
+/** The nonce prefix of a side that also accepts a link tag. The rest of a nonce is random. */
 const OFFER_WITH_TAG = Buffer.concat([OFFER, Buffer.from('FRAMETAG', 'latin1')]);
 /** Sent in place of the listener's proof. */
 const NO_PROOF = new Uint8Array(1);
@@ -124,7 +125,8 @@ export function welcome(
       if (identity.hasNoStore?.() !== true) talk.say(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
-    // Why after the proof: a node may replace the member that was meant, and must know that a member asks.
+    // Check the name only after authentication: this node may be replacing the dialled member, and
+    // must know that the caller is a real member.
     if (!isMeant) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     talk.say(proofs.own('was dialled').proof);
@@ -149,7 +151,10 @@ function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
   return socket instanceof TLSSocket && nonces.every((nonce) => offers(nonce, OFFER_WITH_TAG));
 }
 
-/** False if it has TLS already, or the peer may do without. `nonce`: the peer's, authenticated. */
+/**
+ * Returns false if the socket already uses TLS, or the peer is allowed plain text. `nonce` is the
+ * peer's authenticated nonce.
+ */
 function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
   if (offers(nonce, OFFER)) return true;
@@ -175,7 +180,7 @@ class Proofs {
     return { key, proof: this.#mac(key, `the side that ${side}`) };
   }
 
-  /** The secret that the peer has used. Undefined: it is none of this side's. */
+  /** Returns the secret that the peer used, or undefined if none of this side's secrets matches. */
   keyOf(side: Side, proof: Uint8Array): KeyObject | undefined {
     return this.#keys.find((key) => {
       const right = this.#mac(key, `the side that ${side}`);
@@ -214,7 +219,7 @@ function bindingOf(socket: Socket): Uint8Array {
 
 interface Talk {
   say(bytes: Uint8Array): void;
-  /** The next piece. No further one is sent before this side has replied. */
+  /** Receives the next piece. The peer sends no more until this side has replied. */
   hear(): Promise<Uint8Array>;
   readonly closed: AbortSignal;
 }

@@ -1,4 +1,4 @@
-/** Every decoder of links, from bytes that no process should have sent. */
+/** Feeds malformed bytes to every decoder of the link protocol. */
 import { join } from 'node:path';
 import { ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { hostileBytes } from '@kvstore/testing';
@@ -48,7 +48,7 @@ hostileBytes('link pieces', {
     Buffer.concat([encodePiece(nonce), encodePiece(new Uint8Array(0)), encodePiece(nonce)]),
   ],
   decode: (bytes) => new PieceReader(NONCE_BYTES).take(bytes),
-  // What is not whole yet waits for the next chunk.
+  // An incomplete piece waits for the next chunk.
   isOpenEnded: true,
   corpus,
 });

@@ -1,4 +1,4 @@
-/** Links without certificates, as a relay between the two sides sees and changes them. */
+/** Tests links without certificates through a relay that reads and modifies their traffic. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';

@@ -30,7 +30,7 @@ export async function encryptDialled(
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ psk, identity: 'kvstore' }),
   });
-  // `close` comes after each error.
+  // Errors need no handling here, because a `close` event follows each.
   secure.on('error', () => undefined);
   try {
     await once(secure, 'secureConnect', { signal: closed });
@@ -40,7 +40,7 @@ export async function encryptDialled(
   }
 }
 
-/** The listener's side. It has no certificate, so only a peer with the key completes it. */
+/** The listener's side. It has no certificate, so only a peer with the key can complete the handshake. */
 export async function encryptAccepted(
   socket: Socket,
   psk: Uint8Array,

@@ -14,7 +14,7 @@ export type LinkFault =
   | 'certificate'
   /** A certificate or an authority of either side is not valid at this time. */
   | 'expired'
-  /** The peer cannot encrypt, and every member has to. */
+  /** The peer cannot encrypt, but encryption is required. */
   | 'plain'
   /** The peer has a link to another process with this one's name. */
   | 'taken'
@@ -32,13 +32,16 @@ export class LinkError extends Error {
   }
 }
 
-/** Who has dialled, and which process it has asked for. */
+/** The names of the dialer and of the process that it asked for. */
 export interface LinkCall {
   readonly from: string;
   readonly to: string;
 }
 
-/** `name`: the dialer has proved that it is of this cluster. `secret`: it has not, and its names are only claims. */
+/**
+ * With code `name`, the dialer has proved that it belongs to this cluster. With code `secret`, it
+ * has not, so the names in `call` are unverified.
+ */
 export class RefusedCallError extends LinkError {
   readonly call: LinkCall;
 

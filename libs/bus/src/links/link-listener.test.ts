@@ -1,4 +1,4 @@
-/** What reaches the port of links: other clusters, strangers, and peers that are broken. */
+/** Tests connections to the link port from other clusters, strangers and broken peers. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -53,7 +53,8 @@ async function send(...chunks: readonly Uint8Array[]): Promise<void> {
   const socket = connect({ host: HOST, port: b.listener.port });
   sockets.push(socket);
   socket.on('error', () => undefined);
-  // Why not `once` of `node:events`: a reset is an end, too.
+  // `once` from `node:events` is not used, because it rejects on a reset, which also counts as
+  // closed here.
   const closed = new Promise((resolve) => socket.once('close', resolve));
   await once(socket, 'connect');
   for (const chunk of chunks) socket.write(chunk);

@@ -31,7 +31,7 @@ export interface LinkListenerOptions {
   readonly onRefused?: (refusal: LinkRefusal) => void;
 }
 
-/** `from`: the process that has sent it, and its address. */
+/** Handles a message. `from` and `address` identify the sending process. */
 type Take = (message: LinkMessage, from: string, address: string) => Taken;
 
 const RECEIPT_MS = 25;
@@ -54,7 +54,7 @@ export class LinkListener {
   readonly #onRefused: (refusal: LinkRefusal) => void;
   readonly #server: Server;
   readonly #lanes = new Map<string, Lane>();
-  /** By lane and name of the peer. */
+  /** Open links, keyed by lane and name of the peer. */
   readonly #links = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
   /** Links in plain text, with the name of the peer. */
@@ -86,7 +86,7 @@ export class LinkListener {
     return this.#links.size;
   }
 
-  /** The peers whose links are not encrypted, because their version cannot. */
+  /** The peers whose links are not encrypted, because their version does not support it. */
   get plainPeers(): readonly string[] {
     return [...new Set(this.#plain.values())].toSorted();
   }
@@ -111,14 +111,14 @@ export class LinkListener {
       requestCert: true,
       handshakeTimeout: HANDSHAKE_MS,
     });
-    // Why first: the handshake begins with the next listener.
+    // Prepend the listener, because the next listener starts the TLS handshake.
     server.prependListener('connection', () => {
       const next = read();
       if (next !== this.#shown) server.setSecureContext(linkTlsOptions(next));
       this.#shown = next;
     });
     server.on('secureConnection', (socket: TLSSocket) => {
-      // Why both: `authorized` can be true without a certificate (nodejs/node#35317).
+      // Check both, because `authorized` can be true without a certificate (nodejs/node#35317).
       const isProven = socket.getPeerX509Certificate() !== undefined && socket.authorized;
       if (isProven) this.#welcome(socket).catch(crash);
       else this.#refuse(socket, isExpiry(socket.authorizationError) ? 'expired' : 'certificate');

@@ -3,7 +3,7 @@
  *
  * Why the dialer verifies the peer's certificate itself: these are client certificates, without the
  * server purpose or a host name, so OpenSSL rejects them from a server. The handshake proves which
- * process it is.
+ * process the peer is.
  */
 import { constants, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
@@ -14,7 +14,10 @@ const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1--
 /** Maximum length of a certificate chain. */
 const CHAIN_MAX = 8;
 
-/** Why not by `libs/outbound`: the listener has the same options, and a link verifies its peer's chain, not a host name. */
+/**
+ * Does not use `libs/outbound`, because the listener has the same options, and a link verifies its
+ * peer's chain, not a host name.
+ */
 export function linkTlsOptions({ ca, own }: NatsTls) {
   return {
     ca,
@@ -27,14 +30,17 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
   } as const;
 }
 
-/** For the dialer. Throws `LinkError` unless a CA in `ca` has signed the peer's certificate, and all are valid now. */
+/**
+ * The dialer's certificate check. Throws `LinkError` unless a CA in `ca` has signed the peer's
+ * certificate, and all are valid now.
+ */
 export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   const authorities = Array.from(ca.matchAll(CERTIFICATES), ([pem]) => new X509Certificate(pem));
   const shown = socket.getPeerX509Certificate();
   if (!isTrusted(shown, authorities, isInForce)) {
     throw new LinkError(isTrusted(shown, authorities, () => true) ? 'expired' : 'certificate');
   }
-  // The peer would hang up without a reason.
+  // Check our own certificate too, because the peer would hang up without giving a reason.
   const own = socket.getX509Certificate();
   if (own !== undefined && !isInForce(own)) throw new LinkError('expired');
 }

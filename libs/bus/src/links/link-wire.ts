@@ -1,5 +1,5 @@
 /**
- * What travels on a link, in pieces of `u32 length · bytes`:
+ * The wire format of a link, in pieces of `u32 length · bytes`:
  *
  *   from the side that dials   greeting · proof · messages
  *   from the other side        challenge · proof · receipts
@@ -10,7 +10,7 @@
  *               not made is random too; with two offers of encryption TLS begins after the proofs
  *   proof       32 bytes MAC (`handshake.ts`)
  *   message     u8+subject · payload
- *   receipt     u32: so many bytes of messages more have arrived, their lengths included; all ones: another process has
+ *   receipt     u32: count of newly received message bytes, including length prefixes; all ones: another process has
  *               the name of the sender, and the link ends
  */
 import { Limits } from '@kvstore/contract';
@@ -25,7 +25,10 @@ export const RECEIPT_BYTES = 4;
 export const NAME_TAKEN = 0xffff_ffff;
 const LENGTH_BYTES = 4;
 const VERSION = 1;
-/** Payloads up to this size are copied behind their subject. That is cheaper than two writes. */
+/**
+ * Payloads up to this size are copied into one buffer with their subject. That is cheaper than two
+ * writes.
+ */
 const JOINED_BYTES_MAX = 3_072;
 
 export interface Greeting {

@@ -37,7 +37,7 @@ afterEach(async () => {
   await TcpProxy.closeAll();
 });
 
-/** A process with a link to itself, so that every subject has exactly one process that hears it. */
+/** A process with a link to itself, so that every subject has exactly one subscribing process. */
 async function alone(peerOf: () => string | undefined): Promise<LinkedBus> {
   const listener = await LinkListener.open({ identity: identityOf('a'), host: HOST, port: 0 });
   listeners.push(listener);
@@ -203,7 +203,7 @@ test('an idle lane leaves its links alone', async () => {
     a.bus.publish(subjectOf('b'), X);
     return a.bus.counters.direct > 0;
   });
-  // A rest is time without a message.
+  // Let time pass without any message.
   await new Promise((resolve) => setTimeout(resolve, 600));
   const { direct } = a.bus.counters;
   a.bus.publish(subjectOf('b'), X);

@@ -37,9 +37,9 @@ export interface LinkedBusOptions {
   readonly isOwn: (subject: string) => boolean;
   readonly locate: (peer: string) => Promise<Located>;
   /**
-   * Whether this lane carries heartbeats while the process is idle. After a pause these take the
-   * fallback bus: a link costs two more wake-ups for each, and one that has died meanwhile would
-   * lose the first.
+   * Whether this lane carries heartbeats while the process is idle. After a pause, heartbeats take
+   * the fallback bus: a link costs two more wake-ups per heartbeat, and a link that has died
+   * meanwhile would lose the first heartbeat.
    */
   readonly hasBeats?: boolean;
   /** How long a message may stay unacknowledged before the link is suspect. */
@@ -166,8 +166,8 @@ export class LinkedBus implements Bus {
     const isAtRest = this.#options.hasBeats === true && nowMs - peer.usedAtMs > REST_MS;
     peer.usedAtMs = nowMs;
     const link = peer.open;
-    // Why false when the link is full: on the fallback bus the message would overtake the waiting
-    // ones.
+    // A full link returns false, because on the fallback bus the message would overtake those still
+    // queued.
     if (link?.isTrusted === true && !isAtRest) return this.#count(link.send(message));
     if (link === undefined && !isAtRest) peer.dial(nowMs);
     if (this.#sendBehind(message)) return true;
@@ -201,7 +201,7 @@ export class LinkedBus implements Bus {
       isRequest: false,
       respond: () => undefined,
     };
-    // Why a copy: a handler that subscribes meanwhile gets only later messages.
+    // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages.
     for (const each of Array.from(handlers)) {
       if (this.#handlers.get(subject)?.has(each) === true) each.handler(message);
     }

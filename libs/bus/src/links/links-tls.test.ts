@@ -18,7 +18,10 @@ beforeEach(() => {
 afterEach(() => processes.close());
 afterAll(() => folder.remove());
 
-/** As a cluster gives them to a consensus process: for clients, without a host name. */
+/**
+ * Certificates like those that a cluster gives a consensus process: client certificates without a
+ * host name.
+ */
 const shownBy = (authority: Authority, trusted = authority): NatsTls => ({
   ca: trusted.cert,
   own: authority.issue({ name: 'consensus-1', hosts: [] }),

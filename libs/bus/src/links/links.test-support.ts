@@ -1,4 +1,4 @@
-/** Processes with links to each other, over one memory bus behind them. */
+/** Test processes with links to each other, and a shared memory bus as their fallback. */
 import { payloadBytes } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
 import { MemoryBus } from '../memory/memory-bus.ts';
@@ -10,7 +10,7 @@ import type { LinkEvent } from './peer-link.ts';
 
 export const HOST = '127.0.0.1';
 export const LANE = 'data';
-/** No busy machine puts a link with it in doubt. */
+/** An ack timeout so long that it does not expire even on a busy machine. */
 export const PATIENT_MS = 60_000;
 
 export function identityOf(name: string, other: Partial<LinkIdentity> = {}): LinkIdentity {
@@ -26,7 +26,7 @@ export function identityOf(name: string, other: Partial<LinkIdentity> = {}): Lin
   };
 }
 
-/** The subject that this process alone hears. */
+/** The subject that only the named process subscribes to. */
 export const subjectOf = (name: string): string => `raft.${name}`;
 
 export interface LinkedProcess {
@@ -34,14 +34,14 @@ export interface LinkedProcess {
   readonly listener: LinkListener;
   readonly events: LinkEvent[];
   readonly refusals: LinkRefusal[];
-  /** What came at its own subject, as text. */
+  /** The messages received on the process's own subject, as text. */
   readonly texts: string[];
 }
 
 export class LinkedProcesses {
-  /** What the bus behind has carried. */
+  /** The messages that the fallback bus has carried. */
   readonly behind: string[] = [];
-  /** Where each is dialled. A test may put a proxy there. */
+  /** The address at which each process is dialled. A test may substitute a proxy. */
   readonly endpoints = new Map<string, LinkEndpoint>();
   readonly #bus = new MemoryBus((subject, deliver) => {
     this.behind.push(subject);

@@ -16,7 +16,7 @@ export type LinkEvent =
   | { readonly kind: 'lost'; readonly peer: string; readonly why: LinkFault }
   /**
    * The peer answers on the bus but cannot be reached directly. Reported once while the cause stays
-   * the same, except for another secret, which is reported every `STRANGER_MS`.
+   * the same, except for a secret mismatch, which is reported every `STRANGER_MS`.
    */
   | {
       readonly kind: 'failed';
@@ -25,7 +25,7 @@ export type LinkEvent =
       readonly why: LinkFault;
     };
 
-/** `none`: the peer accepts no links. Undefined: it does not answer now. */
+/** `none` if the peer accepts no links, or undefined if it is not responding. */
 export type Located = LinkEndpoint | 'none' | undefined;
 
 export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | 'onDoubt'> {
@@ -42,7 +42,7 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 const NONE_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
 const STABLE_MS = 10_000;
-/** Often enough to keep the alarm of another store raised. */
+/** Interval for reporting a secret mismatch. Short enough to keep the alarm about a foreign store raised. */
 const STRANGER_MS = 30_000;
 
 export class PeerLink {
@@ -66,12 +66,12 @@ export class PeerLink {
     this.#options = options;
   }
 
-  /** Undefined: there is none now. */
+  /** The open link, if any. */
   get open(): SendingLink | undefined {
     return this.#link;
   }
 
-  /** Has no effect while it is open, being dialled, or between two attempts. */
+  /** Has no effect while the link is open, being dialled, or between two attempts. */
   dial(nowMs: number): void {
     if (this.#link !== undefined || this.#dialling !== undefined || this.#isClosed) return;
     if (nowMs < this.#pausesUntilMs) return;
@@ -151,7 +151,7 @@ export class PeerLink {
     this.#options.onEvent({ kind: 'lost', peer: this.#peer, why });
   }
 
-  /** With jitter, so that peers do not all dial a restarted process at once. */
+  /** Backs off with jitter, so that peers do not all dial a restarted process at once. */
   #pause(): void {
     const limitMs = this.#endpoint && this.#options.pauseMsMax?.(this.#endpoint);
     const pauseMs = Math.min(this.#backoff.nextMs(), limitMs ?? Infinity);

@@ -21,21 +21,24 @@ import {
 } from './link-wire.ts';
 
 /**
- * False: this process does not accept that subject. 'name-taken': another process has the sender's
- * name.
+ * False if this process does not accept the subject, or 'name-taken' if another process has the
+ * sender's name.
  */
 export type Taken = boolean | 'name-taken';
 
 export interface ReceivingOptions {
   readonly frames: LinkFrames;
   readonly take: (message: LinkMessage) => Taken;
-  /** Well below the sender's `ackTimeoutMs`. */
+  /** Maximum acknowledgement delay. Must be well below the sender's `ackTimeoutMs`. */
   readonly receiptMs: number;
   /** Called with the error for which the connection is closed. */
   readonly onRefused: (error: LinkError) => void;
 }
 
-/** So many bytes are acknowledged at once, so that the sender does not run out of room. */
+/**
+ * A receipt is sent immediately once this many bytes are unacknowledged, so that the sender's
+ * window does not fill up.
+ */
 const OWED_BYTES_MAX = 1024 * 1024;
 const UNREAD_BYTES_MAX = 64 * 1024;
 
@@ -74,7 +77,10 @@ export class ReceivingLink {
     if (this.#owedBytes > 0) this.#owe();
   }
 
-  /** Why separate from the handlers: an exception from those is a bug, and must end the process. */
+  /**
+   * Decodes separately from calling the handlers, because a handler's exception is a bug and must
+   * end the process.
+   */
   #messagesOf(chunk: Uint8Array): readonly LinkMessage[] {
     try {
       return this.#pieces.take(chunk).map(decodeMessage);

@@ -24,7 +24,10 @@ import {
 
 export interface SendingOptions {
   readonly ackTimeoutMs: number;
-  /** These messages may not have arrived. Without it, no message is kept after it is written. */
+  /**
+   * Called with messages that may not have arrived. Without this callback, messages are not kept
+   * after they are written.
+   */
   readonly onDoubt?: ((messages: readonly LinkMessage[]) => void) | undefined;
   readonly onClosed: (why: LinkFault) => void;
 }
@@ -35,7 +38,7 @@ interface Kept {
   readonly end: number;
 }
 
-/** More than Raft has in flight to a follower. */
+/** Limit on unacknowledged bytes. More than Raft has in flight to a follower. */
 const ROOM_BYTES = 16 * 1024 * 1024;
 const KEPT_BYTES = 64 * 1024;
 const DEAD_MS = 2_000;
@@ -138,7 +141,7 @@ export class SendingLink {
     this.#keptBytes = this.#kept.reduce((sum, { message }) => sum + messageBytes(message), 0);
   }
 
-  /** Why after I/O: if this process was stalled, receipts may still be unread. */
+  /** Runs the check after pending I/O: if this process was stalled, receipts may still be unread. */
   #checkIn(ms: number): void {
     this.#timer = setTimeout(() => setImmediate(() => this.#check()), ms).unref();
   }

@@ -1,7 +1,8 @@
 /**
  * The bus within one thread. It needs no server, and promises the same as NATS core.
  *
- * Payloads are neither copied nor encoded: by the port, they never change once they are handed over.
+ * Payloads are neither copied nor encoded: the `Bus` port requires that they never change once they
+ * are handed over.
  */
 import {
   type Bus,

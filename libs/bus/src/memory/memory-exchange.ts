@@ -6,9 +6,9 @@
 import type { BusMessage } from '@kvstore/contract';
 
 export interface Listener {
-  /** The bus that it listens on. */
+  /** The bus that the listener subscribed on. */
   readonly owner: object;
-  /** Whether it gets what its own bus publishes. */
+  /** Whether the listener receives messages published on its own bus. */
   readonly hearsItself: boolean;
   readonly handler: (message: BusMessage) => void;
 }
@@ -71,7 +71,8 @@ export class MemoryExchange {
   #deliver(posted: Posted): void {
     const listeners = this.#listeners.get(posted.subject);
     let isHeard = false;
-    // Why a copy: a handler that subscribes meanwhile gets only later messages, as on NATS.
+    // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages, as
+    // on NATS.
     for (const each of listeners === undefined ? [] : [...listeners]) {
       if (!isMeant(each, posted.from) || listeners?.has(each) !== true) continue;
       isHeard = true;

@@ -1,4 +1,4 @@
-/** What the processes of a mesh tell each other, from bytes that none should have sent. */
+/** Feeds malformed bytes to the decoders of the mesh protocol. */
 import { join } from 'node:path';
 import { hostileBytes } from '@kvstore/testing';
 import { decodeInterest, encodeInterest } from './mesh-wire.ts';

@@ -28,7 +28,7 @@ afterEach(async () => {
   open = [];
 });
 
-/** `knows`: the processes whose addresses it has at its start. */
+/** `knows` lists the processes whose addresses the new process has at startup. */
 async function start(
   name: string,
   knows: readonly Process[] = [],
@@ -56,7 +56,7 @@ async function stop(process: Process): Promise<void> {
 }
 
 let settled = 0;
-/** Resolves when what both have subscribed is in effect: one list after another travels on a link. */
+/** Resolves when the subscriptions of both buses are active. Subscription lists arrive in order on a link. */
 async function settle(a: Bus, b: Bus): Promise<void> {
   const subject = `settled.${++settled}`;
   for (const [asks, answers] of [
@@ -209,7 +209,7 @@ test('a process that restarts at the same address regains its name, whichever si
     await settle(first.bus, second.bus);
     await stop(second);
     await eventually('it is missed', () => first.bus.links === 0);
-    // Without addresses it waits to be dialled; with them it dials at once.
+    // Without addresses the process waits to be dialled; with them it dials at once.
     const knows = round % 2 === 0 ? [] : [first];
     second = await start('node-2', knows, second.endpoint.port, (event) => {
       if (event.kind === 'lost') why.push(event.why);

@@ -36,7 +36,10 @@ export interface MeshBusOptions {
   /** The lane's name at both ends of a link. */
   readonly lane: string;
   readonly peers: MeshPeers;
-  /** Where others reach `listener`. Without a host: at the address from which this process dials them. */
+  /**
+   * The address at which peers reach `listener`. Without a host, they use the source address of
+   * this process's connections.
+   */
   readonly endpoint: LinkEndpoint;
   readonly onEvent?: (event: LinkEvent) => void;
   /** `status` may have changed. */
@@ -51,12 +54,12 @@ const NOTHING = new Uint8Array(0);
  * `SendingLink`.
  */
 const ACK_TIMEOUT_MS = 1_000;
-/** Each receipt wakes the sender. */
+/** Receipts are batched for this long, because each one wakes the sender. */
 const RECEIPT_MS = 250;
 const DIAL_AGAIN_MS = 250;
 /**
- * A member that is down is called at least this often. If it has lost its disk, these calls tell the
- * process at its address that a cluster exists, before it serves an empty store.
+ * Maximum redial interval for a member that is down. If the member has lost its disk, these dials
+ * tell the process at its address that a cluster exists, before it serves an empty store.
  */
 const CALL_MS = { sameMachine: 100, otherMachine: 1_000 };
 
@@ -327,7 +330,7 @@ export class MeshBus implements Bus {
       isRequest: respond !== undefined,
       respond: respond ?? checkAnswer,
     };
-    // Why a copy: a handler that subscribes meanwhile gets only later messages.
+    // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages.
     for (const each of Array.from(handlers)) if (handlers.has(each)) each.handler(message);
     return true;
   }

@@ -2,12 +2,12 @@
  * The processes of a mesh and their link addresses. Both lanes of a process share one list.
  *
  * Invariant: a process that has left permanently is not dialled, whatever others still report about
- * it. Only when it calls by itself is it called back, so that it can be told that it was removed.
+ * it. It is dialled back only after it connects by itself, to notify it of its removal.
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 
-/** How long a process that has left is called back after its own call. */
+/** How long a departed process is dialled back after it has connected. */
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
@@ -21,7 +21,7 @@ export class MeshPeers {
    */
   readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
   readonly #gone = new Set<string>();
-  /** Until when each process that has called is kept, even if it has left. */
+  /** The time until which each process that has connected is kept, even if it has left. */
   readonly #visitsUntilMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #members: ReadonlySet<string> | undefined;
@@ -92,7 +92,7 @@ export class MeshPeers {
     this.#notify();
   }
 
-  /** The others whose majority, with this process, makes the bus connected. */
+  /** The other members. The bus is connected if this process and the reachable members form a majority. */
   get counted(): readonly string[] {
     const members = this.#members ?? this.#endpoints.keys();
     return [...members].filter((name) => name !== this.own);

@@ -5,7 +5,7 @@
  *   r<id>:SUBJECT  a request; `id` is a number in base 36 that its sender has chosen
  *   a<id>:         the answer
  *   n<id>:         nothing listens there
- *   i:             the interest of the sender: all that it listens to, where it takes links, and which processes it knows
+ *   i:             the interest of the sender: its subscriptions, its link address, and which processes it knows
  *
  *   interest: u8+process · endpoint · u8 peers × (u8+name · endpoint) · u16 subjects × u8+subject
  *   endpoint: u8+host · u16 port

@@ -197,7 +197,7 @@ describe('a lost connection', () => {
     const ticking = setInterval(() => other.publish('tick', X), 100);
     const request = bus.request('void', X, 30_000);
     const refused = expect(request).rejects.toMatchObject({ code: 'NO_RESPONDERS' });
-    // Longer than a silent connection lasts, and shorter than one that is open in one direction.
+    // Longer than the timeout for a silent connection, and shorter than that for a half-open one.
     const endMs = performance.now() + 2_000;
     await eventually('2 s of messages', () => performance.now() > endMs);
     clearInterval(ticking);

@@ -7,7 +7,7 @@
  *      drops its buffers. So nothing that was published before a disconnect is sent after the
  *      reconnect.
  *   2. At most 64 MiB wait for the socket. Beyond that `publish` returns false.
- *   3. If the connection ends, requests under way end as TIMEOUT, because they may have been
+ *   3. If the connection ends, requests in flight fail with TIMEOUT, because they may have been
  *      handled.
  *   4. A handler that throws has a bug, and ends the process.
  *
@@ -55,7 +55,7 @@ export type BusEvent =
       readonly kind: 'reconnecting';
       readonly attempts: number;
       readonly forMs: number;
-      /** Undefined: TLS is not known to be the cause. */
+      /** Set if TLS is known to be the cause. */
       readonly fault?: TlsFault | undefined;
     }
   | { readonly kind: 'connected'; readonly server: string; readonly afterMs: number }
@@ -105,10 +105,11 @@ const CLOSE_FLUSH_MS_MAX = 500;
 const RECONNECTING_EVENT_MS = 10_000;
 
 export class NatsBus implements Bus {
-  /** For JetStream. `close` closes it. */
+  /** The underlying connection, exposed for JetStream. Closed by `close`. */
   readonly connection: NatsConnection;
   /**
-   * Another connection of this process. When this one is used, that one is also checked more often.
+   * Another connection of this process. Using this connection also makes the companion's liveness
+   * checks more frequent.
    */
   companion: NatsBus | undefined;
   readonly #counters = {
@@ -279,7 +280,8 @@ export class NatsBus implements Bus {
     try {
       handler({ subject, payload: message.data, isRequest, respond });
     } catch (error) {
-      // Why thrown later: the library would log the error and stop reading from this connection.
+      // Rethrow in a microtask. Otherwise the library would log the error and stop reading from
+      // this connection.
       queueMicrotask(() => {
         throw error;
       });

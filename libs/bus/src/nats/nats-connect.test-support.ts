@@ -2,7 +2,10 @@ import { BusConnectError } from './nats-connect.ts';
 
 const TRIES_MAX = 20;
 
-/** Repeats a connect whose short time was up before a busy machine had the first answer of the server. */
+/**
+ * Retries a connect whose short timeout expired before the server's first response, which happens
+ * on a busy machine.
+ */
 export async function untilAnswered<Result>(connect: () => Promise<Result>): Promise<Result> {
   for (let tries = 1; ; tries++) {
     try {

@@ -31,7 +31,7 @@ import { SocketTransport, type TransportOptions } from './nats-transport.ts';
 export type BusConnectErrorCode =
   'AUTHORIZATION' | 'UNREACHABLE' | 'SERVER_TOO_OLD' | 'PAYLOAD_LIMIT' | TlsFaultCode;
 
-/** Why a process has no bus. The message is one line for an operator. */
+/** A failure to connect to the bus. The message is one line for an operator. */
 export class BusConnectError extends Error {
   override readonly name = 'BusConnectError';
   readonly code: BusConnectErrorCode;
@@ -49,10 +49,7 @@ export interface NatsConnectOptions {
   readonly servers: readonly string[];
   readonly user?: string | undefined;
   readonly password?: string | undefined;
-  /**
-   * With it, no server is spoken to without TLS. Without it, only one whose authority Node.js knows can be used with
-   * TLS.
-   */
+  /** If set, every server must use TLS. If unset, TLS works only with servers whose CA Node.js trusts. */
   readonly tls?: ReadTls | undefined;
   /** Name in the server's monitoring. */
   readonly name: string;
@@ -76,7 +73,7 @@ export interface NatsServerInfo {
 
 export interface Connected {
   readonly connection: NatsConnection;
-  /** That of the newest dial that has reached a server. It may be closed. */
+  /** The socket of the latest dial that reached a server. It may be closed. */
   readonly socket: () => Socket;
 }
 
@@ -94,7 +91,8 @@ const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
 const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
   reconnectToServer: (pool) => {
-    // Why before every dial: the factory is global, and `connect` of the library replaces it.
+    // Set the factory before every dial, because it is global, and `connect` of the library
+    // replaces it.
     setTransportFactory({ factory: () => new SocketTransport() });
     return longestAgo(pool);
   },
@@ -154,7 +152,7 @@ export function unfitness(server: NatsServerInfo): BusConnectError | undefined {
   return undefined;
 }
 
-/** Why TLS keeps this process from its servers; undefined if it does not. */
+/** Returns the TLS problem that keeps this process from connecting to its servers, if any. */
 export async function tlsFaultOf({
   servers,
   tls,
@@ -172,14 +170,14 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   let refusal: BusConnectError | undefined;
   for (;;) {
     const round = connect(options);
-    // Why at least 1: on a busy machine the pause before may have ended after the deadline.
+    // At least 1 ms, because on a busy machine the pause before may have ended after the deadline.
     const leftMs = Math.max(1, deadline - performance.now());
     try {
       return await within(round, leftMs);
     } catch (error) {
       const wasRefused = refusal !== undefined;
       cause = error;
-      // Why kept: a dial that the deadline has cut short says nothing against the refusal before it.
+      // A dial cut short by the deadline proves nothing, so the previous refusal is kept.
       refusal =
         (await refusalOf(error, options)) ?? (error instanceof TimeIsUp ? refusal : undefined);
       if (refusal !== undefined && wasRefused) break;
@@ -194,7 +192,7 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   throw new BusConnectError('UNREACHABLE', `no nats-server answers at ${servers}${why}`, cause);
 }
 
-/** Undefined: no server has answered, as far as is known. */
+/** Returns undefined if no server has answered, as far as is known. */
 async function refusalOf(
   error: unknown,
   options: NatsConnectOptions,
@@ -212,7 +210,7 @@ async function refusalOf(
 
 class TimeIsUp extends Error {}
 
-/** Rejects after the time-out. A later connection is closed. */
+/** Rejects after the time-out. A connection that succeeds afterwards is closed. */
 function within(round: Promise<Connected>, timeoutMs: number): Promise<Connected> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
@@ -249,7 +247,10 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
   };
 }
 
-/** Why: in the library's order, the first server may be the one that was just lost and hangs. */
+/**
+ * Picks the least recently used server. In the library's order, the first server may be the one
+ * that was just lost and hangs.
+ */
 function longestAgo(servers: readonly Server[]): Server {
   return servers.reduce((first, each) => (each.lastConnect < first.lastConnect ? each : first));
 }
@@ -259,8 +260,8 @@ function reconnectWait(): number {
 }
 
 /**
- * Whether the credentials are wrong. A server that is too busy to check them in time reports the same kind of error. So
- * does one that is given other users just now.
+ * Whether the credentials are wrong. A server that is too busy to check them in time reports the
+ * same kind of error. So does a server that is reloading its users.
  */
 function isRefusal(error: unknown): error is AuthorizationError {
   return error instanceof AuthorizationError && !/timeout/i.test(error.message);

@@ -19,7 +19,8 @@ import type { NatsConnection } from 'nats';
 const TICK_MS = 500;
 const IDLE_TICK_MS = 5_000;
 /**
- * More than the marks, beacons and heartbeats of an idle cluster, less than those of a busy one.
+ * Traffic threshold for idleness: more than the marks, beacons and heartbeats of an idle cluster,
+ * less than those of a busy one.
  */
 const IDLE_BYTES_PER_TICK = 1_024;
 const SILENT_TICKS_MAX = 2;

@@ -10,7 +10,10 @@ import type { Socket } from 'node:net';
 import type { NatsConnection } from 'nats';
 
 const CRLF = Buffer.from('\r\n');
-/** Payloads up to this size are copied behind their line. That is cheaper than three writes. */
+/**
+ * Payloads up to this size are copied into one buffer with their PUB line. That is cheaper than
+ * three writes.
+ */
 const JOINED_BYTES_MAX = 1_024;
 
 export class NatsPublisher {
@@ -27,12 +30,12 @@ export class NatsPublisher {
     this.#mayHaveBuffered = true;
   }
 
-  /** `socket` must be the present one of the connection. The payload must not change afterwards. */
+  /** `socket` must be the connection's current socket. The payload must not change afterwards. */
   publish(socket: Socket, subject: string, reply: string, payload: Uint8Array): void {
     if (this.#corked !== socket) this.#cork(socket);
     if (this.#mayHaveBuffered) {
       this.#mayHaveBuffered = false;
-      // It writes the buffer before it returns. Only the pong is awaited.
+      // `flush` writes the buffer synchronously. Its promise only waits for the pong.
       this.#connection.flush().catch(() => undefined);
     }
     const line =

@@ -25,7 +25,7 @@ afterAll(async () => {
   folder.remove();
 });
 
-/** Writes its certificate, by `authority`, over the one that it had. */
+/** Overwrites the server's certificate with one issued by `authority`. */
 function configOf(name: string, authority: Authority, hosts = LOCAL): string {
   const path = (end: string): string => join(folder.path, `${name}.${end}`);
   const { cert, key } = authority.issue({ name, hosts });
@@ -90,7 +90,7 @@ test.each<[string, string, NatsTls | undefined]>([
   ],
   ['SERVER_NOT_TRUSTED', 'is refused', { ...shownBy(own), ca: foreign.cert }],
 ])('%s: the server %s', async (code, message, tls) => {
-  // Why so short: a refused certificate is looked for when the time is up.
+  // The timeout is short, because a refused certificate is diagnosed only after it expires.
   const refused = untilAnswered(() => connect(server.url, tls && (() => tls), 500));
   const said = `^.*the nats-server at 127.0.0.1:${server.port} ${message}`;
   await expect(refused).rejects.toMatchObject({
@@ -123,7 +123,7 @@ test('a quiet connection stays, and one whose server stops answering is given up
   const frozen = await NatsServer.start({ config: configOf('frozen', own) });
   const tls = shownBy(own);
   const bus = await connect(frozen.url, () => tls);
-  // As long as it takes to give up one on which nothing is heard.
+  // Wait as long as it takes to drop a silent connection.
   await new Promise((resolve) => setTimeout(resolve, 2_500));
   expect([bus.status, bus.counters.reconnects]).toEqual(['connected', 0]);
   frozen.pause();

@@ -1,6 +1,7 @@
 /**
- * TLS 1.3 with nats-servers, and why it fails. The library tells only some of the causes: a server that refuses the
- * certificate of this process looks like one that does not answer. So the server is asked once more.
+ * Sets up TLS 1.3 with nats-servers, and diagnoses failures. The library reports only some causes:
+ * a server that refuses this process's certificate looks unreachable. So the diagnosis makes its
+ * own connection to the server.
  */
 import { once } from 'node:events';
 import { connect as dial, type Socket } from 'node:net';
@@ -15,18 +16,18 @@ import {
 import { hostPort } from '@kvstore/std';
 import type { ServerInfo } from 'nats';
 
-/** All in PEM. */
+/** TLS certificates and key, in PEM format. */
 export interface NatsTls {
   /** Authorities whose nats-servers are trusted. */
   readonly ca: string;
-  /** What this process shows, if the server asks for it. */
+  /** The client certificate and key, used if the server requests a certificate. */
   readonly own: { readonly cert: string; readonly key: string } | undefined;
 }
 
 export type TlsFaultCode =
-  /** This process is to speak TLS, and the server does not. */
+  /** This process requires TLS, but the server does not offer it. */
   | 'NO_TLS'
-  /** The server speaks nothing else, and this process knows no authority. */
+  /** The server requires TLS, but this process has no CA configured. */
   | 'TLS_REQUIRED'
   | 'SERVER_NOT_TRUSTED'
   /** A certificate or an authority of either side is not valid at this time. */
@@ -42,7 +43,7 @@ export interface TlsFault {
   readonly message: string;
 }
 
-/** Asked at each dial, so that files can be replaced. */
+/** Called for each dial, so that certificate files can be replaced. */
 export type ReadTls = () => NatsTls;
 
 export function filesOf({ ca, own }: NatsTls): TlsFiles {
@@ -62,7 +63,7 @@ export function secure(
   });
 }
 
-/** Undefined: TLS is not what keeps this process from the server, or that does not answer. */
+/** Returns undefined if TLS is not the problem, or the server does not respond. */
 export async function tlsFault(
   server: string,
   read: ReadTls | undefined,
@@ -71,7 +72,7 @@ export async function tlsFault(
   const signal = AbortSignal.timeout(timeoutMs);
   const { host, port } = addressOf(server);
   const socket = dial({ host, port, ...dialOptions() });
-  // What comes after the answer.
+  // Ignore errors that occur after the diagnosis.
   socket.on('error', () => undefined);
   const at = `the nats-server at ${hostPort(host, port)}`;
   try {
@@ -138,7 +139,8 @@ async function handshakeFault(
         };
   }
   try {
-    // It looks at the certificate of a client after that one's handshake, and answers anything but a refused one.
+    // The server checks the client certificate after the client's handshake has finished. It
+    // responds to the PING unless it refuses the certificate.
     encrypted.write('PING\r\n');
     await once(encrypted, 'data', { signal });
     return undefined;
@@ -154,13 +156,13 @@ async function handshakeFault(
   }
 }
 
-/** Undefined: the error is one of the network. */
+/** Returns undefined for a network error. */
 export function tlsErrorCode(error: unknown): string | undefined {
   const { code, syscall } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
   return syscall === undefined && code !== 'ABORT_ERR' ? code : undefined;
 }
 
-/** Each of the servers may be any of them: they are one bus. */
+/** The certificate may name any of `hosts`, because all servers form one bus. */
 function identityFault(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
   const faults = hosts.map((host) => checkServerIdentity(host, certificate));
   return faults.includes(undefined) ? undefined : faults[0];

@@ -1,4 +1,4 @@
-/** A lost connection tells its cause after ten seconds. */
+/** A lost connection reports its cause after ten seconds. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';

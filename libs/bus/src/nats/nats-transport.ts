@@ -1,8 +1,9 @@
 /**
  * The TCP and TLS transport under the NATS client: our implementation of its `Transport` interface, one instance for each dial.
  *
- * Why not the client's own: the bus needs the socket. It writes payloads without a copy, bounds the bytes that wait, counts those that
- * arrive, and drops a dead connection without waiting for its buffers to drain.
+ * The client's own transport is not used, because the bus needs the socket. The bus writes payloads
+ * without a copy, bounds buffered bytes, counts received bytes, and drops a dead connection without
+ * waiting for its buffers to drain.
  */
 import { on, once } from 'node:events';
 import { connect as dial, type Socket } from 'node:net';
@@ -30,7 +31,7 @@ export class SocketTransport implements Transport {
   readonly #ended = new AbortController();
   readonly #closed = Promise.withResolvers<void>();
   #socket: Socket | undefined;
-  /** Undefined until it is connected, and once it is discarded. */
+  /** The received chunks. Undefined before the transport connects, and after `discard`. */
   #incoming: AsyncIterableIterator<Uint8Array> | undefined;
 
   get isClosed(): boolean {
@@ -90,12 +91,12 @@ export class SocketTransport implements Transport {
 
   #use(socket: Socket): Socket {
     this.#socket = socket;
-    // Why ignored: 'close' follows every error.
+    // Errors need no handling here, because a `close` event follows each.
     return socket.on('error', () => undefined).on('close', () => this.disconnect());
   }
 }
 
-/** Why not the socket's own iterator: it copies the chunks that have arrived into one. */
+/** Replaces the socket's own iterator, which copies all buffered chunks into one. */
 async function* chunks(
   first: Uint8Array,
   events: AsyncIterable<Uint8Array[]>,

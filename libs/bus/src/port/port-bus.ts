@@ -49,7 +49,7 @@ export class PortBus implements Bus {
     return this.#isClosed ? 'closed' : this.#channel.status;
   }
 
-  /** True also when the bus over there is disconnected: it may have listeners of its own. */
+  /** Returns true even if the other thread's bus is disconnected, because it may have local subscribers. */
   publish(subject: string, payload: Payload): boolean {
     return this.#send(PortOperation.publish, 0, 0, subject, payloadBytes(payload));
   }
@@ -81,7 +81,7 @@ export class PortBus implements Bus {
     this.#control(PortOperation.probe);
   }
 
-  /** What was published before still arrives. */
+  /** Messages that were already published are still delivered. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -114,7 +114,7 @@ export class PortBus implements Bus {
     } else this.#deliver(id, detail, payload);
   }
 
-  /** `token` names a request to the other side; 0: no answer is awaited. */
+  /** `token` identifies the request to the other side, or is 0 if no answer is expected. */
   #deliver(subscription: number, token: number, payload: Uint8Array): void {
     const subscribed = this.#subscribed.get(subscription);
     if (subscribed === undefined) return;

@@ -1,18 +1,19 @@
 /**
  * Two threads of one process, joined by a MessagePort. Each end sends operations with bytes, and they arrive in order.
  *
- * What is sent in one turn of the event loop travels in one message. Its buffer changes threads without a copy.
+ * All operations of one event loop turn travel in one message, whose buffer is transferred without
+ * a copy.
  *
  *   u8 kind · u32 id · u32 detail · u8+subject · u32+payload
  *
- * Invariant: at most `WAITING_BYTES_MAX` wait for the other thread. A MessagePort itself takes everything, outside all
- * limits of the heap.
+ * Invariant: at most `WAITING_BYTES_MAX` wait for the other thread. A MessagePort itself buffers
+ * without limit, outside the heap.
  */
 import type { BusStatus } from '@kvstore/contract';
 import { assert, ByteReader, ByteWriter, encodeName } from '@kvstore/std';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
-/** Can be given to a new thread, with `port` in its transfer list. */
+/** One end of a channel. Can be passed to a new thread, with `port` in its transfer list. */
 export interface PortEnd {
   readonly port: MessagePort;
   readonly shared: SharedArrayBuffer;
@@ -88,7 +89,7 @@ export class PortChannel {
     return true;
   }
 
-  /** What was sent before arrives. */
+  /** Operations that were already sent are still delivered. */
   close(): void {
     if (this.#isClosed) return;
     this.#flush();
@@ -98,7 +99,7 @@ export class PortChannel {
 
   #flush(): void {
     if (this.#queue.length === 0 || this.#isClosed) return;
-    // Why not pooled: the transfer would take the whole slab with it.
+    // Do not use a pooled buffer: the transfer would take the whole slab with it.
     const writer = new ByteWriter(this.#queueBytes);
     for (const { kind, id, detail, subject, payload } of this.#queue) {
       writer.u8(kind).u32(id).u32(detail).bytes8(encodeName(subject)).bytes32(payload);

@@ -3,12 +3,12 @@ import type { BusErrorCode } from '@kvstore/contract';
 
 export const PortOperation = {
   publish: 1,
-  /** `id` names it in `answer` or `failure`; `detail` is its timeout in milliseconds. */
+  /** `id` identifies the request in `answer` or `failure`; `detail` is its timeout in milliseconds. */
   request: 2,
-  /** `id` names it in `message`. */
+  /** `id` identifies the subscription in `message`. */
   subscribe: 3,
   unsubscribe: 4,
-  /** To the `message` with `id` as its token. */
+  /** Answers the `message` whose token is `id`. */
   respond: 5,
   reconnect: 6,
   probe: 7,

@@ -11,7 +11,10 @@ import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
 const NOTHING = new Uint8Array(0);
-/** Requests to the other side that it has not answered. The oldest are forgotten: they have timed out long ago. */
+/**
+ * Limit on unanswered requests to the other side. Beyond it the oldest are dropped, as they timed
+ * out long ago.
+ */
 const OPEN_REQUESTS_MAX = 65_536;
 
 export class PortServer {
@@ -21,7 +24,10 @@ export class PortServer {
   readonly #open = new Map<number, BusMessage>();
   #lastToken = 0;
 
-  /** The other side gets back what it publishes if `bus` hears itself. Behind a `JoinedBus` it must not. */
+  /**
+   * The other side receives its own messages if `bus` echoes them. For use in a `JoinedBus`, `bus`
+   * must not echo.
+   */
   constructor(end: PortEnd, bus: Bus) {
     this.#bus = bus;
     this.#channel = new PortChannel(end, (operation) => this.#serve(operation));

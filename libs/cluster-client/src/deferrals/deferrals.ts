@@ -1,9 +1,10 @@
 /**
- * Paces a gateway whose writes apply has deferred, because their entry had no work left.
+ * Paces a gateway whose writes the state machine has deferred, because their entry reached its work
+ * limit.
  *
  * Invariants
- *   1. After a deferral nothing is sent until all outstanding batches have ended. Apply defers those too, so
- *      the writes go back to the queue in their order.
+ *   1. After a deferral nothing is sent until all outstanding batches have ended. The state machine
+ *      defers those too, so the writes go back to the queue in their order.
  *   2. Then one batch is outstanding at a time, and twice as many after each that is applied in full. So
  *      deferred writes add little to the log.
  */
@@ -56,7 +57,7 @@ export class Deferrals {
     return this.isDraining || this.#window < Limits.sessionBatchesMax;
   }
 
-  /** Whether another batch may be sent beside so many. */
+  /** Whether another batch may be sent while `outstanding` batches are in flight. */
   allowsBatch(outstanding: number): boolean {
     return !this.isDraining && outstanding < this.#window;
   }

@@ -1,6 +1,7 @@
 /**
- * Lets light writes pass heavy ones. A flow is the items of one batch request, or else the writes of one kind,
- * principal and namespace. The flow that has used up the work of an entry goes to the end of the queue.
+ * Lets light writes pass heavy ones. A flow is the items of one batch request, or else the writes
+ * of one kind, principal and namespace. The flow that has exhausted the work limit of an entry goes
+ * to the end of the queue.
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
  */
@@ -46,7 +47,10 @@ export function othersFirst(queue: readonly PendingWrite[], flow: Flow): Pending
   return first.concat(last);
 }
 
-/** Whether the order of two batches may matter. A write that has been answered is unknown, and may have any key. */
+/**
+ * Whether the order of two batches may matter. An answered write is no longer kept, so it is
+ * assumed to touch any key.
+ */
 export function mayShareKey(
   a: readonly (PendingWrite | undefined)[],
   b: readonly (PendingWrite | undefined)[],
@@ -75,7 +79,7 @@ function spansOf(command: WriteRequest): readonly Span[] {
 /** A set of keys and ranges with tests in constant time. A false match only makes a write wait longer. */
 class HeldKeys {
   readonly #hashes = new Set<number>();
-  /** The smallest spans that cover all ranges, and everything. */
+  /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
   #ranges: Span | undefined;
   #all: Span | undefined;
 

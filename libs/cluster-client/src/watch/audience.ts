@@ -1,7 +1,7 @@
 /**
- * Finds the watchers of a key among thousands. Watchers of one range are a group, so that what a revision did to the
- * range is put together, and shown, once for all of them. Keys are compared as Latin-1 texts of their bytes, which
- * `Map` finds quickly.
+ * Finds the watchers of a key among thousands. Watchers of one range are a group, so that a
+ * revision's changes to the range are collected and rendered once for all of them. Keys are
+ * compared as Latin-1 texts of their bytes, which `Map` finds quickly.
  */
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -10,7 +10,7 @@ import { WatchedRevision } from './watched-revision.ts';
 
 export interface Listener {
   hear(revision: WatchedRevision): void;
-  /** Nothing more is to be heard: it has to see for itself, and is not a listener any more. */
+  /** Ends the listener's notifications. It must then read further changes by itself. */
   dismiss(): void;
 }
 
@@ -24,10 +24,10 @@ interface Bounded {
   readonly group: Group;
 }
 
-/** Of one namespace. */
+/** The watcher groups of one namespace. */
 interface Groups {
   readonly ofKey: Map<string, Group>;
-  /** By the length of the prefix, then the prefix. */
+  /** Keyed by the length of the prefix, then the prefix. */
   readonly ofPrefix: Map<number, Map<string, Group>>;
   readonly ofRange: Map<string, Bounded>;
 }
@@ -60,13 +60,16 @@ export class Audience {
     if (ofKey.size + ofPrefix.size + ofRange.size === 0) this.#namespaces.delete(range.namespace);
   }
 
-  /** Sends each watcher of a changed key what the whole revision did to its range. Returns how many were notified. */
+  /**
+   * Sends each watcher of a changed key all of the revision's changes in its range. Returns how
+   * many were notified.
+   */
   deliver(revision: Revision, changes: readonly Change[]): number {
     let delivered = 0;
     for (const [group, heard] of this.#match(changes)) {
       const watched = new WatchedRevision(revision, heard);
       delivered += group.listeners.size;
-      // Why a copy: a listener may leave when it hears.
+      // Iterate over a copy, because a listener may leave when it is notified.
       for (const listener of Array.from(group.listeners)) listener.hear(watched);
     }
     return delivered;
@@ -79,7 +82,10 @@ export class Audience {
     this.#dismissGroups(all);
   }
 
-  /** If that is too much work for one step, the watchers of prefixes and ranges read the revision by themselves. */
+  /**
+   * If matching is too much work for one step, the watchers of prefixes and ranges read the
+   * revision by themselves.
+   */
   #match(changes: readonly Change[]): Map<Group, Change[]> {
     const concerned = new Map<Group, Change[]>();
     let matches = 0;

@@ -1,4 +1,4 @@
-/** Where changes come from: what `WatchHub` needs of a cluster. */
+/** The interface through which `WatchHub` reads changes from a cluster. */
 import type { ChangePosition, ChangesResult, Query } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
@@ -15,14 +15,14 @@ export interface ChangeSource {
 
 /** What the feed of changes needs besides a `KvClient`. */
 export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
-  /** `clusterTagOf` its id. Undefined until a leader was heard. */
+  /** The `clusterTagOf` of the cluster's id. Undefined until a leader's mark is received. */
   readonly clusterTag: number | undefined;
 }
 
 export type NextChanges =
-  /** `revision`: the store's. */
+  /** `revision` is the store's current revision. */
   | { readonly kind: 'changes'; readonly result: ChangesResult; readonly revision: Revision }
-  /** Within the time. */
+  /** No change occurred within `waitMs`. */
   | { readonly kind: 'none'; readonly revision: Revision }
   /** The changes from `at` on are gone, or `at` is above the present. */
   | { readonly kind: 'unreadable' }

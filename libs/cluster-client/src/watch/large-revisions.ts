@@ -1,6 +1,6 @@
 /**
- * Reads revisions that are larger than one answer, for watchers that catch up. One is put together at a time, and all
- * watchers of its range that wait for it share it.
+ * Reads revisions that are larger than one answer, for watchers that catch up. One revision is
+ * assembled at a time, and all watchers of its range that wait for it share it.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Change, ChangePosition, ChangesQuery } from '@kvstore/state-machine';
@@ -12,7 +12,7 @@ import { WatchedRevision } from './watched-revision.ts';
 type Read = (query: WatcherQuery) => Promise<QueryAnswer<ChangesQuery>>;
 
 interface Pending {
-  /** Each says whether its watcher still waits. */
+  /** One callback per watcher, which returns whether it is still waiting. */
   readonly wanted: (() => boolean)[];
   readonly result: Promise<WatchedRevision | Failure | undefined>;
 }
@@ -26,7 +26,7 @@ export class LargeRevisions {
     this.#read = read;
   }
 
-  /** Undefined: the read was abandoned, because no watcher wanted it any more. */
+  /** Resolves to undefined if the read was abandoned, because no watcher wanted it any more. */
   read(range: WatchRange, revision: Revision, isWanted: () => boolean): Pending['result'] {
     const key = `${revision} ${rangeName(range)}`;
     const pending = this.#pending.get(key);

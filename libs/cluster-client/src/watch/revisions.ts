@@ -1,11 +1,14 @@
-/** Puts the changes of successive answers together to whole revisions. */
+/** Assembles the changes of successive answers into whole revisions. */
 import type { Change, ChangesResult } from '@kvstore/state-machine';
 
 export class Revisions {
-  /** Of a revision whose end has not come yet. One command makes it, which bounds it. */
+  /**
+   * The changes of a revision that is still incomplete. Bounded, because a revision comes from a
+   * single command.
+   */
   #begun: Change[] = [];
 
-  /** Those that are whole now, in order. */
+  /** Returns the revisions that are now complete, in order. */
   take({ changes, next }: ChangesResult): (readonly Change[])[] {
     const whole: (readonly Change[])[] = [];
     for (const change of changes) {

@@ -1,4 +1,4 @@
-/** Watchers over two replicas of one log: what each is told is compared with the log itself. */
+/** Watchers over two replicas of one log: the events that each receives are compared with the log itself. */
 import { type Failure, failure } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
@@ -37,7 +37,7 @@ class Replicas implements ChangeSource {
   /** Entries that each replica has applied. */
   readonly #applied: number[];
   readonly #waiting: (() => void)[] = [];
-  /** The one that answers. */
+  /** The index of the replica that answers. */
   home = 0;
   failing: Failure | undefined;
   bytesMax = 1_000_000;
@@ -52,7 +52,7 @@ class Replicas implements ChangeSource {
     this.#applied = this.machines.map(() => 0);
   }
 
-  /** One revision. */
+  /** Writes the edits as one revision. */
   write(...edits: readonly Edit[]): void {
     this.log.push(edits);
     this.catchUp(0);
@@ -109,7 +109,7 @@ class Replicas implements ChangeSource {
   }
 
   #read<Asked extends Query>(machine: StateMachine, query: Asked) {
-    // As a request to a storage, which takes no number above 2^53-1.
+    // Encode the query as for a real storage, which rejects numbers above 2^53-1.
     encodeQuery(query);
     const limited: Asked = { ...query, bytesMax: this.bytesMax };
     const result = machine.query(limited, () => false);
@@ -117,7 +117,7 @@ class Replicas implements ChangeSource {
   }
 }
 
-/** The first entry's first command. */
+/** The session id that the first command of the first entry creates. */
 const SESSION = 1024;
 let batchNo = 0;
 
@@ -149,7 +149,7 @@ const prefix = (text: string): WatchRange => ({
   prefix: encodeUtf8(text),
 });
 
-/** Takes `room` revisions, then none until it is emptied. */
+/** Accepts `room` revisions, then none until it is emptied. */
 class Sink implements WatchSink {
   readonly delivered: string[] = [];
   #last = 0;
@@ -432,7 +432,7 @@ test('no event is lost, duplicated or reordered, despite slow watchers and stora
     sink.ended !== undefined || sink.watch?.delivered === last;
   await eventually('all have caught up', () => sinks.every(isDone));
   const opened = sinks.filter(([sink]) => sink.opened !== undefined);
-  // A watcher whose first read failed was told so.
+  // A watcher whose first read failed got an error instead of opening.
   expect(opened.length).toBeGreaterThan(10);
   for (const [sink, range] of opened) {
     expect(sink.ended).toBeUndefined();

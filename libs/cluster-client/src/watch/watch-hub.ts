@@ -1,11 +1,12 @@
 /**
- * All watchers of one gateway. One request at a time asks the home storage for what comes next, whatever the number of
- * watchers; the answer is delivered to those whose range it concerns. A watcher that is behind reads by itself until it has
- * caught up (`watcher.ts`).
+ * All watchers of one gateway. One request at a time asks the home storage for the next changes,
+ * whatever the number of watchers; the answer is delivered to those whose range it concerns. A
+ * watcher that is behind reads by itself until it has caught up (`watcher.ts`).
  *
  * Invariants
  *   1. `delivered` never goes back while a watcher listens, and all that is at or below it was delivered to every watcher that listens.
- *   2. A watcher joins at `delivered` or above, so it misses nothing; it passes over what it knows already.
+ *   2. A watcher joins at `delivered` or above, so it misses nothing; it skips revisions that it
+ *      already has.
  *   3. The hub and `LargeRevisions` each hold one revision. All others are held by the sinks, which say when they are full.
  */
 import { type Failure, failure } from '@kvstore/contract';
@@ -41,24 +42,27 @@ export interface WatchHubOptions {
 }
 
 export const WATCHERS_MAX = 50_000;
-/** Watchers that read by themselves at a time: each answer may have 384 KiB. */
+/** Limit on concurrent catch-up reads. Each answer may be 384 KiB. */
 const READERS_MAX = 16;
 const READ_TIMEOUT_MS = 5_000;
-/** Short, so that a storage that died without a word costs no more than this. */
+/** The long-poll wait time. Short, because it bounds the delay when a storage dies silently. */
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 /**
- * Many watchers are notified in batches: for each one that was notified, the next changes accumulate for this long. A write to
- * each connection costs more than what is in it. A page that concerns no watcher gathers for each of its revisions, so that
- * idle watchers cost a busy store few reads.
+ * Batching delay per notified watcher: the next changes accumulate meanwhile, because a socket
+ * write costs more than its content. A page that concerns no watcher adds this delay per revision,
+ * so that idle watchers cost a busy store few reads.
  */
 const GATHER_MS = 0.1;
 const GATHER_MS_MAX = 10;
-/** Notifying thousands of watchers takes long, and other requests wait for the same thread. */
+/**
+ * Time slice for notifications. Notifying thousands of watchers takes long, and other requests wait
+ * for the same thread.
+ */
 const SLICE_MS = 5;
-/** Answers of storages that are behind `delivered`: perhaps their history is another one. */
+/** Limit on answers from storages that lag behind `delivered`. They may have a different history. */
 const DOUBTS_MAX = 10;
-/** A client that has taken nothing for so long has gone. */
+/** A client that reads nothing for this long counts as gone. */
 export const STALLED_MS_MAX = 60_000;
 const SWEEP_MS = 5_000;
 
@@ -73,7 +77,10 @@ export class WatchHub {
   #delivered = 0 as Revision;
   #turnBeganMs = 0;
   #isFollowing = false;
-  /** What comes after `delivered` cannot be read, and all watchers were dismissed. The next one to join says where to continue. */
+  /**
+   * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
+   * watcher to join sets the position.
+   */
   #isLost = false;
   #sweeper: Timer | undefined;
   #stopped: Failure | undefined;
@@ -84,7 +91,7 @@ export class WatchHub {
     this.#live = new LiveQueries(options.source, options.random);
   }
 
-  /** Every listening watcher has received all up to here. */
+  /** Every listening watcher has received all changes up to this revision. */
   get delivered(): Revision {
     return this.#delivered;
   }
@@ -105,7 +112,7 @@ export class WatchHub {
     if (this.#stopped === undefined) {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
     }
-    // Why later: the caller has no watch yet that `open` or `end` could be about.
+    // Deferred, so that the caller has the watch before `open` or `end` is called.
     this.#run(async () => (refusal === undefined ? watcher.read() : watcher.end(refusal)));
     return watcher;
   }
@@ -116,7 +123,7 @@ export class WatchHub {
     for (const watcher of this.#watchers) watcher.end(why);
   }
 
-  /** For watchers: runs what must not fail. */
+  /** Runs a watcher's work asynchronously. Any error is fatal. */
   #run(work: () => Promise<void>): void {
     Promise.resolve().then(work).catch(this.#options.onFatal);
   }
@@ -132,7 +139,10 @@ export class WatchHub {
     this.#sweeper = undefined;
   }
 
-  /** One read of a watcher for itself. `timeoutMs`: of its first one, which is linearizable. */
+  /**
+   * Performs one catch-up read for a watcher. `timeoutMs` is set for the first read, which is
+   * linearizable.
+   */
   read(
     { match, ...query }: WatcherQuery,
     timeoutMs: number | undefined,
@@ -144,21 +154,27 @@ export class WatchHub {
         : readMatchingChanges(source, match, query, options, limitMs);
     return this.#readers.run(() => {
       if (timeoutMs !== undefined) return ask(LINEARIZABLE, timeoutMs);
-      // So that it can join afterwards.
+      // Read at least up to the hub's position, so that the watcher can join afterwards.
       const minRevision = this.#isFollowing ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
       return ask(options, READ_TIMEOUT_MS);
     });
   }
 
-  /** By default as after a failure: longer and at random, so that thousands of watchers do not come back at once. */
+  /**
+   * The default is the pause after a failure. It is randomized, so that thousands of watchers do
+   * not retry at once.
+   */
   pause(ms = PAUSE_MS + this.#options.random.below(PAUSE_MS * 4)): Promise<void> {
     return new Promise((resolve) => {
       this.#options.timers.after(ms, resolve);
     });
   }
 
-  /** False when it has not caught up: it has received all up to `delivered`. */
+  /**
+   * Adds a listener that has received all changes up to `delivered`. Returns false if it has not
+   * caught up with the hub.
+   */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean {
     if (!this.#isFollowing || this.#isLost) this.#delivered = delivered;
     this.#isLost = false;
@@ -195,7 +211,7 @@ export class WatchHub {
         if (gatherMs > 0) await this.pause(gatherMs);
         continue;
       }
-      // Another storage may cut a revision elsewhere.
+      // Drop any partial revision, because another storage may split it at a different point.
       revisions = new Revisions();
       doubts = next.kind === 'none' && next.revision < this.#delivered ? doubts + 1 : 0;
       if (next.kind === 'unreadable' || doubts === DOUBTS_MAX) {
@@ -203,7 +219,7 @@ export class WatchHub {
         this.#audience.dismiss();
         this.#live.dismiss();
       }
-      // A storage that does not serve says at once that it has none.
+      // Avoid a busy loop: a storage that is not serving reports "no changes" immediately.
       if (this.nowMs - askedMs < WAIT_MS / 2) await this.pause();
       at = positionAfter(this.#delivered);
     }
@@ -219,7 +235,7 @@ export class WatchHub {
     return most;
   }
 
-  /** Returns how many watchers it concerned. */
+  /** Returns how many watchers the revision concerned. */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
     const count = this.#audience.deliver(revision, changes) + this.#live.deliver(revision, changes);

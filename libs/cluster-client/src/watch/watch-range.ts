@@ -1,4 +1,4 @@
-/** Which keys a watcher hears of: one, those with a prefix, or those between two. Each in one namespace. */
+/** The keys that a watch covers within one namespace: a single key, a prefix or a range. */
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
 import type { IndexMatch } from './live/index-match.ts';
@@ -7,11 +7,11 @@ export type WatchRange = { readonly namespace: string } & (
   | { readonly kind: 'key'; readonly key: Uint8Array }
   /** An empty prefix selects every key. With `match`, the watch is a live query over these keys. */
   | { readonly kind: 'prefix'; readonly prefix: Uint8Array; readonly match?: IndexMatch }
-  /** From the first one on, before the last one; undefined: to the end. */
+  /** `from` is inclusive and `to` is exclusive. An undefined `to` means no upper bound. */
   | { readonly kind: 'range'; readonly from: Uint8Array; readonly to: Uint8Array | undefined }
 );
 
-/** One read of a watcher for itself. */
+/** A watcher's catch-up query. */
 export type WatcherQuery = ChangesQuery & { readonly match?: IndexMatch | undefined };
 
 const ANSWER_BYTES_MAX = 256 * 1024;
@@ -47,7 +47,10 @@ export function changesQuery(range: WatchRange, at: ChangePosition | undefined):
   };
 }
 
-/** Equal for ranges with the same keys and filter. The length says where the first bound ends. */
+/**
+ * Returns a name that is equal for ranges with the same keys and filter. The length says where the
+ * first bound ends.
+ */
 export function rangeName(range: WatchRange): string {
   const { namespace, from, to } = boundsOf(range);
   const keys = `${namespace}:${from.length}:${mapKeyOf(from)}${to === undefined ? '' : `:${mapKeyOf(to)}`}`;

@@ -5,8 +5,8 @@ import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
 /**
- * True: the sink wants more. Otherwise it gets nothing until `resume` is called. After false the revision counts as
- * delivered, and after 'declined' it comes again.
+ * True if the sink wants more. Otherwise it gets nothing until `resume` is called. After false the
+ * revision counts as delivered, and after 'declined' it is delivered again.
  */
 export type Delivered = boolean | 'declined';
 
@@ -14,26 +14,29 @@ export interface WatchSink {
   /** The first call: changes above `revision` follow. */
   open(revision: Revision): void;
   deliver(revision: WatchedRevision): Delivered;
-  /** The last call. Everything up to `delivered` was sent, so that another watch can continue there; undefined: it never opened. */
+  /**
+   * The last call. Everything up to `delivered` was sent, so that another watch can continue there.
+   * `delivered` is undefined if the watch never opened.
+   */
   end(why: Failure, delivered: Revision | undefined): void;
 }
 
 export interface WatchRequest {
   readonly range: WatchRange;
-  /** Changes above it; undefined: above the present one. */
+  /** Deliver changes after this revision. Defaults to the current revision. */
   readonly after: Revision | undefined;
-  /** Until it is open. */
+  /** Timeout for opening the watch. */
   readonly timeoutMs: number;
-  /** During an outage it keeps trying to open, and `timeoutMs` limits each attempt. */
+  /** If true, the watch keeps trying to open during an outage, and `timeoutMs` limits each attempt. */
   readonly waitsForStore?: boolean;
 }
 
-/** What the caller holds. */
+/** The caller's handle to a watch. */
 export interface Watch {
-  /** Everything up to it was delivered; undefined before it opened. It never goes back. */
+  /** All changes up to this revision were delivered. Undefined until the watch opens. Never decreases. */
   readonly delivered: Revision | undefined;
-  /** After `deliver` did not return true. */
+  /** Resumes delivery after `deliver` returned false or 'declined'. */
   resume(): void;
-  /** The sink is not called any more. */
+  /** Closes the watch. The sink gets no further calls. */
   close(): void;
 }

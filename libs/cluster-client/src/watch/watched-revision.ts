@@ -1,4 +1,4 @@
-/** What one revision did to the keys of a range: delivered whole, or not at all. */
+/** The changes of one revision to the keys of a range: delivered whole, or not at all. */
 import type { Change, ValueRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 
@@ -17,7 +17,7 @@ export interface WatchedChange extends Change {
 
 export class WatchedRevision {
   readonly revision: Revision;
-  /** At least one, except in a snapshot. */
+  /** Never empty, except in a snapshot. */
   readonly changes: readonly WatchedChange[];
   /** Set if the changes are a page of the current keys. */
   readonly snapshot: SnapshotMarks | undefined;
@@ -37,7 +37,7 @@ export class WatchedRevision {
     this.previous = previous;
   }
 
-  /** What `show` makes of it, made once for all watchers that take it in this form. */
+  /** Renders the revision with `show`, and caches the result for all watchers that use the same function. */
   as<Shown>(show: (revision: WatchedRevision) => Shown): Shown {
     let shown = this.#shown.get(show) as Shown | undefined;
     if (shown === undefined) {

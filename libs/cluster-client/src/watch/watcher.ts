@@ -1,6 +1,6 @@
 /**
- * One watcher: it reads what it has missed by itself, then listens to what the hub hears, and reads again after it was
- * too slow. It keeps no queue: its position is a revision.
+ * One watcher: it catches up by reading history, then receives live changes from the hub, and goes
+ * back to reading if it falls behind. It keeps no queue: its position is a revision.
  *
  * Invariant: it delivers all revisions of the range above the one that `open` named, in order, each once and whole.
  */
@@ -15,7 +15,7 @@ import { changesQuery, type WatcherQuery, type WatchRange } from './watch-range.
 import { WatchedRevision } from './watched-revision.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 
-/** What it needs of the hub. */
+/** The part of the hub that a watcher uses. */
 export interface WatcherHub {
   readonly delivered: Revision;
   readonly nowMs: number;
@@ -40,7 +40,10 @@ export class Watcher implements Watch, Listener {
   #state: 'reading' | 'listening' | 'resting' | 'ended' = 'reading';
   #delivered: Revision | undefined;
   #restsSinceMs = 0;
-  /** Whether the next read has to be linearizable: its position may be gone, or never have been. */
+  /**
+   * Whether the next read has to be linearizable, because the watcher's position may be compacted
+   * or may never have existed.
+   */
   #hasDoubts = true;
 
   constructor(hub: WatcherHub, request: WatchRequest, sink: WatchSink) {
@@ -62,7 +65,7 @@ export class Watcher implements Watch, Listener {
 
   dismiss(): void {
     if (this.#state !== 'listening') return;
-    // Its client may have been told of the hub's progress already.
+    // The client may already have been notified of the hub's progress.
     this.#delivered = this.delivered;
     this.#hasDoubts = true;
     this.#state = 'reading';
@@ -81,7 +84,7 @@ export class Watcher implements Watch, Listener {
     this.#sink.end(why, delivered);
   }
 
-  /** Whether its sink has wanted nothing for `ms`. */
+  /** Whether the sink has been paused for at least `ms`. */
   hasRested(nowMs: number, ms: number): boolean {
     return this.#state === 'resting' && nowMs - this.#restsSinceMs >= ms;
   }
@@ -90,7 +93,7 @@ export class Watcher implements Watch, Listener {
     if (this.#state === 'listening') this.#deliver(revision);
   }
 
-  /** What it has already received is skipped. Returns whether it wants more. */
+  /** Skips revisions that were already delivered. Returns whether the sink wants more. */
   #deliver(revision: WatchedRevision): boolean {
     if (this.#delivered !== undefined && revision.revision <= this.#delivered) return true;
     this.#delivered = revision.revision;
@@ -108,13 +111,16 @@ export class Watcher implements Watch, Listener {
     this.#state = state;
   }
 
-  /** Until it has caught up with the hub, has to rest, or ends. For the hub to call. */
+  /**
+   * Called by the hub. Reads until the watcher has caught up with the hub, is paused by its sink,
+   * or ends.
+   */
   async read(): Promise<void> {
     const delivered = this.#delivered ?? this.#request.after;
     let step: Step | undefined = {
       at: delivered === undefined ? undefined : positionAfter(delivered),
     };
-    // Why in steps: a function that waits keeps its last answer alive.
+    // Each step is a separate call, because a suspended function keeps its last answer in memory.
     while (step !== undefined && this.#state === 'reading') {
       step = await this.#take(step);
     }
@@ -143,7 +149,8 @@ export class Watcher implements Watch, Listener {
         return undefined;
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
-      // The answer ends within a revision. Its beginning is not kept, because thousands of watchers may be here.
+      // The answer ends within a revision. The partial revision is not kept, because thousands of
+      // watchers may be here.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }
@@ -153,7 +160,8 @@ export class Watcher implements Watch, Listener {
       this.#state = 'listening';
       return undefined;
     }
-    // The hub has heard more meanwhile. Where nothing came, asking at once would bring the same.
+    // The hub has advanced meanwhile. Pause after an empty answer, because an immediate retry would
+    // be empty too.
     if (changes.length === 0) await this.#hub.pause(SOON_MS);
     return { at: next };
   }
@@ -180,7 +188,10 @@ export class Watcher implements Watch, Listener {
   }
 }
 
-/** Where the changes above a revision begin. Clients also name the last number that there is, which has none above it. */
+/**
+ * The position of the first change after a revision. Clamped, because clients may pass the largest
+ * possible revision.
+ */
 export function positionAfter(revision: Revision): ChangePosition {
   return { revision: Math.min(revision + 1, Number.MAX_SAFE_INTEGER) as Revision, taken: 0 };
 }

@@ -149,7 +149,7 @@ export const backupOptions = {
   backupCopySecretAccessKey: {
     ...secretRow('backup_copy_secret_access_key', 'Secret access key for backup copies.'),
     ...within('backup.copy_to', 'secret_access_key'),
-    // Its length is the choice of the server.
+    // No minimum length, because the server chooses this secret.
     type: text('secret'),
   },
   backupCopyDaily: copyRetentionRow('daily'),

@@ -36,7 +36,7 @@ export const outboundOptions = {
   },
   outboundProxyPassword: {
     ...secretRow('outbound_proxy_password', 'Password of outbound_proxy_user.'),
-    // Why any length: the owner of the proxy chooses it.
+    // No minimum length, because the proxy's owner chooses this secret.
     type: text('secret'),
     ...within('outbound', 'proxy_password'),
   },

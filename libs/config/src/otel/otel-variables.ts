@@ -1,8 +1,8 @@
 /**
  * The `OTEL_*` variables of a process, and the warnings about those that have no effect.
  *
- * Why warnings and not errors: platforms set these variables for every program, so they must not keep a store from starting.
- * No warning repeats a value, which may be a credential.
+ * These are never errors: platforms set the variables for every program, so they must not keep a
+ * store from starting. No warning repeats a value, which may be a credential.
  */
 import { Invalid, type OptionType } from '@kvstore/options';
 
@@ -53,7 +53,7 @@ export class OtelVariables {
     return [...this.#unread.keys()].flatMap((name) => this.take(name) ?? []);
   }
 
-  /** Returns undefined for a variable that is unset, or invalid, which causes a warning. */
+  /** Returns undefined if the variable is unset or invalid. An invalid value also adds a warning. */
   parse<Value>(variable: Variable | undefined, type: OptionType<Value>): Value | undefined {
     if (variable === undefined) return undefined;
     const value = type.read(variable.value);
@@ -75,7 +75,7 @@ export function otlpNames(setting: string): readonly [general: string, forTraces
   return [`OTEL_EXPORTER_OTLP_${setting}`, `OTEL_EXPORTER_OTLP_TRACES_${setting}`];
 }
 
-/** The standard reads the members of an enumeration in any case. */
+/** OpenTelemetry treats enum values as case-insensitive. */
 export function inAnyCase<Value>({ label, read }: OptionType<Value>): OptionType<Value> {
   return { label, read: (given) => read(String(given).toLowerCase()) };
 }

@@ -1,6 +1,7 @@
 /**
- * Selects the `OTEL_*` variables that the export thread reads itself, and warns of all others. They are validated here
- * because the SDK drops some invalid values without a word, and names no variable for others.
+ * Selects the `OTEL_*` variables that the export thread reads itself, and warns of all others. They
+ * are validated here because the SDK drops some invalid values silently, and names no variable for
+ * others.
  */
 import { integer, oneOf, type OptionType, optionType, text } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';

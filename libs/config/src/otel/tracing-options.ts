@@ -105,10 +105,10 @@ function takeReceiver(
   const protocol = variables.takeOtlp('PROTOCOL');
   let { tracingEndpoint, tracingProtocol } = config;
   if (tracingEndpoint !== undefined && endpoint !== undefined) {
-    // Why the protocol, too: it describes the receiver that is not used.
+    // Ignore the protocol too, because it describes the receiver that is not used.
     variables.reject([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
     if (variables.hasOtlp('HEADERS')) {
-      // Why they are not dropped: they are the only way to log in at tracing.endpoint.
+      // The headers are kept, because they are the only way to authenticate to tracing.endpoint.
       variables.warnings.push({
         message: 'the headers of the OTLP variables are sent to tracing.endpoint',
         cause: `it takes precedence over ${endpoint.name}`,
@@ -165,7 +165,8 @@ function takeSampling(
     variables.reject([argument], `the sampler ${sampler} takes no argument`, 'unset it');
     return { tracingParentBased, tracingSampleRate: sampler.endsWith('_on') ? 1 : 0 };
   }
-  // Why not the standard's 1 for an invalid ratio: a typing error would trace every request.
+  // An invalid ratio does not fall back to the standard's 1, because a typo would then trace every
+  // request.
   const ratio = argument === undefined ? 1 : variables.parse(argument, RATIO);
   const tracingSampleRate = ratio ?? Number(configTable.tracingSampleRate.default);
   return { tracingParentBased, tracingSampleRate };

@@ -1,11 +1,13 @@
 /**
- * Logins of an AppRole that do not lock it. By default, five failed logins with less than 15 minutes
- * between them lock the role for 15 minutes, also for valid secret ids. Vault counts them for the whole
- * cluster, whose nodes cannot agree on anything before they have their keys.
+ * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
+ * with less than 15 minutes between them lock the role for 15 minutes, also for valid secret ids.
+ * Vault counts them for the whole cluster, whose nodes cannot agree on anything before they have
+ * their keys.
  *
- * Invariants, for all who share a `SecretIdNote`
+ * Invariants, for all processes that share a `SecretIdNote`
  *   1. A secret id that Vault has shown to be expired or gone is never sent.
- *   2. A refused one was sent once, and is not sent again for an hour. That pause doubles up to a day.
+ *   2. A secret id that was refused once is not sent again for an hour. That pause doubles up to a
+ *      day.
  */
 import { backoffMs, type Clock } from '@kvstore/std';
 import { fieldOf, type JsonAnswer } from './request-json.ts';
@@ -20,7 +22,7 @@ export interface AppRoleSettings {
   readonly approleMount?: string | undefined;
   /** The file of the `SecretIdNote`. */
   readonly notePath?: string | undefined;
-  /** Called each time it is needed, so that an agent can replace the file. */
+  /** Called each time the secret id is needed, so that an agent can replace the file. */
   readonly readSecret: () => string | Promise<string>;
   readonly clock: Clock;
 }
@@ -80,7 +82,8 @@ export class AppRole {
       if (answer.status === 200) {
         this.#note.update(secretId, { validUntilMs: validUntilMs(answer, clock.wallMs()) });
       }
-      // Why only one that was found before: a role with `bind_secret_id=false` accepts any.
+      // Only an id that was found before can count as gone, because a role with
+      // `bind_secret_id=false` accepts any id.
       const notedMs = this.#note.read(secretId).validUntilMs;
       if (answer.status === 204 && notedMs !== undefined && notedMs > clock.wallMs()) {
         this.#note.update(secretId, { validUntilMs: clock.wallMs() });
@@ -143,7 +146,10 @@ export class AppRole {
   }
 }
 
-/** By the local clock, which may differ from Vault's. An id without a TTL has the year 1 as its expiry. */
+/**
+ * Returns the secret id's expiry on the local clock, which may differ from Vault's. An id without a
+ * TTL has the year 1 as its expiry.
+ */
 function validUntilMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
   const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));
   if (!(expiresMs > 0)) return Number.MAX_SAFE_INTEGER;

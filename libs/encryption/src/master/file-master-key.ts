@@ -1,4 +1,7 @@
-/** A master key that the operator keeps in a file. Its name is derived from it, so a wrong key is recognized. */
+/**
+ * A master key that the operator keeps in a file. The key's name is derived from its bytes, so a
+ * wrong key is recognized.
+ */
 import { hkdfSync, randomBytes } from 'node:crypto';
 import { DecodeError, decodeText } from '@kvstore/std';
 import { FileCipher, KEY_BYTES, NONCE_BYTES } from '../file-cipher.ts';
@@ -13,7 +16,10 @@ export class FileMasterKey implements MasterKey {
   readonly checkMs = 10_000;
   readonly #cipher: FileCipher;
 
-  /** `content`: of the file. Throws `DecodeError`, whose message follows the name of the file. */
+  /**
+   * `content` is the key file's content. Throws `DecodeError`, with a message to be appended to the
+   * file name.
+   */
   constructor(content: Uint8Array) {
     const secret = decodeKeyFile(content);
     const name = hkdfSync('sha256', secret, NO_SALT, 'kvstore master key name', NAME_BYTES);
@@ -40,7 +46,7 @@ export class FileMasterKey implements MasterKey {
   }
 }
 
-/** Raw, hexadecimal or base64. Text is never taken for raw bytes: a password is not a key. */
+/** Accepts a raw, hexadecimal or base64 key. Text is never taken for raw bytes: a password is not a key. */
 function decodeKeyFile(content: Uint8Array): Uint8Array {
   const text = printableText(content)?.replaceAll(/\s/g, '');
   if (text === '') throw new DecodeError('is empty');

@@ -18,13 +18,13 @@ export interface KmsSettings {
 }
 
 const CONTEXT = { application: 'kvstore' };
-/** What fits into a wrapped key. */
+/** An ARN must fit into a wrapped key. */
 const ARN = /^[!-~]{1,160}$/;
 const BLOB = /^[\w+/=]{1,420}$/;
 
 export class KmsMasterKey implements MasterKey {
   readonly prefix = 'kms:';
-  /** Each request is billed. */
+  /** Checks are rare, because KMS bills each request. */
   readonly checkMs = 300_000;
   readonly #settings: KmsSettings;
   readonly #key: string;

@@ -5,9 +5,9 @@ export type Wrapping = Pick<WrappedKey, 'masterKey' | 'wrapped'>;
 
 /** Both methods end in bounded time, and reject with `KeyUnavailableError`. */
 export interface MasterKey {
-  /** It opens the keys whose `masterKey` begins with this. */
+  /** The master key unwraps the data keys whose `masterKey` begins with this prefix. */
   readonly prefix: string;
-  /** How often to check that it still works. */
+  /** How often to check that the key still works. */
   readonly checkMs: number;
   /** The name in the result may change: it includes the version of a key in Vault. */
   wrap(secret: Uint8Array): Promise<Wrapping>;

@@ -1,23 +1,24 @@
 /**
- * One request to a key service, bounded in time and size. Like the clients of Vault and AWS, it makes
- * three attempts if the failure may pass. Every request to a key service is safe to repeat.
+ * One request to a key service, bounded in time and size. Like the clients of Vault and AWS, it
+ * makes three attempts if the failure may be transient. Every request to a key service is safe to
+ * repeat.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpClient, LimitError, ProxyError, type ReadTls, textAnswer } from '@kvstore/outbound';
 import { backoffMs } from '@kvstore/std';
 
 export interface KeyService {
-  /** Without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly address: string;
   readonly tls?: ReadTls | undefined;
-  /** For all attempts together. */
+  /** Timeout for all attempts together. */
   readonly timeoutMs: number;
 }
 
 interface JsonRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Undefined: a GET. */
+  /** Undefined for a GET request. */
   readonly body: string | undefined;
   /** Follows one redirect, with all headers, as from a standby of Vault to the active server. */
   readonly followsRedirect?: boolean;
@@ -25,7 +26,7 @@ interface JsonRequest {
 
 export interface JsonAnswer {
   readonly status: number;
-  /** Undefined if it is not JSON. */
+  /** Undefined if the response is not JSON. */
   readonly body: unknown;
   /** The server's clock, as Unix time. */
   readonly dateMs?: number | undefined;

@@ -1,9 +1,9 @@
 /**
- * What is known about the secret id of an AppRole, in a file that the threads and processes of one
- * data directory share and that outlives them. It holds a hash of the id, never the id.
+ * Records the state of an AppRole's secret id in a file, which the threads and processes of one
+ * data directory share across restarts. The file holds a hash of the id, never the id.
  *
- * The note only saves logins. If the file cannot be written it is kept in memory, and one that cannot
- * be read counts as empty.
+ * The note only avoids needless logins. If the file cannot be written, the note is kept in memory.
+ * An unreadable file counts as empty.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { fieldOf } from './request-json.ts';
 
 /** Times are Unix times by the clock of this machine. */
 export interface SecretIdFacts {
-  /** When it expires, or was found to be gone. Undefined: Vault has never shown it. */
+  /** When the secret id expires, or was found to be gone. Undefined if Vault has never reported on it. */
   readonly validUntilMs?: number | undefined;
   readonly refusal?: Refusal | undefined;
 }
@@ -21,16 +21,16 @@ export interface SecretIdFacts {
 interface Refusal {
   readonly reason: string;
   readonly atMs: number;
-  /** Of refusals in a row. */
+  /** Number of consecutive refusals. */
   readonly count: number;
 }
 
 const LOCK_POLL_MS = 10;
 
 export class SecretIdNote {
-  /** Undefined: nothing is shared. */
+  /** Undefined if the note is kept only in memory. */
   readonly path: string | undefined;
-  /** Vault, mount and role. The same secret id may be valid at another one. */
+  /** Identifies the Vault server, mount and role. The same secret id may be valid in another scope. */
   readonly #scope: string;
   #unwritten: string | undefined;
 
@@ -61,8 +61,8 @@ export class SecretIdNote {
   }
 
   /**
-   * Runs `work` while no other user of the file runs any. It waits for at most `holdMsMax`, and a lock
-   * of that age is taken for that of a killed process.
+   * Runs `work` under a lock shared by all users of the file. Waits at most `holdMsMax`, and treats
+   * a lock of that age as left by a killed process.
    */
   async exclusively<Result>(holdMsMax: number, work: () => Promise<Result>): Promise<Result> {
     if (this.path === undefined) return work();
@@ -120,6 +120,6 @@ function remove(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true });
   } catch {
-    // A leftover costs at most a wait.
+    // A leftover lock only delays the next caller.
   }
 }

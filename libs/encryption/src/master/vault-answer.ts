@@ -1,7 +1,7 @@
 /** The status and the errors of an answer of Vault. */
 import { fieldOf, type JsonAnswer } from './request-json.ts';
 
-/** The body of a success. Otherwise it throws the reason. */
+/** Returns the body of a successful response. Otherwise throws an error with the reason. */
 export function accepted(answer: JsonAnswer): unknown {
   if (answer.status === 200) return answer.body;
   throw new Error(reasonOf(answer));

@@ -1,4 +1,7 @@
-/** Tokens over time, against a server that has only what they need. `test/e2e/key-services.verify.test.ts` has a real Vault. */
+/**
+ * Tests the lifetime of tokens against a minimal fake Vault. `test/e2e/key-services.verify.test.ts`
+ * has a real Vault.
+ */
 import { once } from 'node:events';
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -14,7 +17,7 @@ let time: VirtualTime;
 let server: Server;
 /** When each token expires. */
 let tokens: Map<unknown, number>;
-/** The statuses of the next answers, before it answers normally again. */
+/** The statuses of the next answers, before the server answers normally again. */
 let faults: number[];
 
 beforeEach(async () => {

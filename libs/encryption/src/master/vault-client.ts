@@ -1,15 +1,16 @@
 /**
- * Authenticated requests to HashiCorp Vault or OpenBao. The token is renewed on the way, so the
- * client must be used a few times within its TTL. An AppRole logs in again when its token is refused.
+ * Authenticated requests to HashiCorp Vault or OpenBao. The token is renewed as a side effect of
+ * requests, so the client must be used a few times within its TTL. An AppRole logs in again when
+ * its token is refused.
  */
 import { AppRole, type AppRoleSettings } from './app-role.ts';
 import { fieldOf, type JsonAnswer, type KeyService, requestJson } from './request-json.ts';
 import { accepted, reasonOf } from './vault-answer.ts';
 
 export interface VaultSettings extends KeyService, AppRoleSettings {
-  /** Undefined: `readSecret` returns a token. Otherwise it returns the secret id of this AppRole. */
+  /** The AppRole's id. If set, `readSecret` returns the role's secret id, and otherwise a token. */
   readonly roleId?: string | undefined;
-  /** Called once for a given token that works now, and cannot be kept alive. */
+  /** Called once if a configured token still works, but cannot be kept from expiring. */
   readonly onExpiring: (cause: string) => void;
 }
 
@@ -18,7 +19,7 @@ const RENEW_SHARE = 1 / 3;
 
 export class VaultClient {
   readonly #settings: VaultSettings;
-  /** Undefined: the token is given. */
+  /** Undefined if a token is configured instead of an AppRole. */
   readonly #role: AppRole | undefined;
   #token: string | undefined;
   #renewAtMs = 0;
@@ -58,7 +59,7 @@ export class VaultClient {
     if (role !== undefined && this.#token === undefined) return this.#logInOnce(role);
     const token = (role && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
-      // A refusal is no failure: the token may not be renewable, and still be valid.
+      // A refused renewal is not a failure: a token can be valid without being renewable.
       const { status, body } = await this.#send('auth/token/renew-self', {}, token);
       if (status === 200 || status === 400 || status === 403) {
         this.#keep(token, body);
@@ -107,7 +108,7 @@ export class VaultClient {
     const { namespace } = this.#settings;
     const headers = {
       'content-type': 'application/json',
-      // Vault Agent and Vault Proxy can require it.
+      // Vault Agent and Vault Proxy can require this header.
       'x-vault-request': 'true',
       ...(token !== undefined && { 'x-vault-token': token }),
       ...(namespace !== undefined && { 'x-vault-namespace': namespace }),

@@ -1,4 +1,7 @@
-/** A key of Vault's Transit engine. Its names end in the version, so a rotation in Vault shows in the status. */
+/**
+ * A key of Vault's Transit engine. The master key's name ends with the key version, so a rotation
+ * in Vault shows in the status.
+ */
 import { encodeUtf8 } from '@kvstore/std';
 import { KeyUnavailableError } from '../key-unavailable-error.ts';
 import type { MasterKey, Wrapping } from './master-key.ts';
@@ -15,7 +18,7 @@ export class VaultMasterKey implements MasterKey {
   readonly #mount: string;
   readonly #name: string;
 
-  /** `key`: `NAME` of the engine at `transit`, or `MOUNT/NAME`. */
+  /** `key` is `MOUNT/NAME`, or just `NAME` for the engine mounted at `transit`. */
   constructor(settings: VaultSettings, key: string) {
     const slash = key.lastIndexOf('/');
     this.#client = new VaultClient(settings);

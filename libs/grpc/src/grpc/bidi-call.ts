@@ -1,6 +1,6 @@
 /**
  * A call with a stream of messages in both directions. A message of the caller has at most 64 KiB.
- * The call stays open after the last one, until it is ended.
+ * The call stays open after the caller's last message, until it is ended.
  */
 import type { Http2Stream } from '../http2/stream.ts';
 import { type CallDetails, type CallLimits, CARDINALITY } from './call.ts';
@@ -10,15 +10,15 @@ import { StreamCall } from './stream-call.ts';
 import { decompressNow } from './decompress.ts';
 
 /**
- * Why smaller than for other calls: the caller may send a part of a message and leave it here for
- * ever.
+ * Smaller than for other calls, because a caller could send part of a message and leave it buffered
+ * forever.
  */
 const MESSAGE_BYTES_MAX = 64 * 1024;
 
 export interface BidiReceiver {
   /** The receiver owns `bytes`. */
   message(bytes: Buffer): void;
-  /** The caller sends no more. */
+  /** Called when the caller has finished sending. */
   halfClosed(): void;
 }
 
@@ -26,7 +26,7 @@ export interface BidiReceiver {
 export type BidiHandler = (call: StreamCall) => BidiReceiver;
 
 export class BidiCall extends StreamCall implements MessageSink {
-  /** A message is used when it arrives. */
+  /** Each message is delivered on arrival, without waiting for the end of the request. */
   readonly holds = false;
   #receiver: BidiReceiver | undefined;
   readonly #reader: MessageReader;

@@ -13,7 +13,7 @@ export type CallHead<Method> =
   | {
       readonly kind: 'call';
       readonly method: Method;
-      /** Undefined: the caller has set no limit. */
+      /** Undefined if the caller has set no timeout. */
       readonly timeoutMs: number | undefined;
       readonly metadata: Metadata;
     }
@@ -49,7 +49,7 @@ function refused(code: number, message: string): { kind: 'refused'; block: Buffe
   return { kind: 'refused', block: onlyTrailers({ code, message }) };
 }
 
-/** The peer does not speak gRPC. */
+/** Refuses a peer that does not speak gRPC with a plain HTTP status. */
 function refusedByHttp(status: string): { kind: 'refused'; block: Buffer } {
   const fields = [{ name: ':status', value: status }];
   if (status === '405') fields.push({ name: 'allow', value: 'POST' });

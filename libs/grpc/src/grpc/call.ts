@@ -1,4 +1,4 @@
-/** What all kinds of calls share. */
+/** The types and constants shared by all kinds of calls. */
 import type { ByteSemaphore } from '@kvstore/std';
 import type { BufferBudget } from './message-reader.ts';
 import type { Metadata } from './metadata.ts';
@@ -6,7 +6,7 @@ import { StatusCode, type Status } from './status.ts';
 import type { Decompressor } from './decompress.ts';
 
 export interface CallDetails {
-  /** Time limit from the arrival on. Undefined: the caller has set none. */
+  /** The timeout, counted from the call's arrival. Undefined if the caller has set none. */
   readonly timeoutMs: number | undefined;
   readonly metadata: Metadata;
 }

@@ -16,7 +16,7 @@ import { RpcServer } from './rpc-server.ts';
 
 const MIB = 1024 * 1024;
 const MESSAGE_BYTES_MAX = 16 * MIB;
-/** Its messages have at most 64 KiB. */
+/** Messages of this method are limited to 64 KiB. */
 const STREAM = '/test.Test/Stream';
 const raws: RawClient[] = [];
 let server: RpcServer;

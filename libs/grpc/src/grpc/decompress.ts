@@ -2,12 +2,12 @@
  * Decompresses messages (gRPC, compression.md): gzip and deflate, with a limit on the
  * decompressed size.
  *
- * Messages of up to 64 KiB are decompressed at once. Larger ones go to the thread pool, one after
- * another for the whole server. So decompressing never holds more than twice the limit of one message.
- * Callers wait for each other, but the event loop does not wait.
+ * Messages of up to 64 KiB are decompressed synchronously. Larger ones go to the thread pool, one
+ * after another for the whole server. So decompressing never holds more than twice the limit of one
+ * message. Callers wait for each other, but the event loop does not wait.
  *
- * Invariant: calls hold at most `heldBytesMax` of large decompressed messages and one message more, and as much
- * of small ones. Further messages wait in their compressed form.
+ * Invariant: calls hold at most `heldBytesMax` of large decompressed messages plus one message, and
+ * the same amount of small messages. Further messages wait in their compressed form.
  */
 import { gunzip, gunzipSync, inflate, inflateSync } from 'node:zlib';
 import { assert } from '@kvstore/std';
@@ -17,9 +17,12 @@ import { StatusCode, type Status } from './status.ts';
 export interface CompressedCall {
   /** The value of `grpc-encoding`. */
   readonly coding: string | undefined;
-  /** Undefined: the call is over. */
+  /** Undefined once the call has ended. */
   readonly compressed: Buffer | undefined;
-  /** Called once, perhaps at once, unless the call is over. The call must `release` a buffer. */
+  /**
+   * Called once, possibly synchronously, unless the call has ended. A call that receives a buffer
+   * must `release` it.
+   */
   decompressed(result: Buffer | Status): void;
 }
 
@@ -36,7 +39,7 @@ const EMPTY = Buffer.alloc(0);
 export class Decompressor {
   readonly #bytesMax: number;
   readonly #heldBytesMax: number;
-  /** Counted apart, so that small messages do not wait for large ones. */
+  /** Counted separately, so that small messages do not wait for large ones. */
   readonly #heldBytes = { small: 0, large: 0 };
   readonly #waiting = new Set<CompressedCall>();
   #runs = false;
@@ -59,7 +62,7 @@ export class Decompressor {
     this.#next();
   }
 
-  /** Ends a call, whose decompressed message had `bytes`, or 0 if it got none. */
+  /** Releases a call's memory. `bytes` is the size of its decompressed message, or 0 if it received none. */
   release(call: CompressedCall, bytes: number): void {
     this.#waiting.delete(call);
     this.#heldBytes[classOf(bytes)] -= bytes;

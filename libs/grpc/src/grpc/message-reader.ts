@@ -15,7 +15,7 @@ export interface MessageSink {
   /** A message of this length is about to be collected. */
   announced?(length: number): void;
   message(bytes: Buffer): void;
-  /** Nothing is delivered afterwards. */
+  /** Called when a message is refused. Nothing is delivered afterwards. */
   refused(status: Status): void;
 }
 

@@ -25,15 +25,15 @@ import { UnaryCall, type UnaryHandler } from './unary-call.ts';
 import { Decompressor } from './decompress.ts';
 
 export interface RpcServerOptions {
-  /** Why a call is refused before its message is read. Undefined: it is served. */
+  /** Returns a status to refuse a call before its message is read, or undefined to serve it. */
   readonly refusalOf?: (metadata: Metadata, socket: Duplex) => Status | undefined;
   /** Size limit of one message, in both directions. */
   readonly messageBytesMax: number;
-  /** Replaces that limit for responses. */
+  /** Overrides `messageBytesMax` for responses. */
   readonly responseBytesMax?: number;
   /**
-   * Size limit of all messages together that arrive in parts, from their first byte until their call
-   * is answered.
+   * Limits the total size of messages that arrive in parts. Each counts from its first byte until
+   * its call is answered.
    */
   readonly bufferedBytesMax: number;
   readonly limits?: Partial<Http2Limits>;
@@ -106,7 +106,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     }));
   }
 
-  /** As `bidiStream`, for a handler that has a state, or goes on after the last message. */
+  /** Like `bidiStream`, for a handler that keeps state or continues after the caller's last message. */
   duplexStream(path: string, handler: BidiHandler): void {
     this.#register(path, { kind: 'bidi', handler });
   }
@@ -155,7 +155,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   }
 
   #register(path: string, method: Method): void {
-    // Why: connections remember the method of a header block.
+    // Why: connections cache the method of a header block.
     assert(!this.#serves, 'methods are registered before the server listens');
     assert(!this.#methods.has(path), `${path} is registered twice`);
     this.#methods.set(path, method);

@@ -77,7 +77,7 @@ async function stop(): Promise<void> {
   await server.close(0);
 }
 
-/** Parts of 100 kB, and how many were taken. */
+/** A source of 100 kB parts, with a count of how many were consumed. */
 function parts(count: number) {
   const taken = { count: 0, isClosed: false };
   async function* all(): AsyncGenerator<Uint8Array> {
@@ -195,7 +195,7 @@ test('a call that is cancelled, late, cut off, or open when the server closes no
 
 test('a stream that comes while the server closes is UNAVAILABLE', async () => {
   const peer = raw();
-  // A call that goes on keeps the connection open.
+  // A pending call keeps the connection open.
   peer.send(headers(1, { ...REQUEST, ':path': UNARY }), message(1, NOTHING));
   await until(() => unary !== undefined);
   const closed = server.close(10_000);

@@ -27,7 +27,7 @@ import {
 } from './response.ts';
 import { StatusCode, type Status } from './status.ts';
 
-/** The share of each of 1,024 streams in the 64 MiB of their connection (`queuedBytesMax`). */
+/** The per-stream share of a connection's 64 MiB (`queuedBytesMax`), with 1,024 streams. */
 const FULL_BYTES = 64 * 1024;
 const ROOM_BYTES = 16 * 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
@@ -78,21 +78,22 @@ export class StreamCall implements StreamReceiver {
     this.#limits = limits;
     this.#headers = headers;
     const { timeoutMs } = details;
-    // Why the upper bound: timers accept no longer delay, and a connection may last for weeks.
+    // Skip timeouts that would overflow a timer. They cannot be clamped, because a connection may
+    // last for weeks.
     if (timeoutMs !== undefined && timeoutMs <= TIMER_MS_MAX) {
       const leftMs = Math.max(timeoutMs - (performance.now() - stream.arrivedMs), 1);
       this.#deadline = setTimeout(() => this.cut(LATE, ErrorCode.cancel), leftMs).unref();
     }
   }
 
-  /** When the header fields arrived, in the time of `performance.now()`. */
+  /** When the header fields arrived, according to `performance.now()`. */
   get arrivedMs(): number {
     return this.#stream.arrivedMs;
   }
 
   /**
-   * Time limit from the arrival on. Undefined: the caller has set none. The call ends by itself
-   * when it has passed.
+   * The timeout, counted from the call's arrival, or undefined if the caller has set none. The call
+   * ends automatically when it expires.
    */
   get timeoutMs(): number | undefined {
     return this.#details.timeoutMs;
@@ -102,7 +103,7 @@ export class StreamCall implements StreamReceiver {
     return this.#details.metadata;
   }
 
-  /** Of its connection. */
+  /** The socket of the call's connection. */
   get socket(): Duplex {
     return this.#stream.socket;
   }
@@ -118,12 +119,12 @@ export class StreamCall implements StreamReceiver {
   }
 
   /**
-   * The bytes of `message` must never change afterwards: it may wait here, and a large one is not
+   * The bytes of `message` must never change afterwards: it may be queued, and a large one is not
    * copied. So one buffer can be written to many calls, and is in memory only once.
    *
-   * Returns false if the call has ended or the writer must wait for `onDrain`. If it writes all the
-   * same, the call ends with RESOURCE_EXHAUSTED when 1 MiB waits, or earlier if the connection has
-   * no more room.
+   * Returns false if the call has ended or the writer must wait for `onDrain`. If it keeps writing,
+   * the call ends with RESOURCE_EXHAUSTED when 1 MiB is queued, or earlier if the connection has no
+   * more room.
    */
   write(message: Uint8Array): boolean {
     if (this.#isEnded) return false;
@@ -141,9 +142,9 @@ export class StreamCall implements StreamReceiver {
   }
 
   /**
-   * Sends one message of `length` bytes in parts, and ends the call. The next part is requested when
-   * the peer has taken most of the one before, so the message is never here as a whole. Closes
-   * `parts` early if the call ends. If `parts` throws, this throws the same, and the call must be
+   * Sends one message of `length` bytes in parts, and ends the call. The next part is requested
+   * when the peer has taken most of the one before, so the message is never fully in memory. Closes
+   * `parts` early if the call ends. If `parts` throws, the error is rethrown, and the call must be
    * ended with its status.
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
@@ -175,7 +176,7 @@ export class StreamCall implements StreamReceiver {
     return false;
   }
 
-  /** Ends the call after the messages that wait. The default status is OK. */
+  /** Ends the call after the queued messages are sent. The default status is OK. */
   end(status: Status = OK): void {
     if (this.#isEnded) return;
     this.#over();
@@ -184,7 +185,7 @@ export class StreamCall implements StreamReceiver {
     else this.#stream.sendTrailers(isOk ? OK_TRAILERS : trailers(status));
   }
 
-  /** Drops the messages that wait, also after `end`. Clients see UNAVAILABLE. */
+  /** Drops the queued messages, even after `end`. Clients see UNAVAILABLE. */
   abort(): void {
     this.#stream.abort(ErrorCode.refusedStream);
   }
@@ -215,7 +216,7 @@ export class StreamCall implements StreamReceiver {
   }
 
   drain(): void {
-    // Why: a single message ends by itself, as that of a unary call.
+    // A single message that is being sent in parts may finish, like the response of a unary call.
     if (this.#isEnded || this.#isWriting) return;
     this.end(CLOSING);
     this.run(this.onEnd);
@@ -232,8 +233,8 @@ export class StreamCall implements StreamReceiver {
   }
 
   /**
-   * Ends the call from this side. If messages wait, they are dropped by a reset. Clients derive the
-   * status from its code (gRPC, PROTOCOL-HTTP2.md); the default code means RESOURCE_EXHAUSTED.
+   * Ends the call from this side. Queued messages are dropped by a reset. Clients derive the status
+   * from its code (gRPC, PROTOCOL-HTTP2.md); the default code means RESOURCE_EXHAUSTED.
    */
   protected cut(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
     if (this.#isEnded) return;

@@ -9,7 +9,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 0.000_001,
 };
 
-/** In milliseconds. Undefined if the text is not valid. */
+/** Returns milliseconds, or undefined if the text is invalid. */
 export function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = PATTERN.exec(text) ?? [];
   if (digits === undefined || unit === undefined) return undefined;

@@ -62,12 +62,12 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#limits = limits;
   }
 
-  /** When the header fields arrived, in the time of `performance.now()`. */
+  /** When the header fields arrived, according to `performance.now()`. */
   get arrivedMs(): number {
     return this.#stream.arrivedMs;
   }
 
-  /** Time limit from the arrival on. Undefined: the caller has set none. */
+  /** The timeout, counted from the call's arrival. Undefined if the caller has set none. */
   get timeoutMs(): number | undefined {
     return this.#details.timeoutMs;
   }
@@ -76,7 +76,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#details.metadata;
   }
 
-  /** Of its connection. */
+  /** The socket of the call's connection. */
   get socket(): Duplex {
     return this.#stream.socket;
   }
@@ -99,7 +99,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#stream.queuedBytes;
   }
 
-  /** Calls back when the `unsentBytes` are sent or dropped. There must be some. */
+  /** Calls back when the `unsentBytes` are sent or dropped. Requires `unsentBytes` > 0. */
   onSent(callback: () => void): void {
     this.#stream.onQueueEnd = callback;
   }
@@ -124,7 +124,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   /**
-   * Answers with a stream of messages, or one message in parts. It takes over the rest of the call.
+   * Answers with a stream of messages, or one message in parts. The returned `StreamCall` takes
+   * over the rest of the call.
    */
   stream(): StreamCall {
     this.#answer();
@@ -196,7 +197,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#cancelled = true;
     this.#message = undefined;
     const isHandled = this.#called && !this.#answered;
-    // Why not while it is handled: the handler still has the message in memory.
+    // Keep the reservation while the handler runs, because the handler still has the message in
+    // memory.
     if (!isHandled) this.#free();
     return isHandled;
   }

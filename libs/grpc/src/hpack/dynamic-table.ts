@@ -18,7 +18,7 @@ export class DynamicTable {
   #sizeMax: number;
   #size = 0;
   #count = 0;
-  /** A ring whose length is a power of two. `#newest` is the place of index 62. */
+  /** A ring buffer whose length is a power of two. `#newest` is the slot of HPACK index 62. */
   #ring: (HeaderField | undefined)[] = new Array<undefined>(16);
   #newest = 0;
 

@@ -42,8 +42,8 @@ export class HeaderDecoder {
   }
 
   /**
-   * If decoding a block did not change this version, the same block has the same meaning until it
-   * changes.
+   * The version of the dynamic table. A block that leaves it unchanged decodes to the same fields
+   * for as long as the version stays the same.
    */
   get tableVersion(): number {
     return this.#table.version;

@@ -7,7 +7,7 @@ import { SplitBlock } from './split-block.ts';
 
 const LIMITS = { tableBytesMax: 4_096, listBytesMax: 16_384 };
 
-/** A literal with a new name. `indexed`: it enters the table. */
+/** A literal with a new name. If `indexed`, it is added to the dynamic table. */
 function literal(name: string, value: string, indexed: boolean): Buffer {
   const block = [indexed ? 0x40 : 0];
   writeInteger(block, name.length, 7, 0);

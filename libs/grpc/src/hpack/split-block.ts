@@ -8,8 +8,8 @@ import { BlockEndsError } from './hpack-error.ts';
 import { IntegerReader } from './integer.ts';
 
 /**
- * Why so much: an octet of text takes at most 30 bits. So a skipped literal has more than 8 KiB of
- * text.
+ * Huffman coding takes at most 30 bits per octet, so a literal above this size has more than 8 KiB
+ * of text.
  */
 const HELD_BYTES_MAX = 32 * 1024;
 const NOTHING = Buffer.alloc(0);
@@ -55,8 +55,8 @@ export class SplitBlock {
 }
 
 /**
- * The end of a literal, from its first octet. It may be beyond the available bytes, but the name
- * must be complete.
+ * Returns the end offset of the literal at the start of `bytes`. The end may lie beyond the
+ * available bytes, but the name must be complete.
  */
 function literalEnd(bytes: Buffer): number {
   const integer = new IntegerReader();

@@ -42,5 +42,5 @@ export const STATIC_TABLE: readonly HeaderField[] = [
   ...NAMES_ONLY.split(' ').map((name) => ({ name, value: '' })),
 ];
 
-/** 61. The dynamic table begins with the next index. */
+/** The last static index, 61. The dynamic table begins with the next index. */
 export const STATIC_INDEX_MAX = STATIC_TABLE.length - 1;

@@ -55,7 +55,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #resets: TokenBucket;
   readonly #idleFrames: TokenBucket;
   readonly #onPingAck: (payload: Buffer) => void;
-  /** The stream of the last frame, because DATA usually follows its HEADERS. */
+  /** Caches the stream of the last frame, because DATA usually follows its HEADERS. */
   #recent: Http2Stream | undefined;
   #lastId = 0;
   #working = 0;
@@ -194,8 +194,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       const waits = stream.remoteOpen && stream.receiver?.endsSoon === true;
       if (waits && stream.arrivedMs < beforeMs) this.resetStream(stream, ErrorCode.cancel);
     }
-    // Why this code: gRPC clients show it as RESOURCE_EXHAUSTED, and `cancel` as a cancellation by
-    // themselves.
+    // gRPC clients report this code as RESOURCE_EXHAUSTED, whereas `cancel` would look like their
+    // own cancellation.
     for (const stream of this.#sender.stalled(beforeMs)) {
       this.resetStream(stream, ErrorCode.enhanceYourCalm);
     }
@@ -214,7 +214,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (stream.receiveWindow < 0) return this.#streamError(stream, ErrorCode.flowControlError);
     stream.receivedBytes += to - from;
     const last = (flags & Flag.endStream) !== 0;
-    // Why before the data is delivered: if the receiver refuses it, no reset is needed any more.
+    // Set before the data is delivered, so that no reset is needed if the receiver refuses the
+    // data.
     if (last) stream.remoteOpen = false;
     if (from < to) stream.receiver?.data(bytes, from, to);
     else if (!last) this.#payIdle();
@@ -342,7 +343,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #rstStream(id: number, start: number, end: number): void {
     if (end - start !== 4) throw frameSizeError('RST_STREAM');
-    // Why no connection error, as RFC 9113, section 5.1 requires: clients on gRPC's C core (Python,
+    // RFC 9113, section 5.1 requires a connection error here, but clients on gRPC's C core (Python,
     // Ruby, PHP) reset a call whose deadline passes before its HEADERS are sent. The stream stays
     // idle, because calls with lower ids may still be waiting in the client.
     if (id > this.#lastId && (id & 1) === 1) return this.#payReset();
@@ -395,8 +396,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /**
-   * Handles DATA or HEADERS after the end of a stream. Bytes of a body that was being sent when
-   * this side ended are free.
+   * Handles DATA or HEADERS after the end of a stream. Body bytes that were in flight when this
+   * side ended are not charged to the budget.
    */
   #afterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);

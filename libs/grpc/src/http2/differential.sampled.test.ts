@@ -1,7 +1,7 @@
 /**
- * Our HTTP/2 and HPACK beside `node:http2`, on random and mutated connections. Each request that we
- * take, Node reads with the same fields and body. We may refuse more. Where we refuse less, on
- * purpose, `isTolerated` and `isToleratedFrame` say so.
+ * Compares our HTTP/2 and HPACK with `node:http2`, on random and mutated connections. Node must
+ * read each request that we accept with the same fields and body. We may refuse more. Where we
+ * refuse less, on purpose, `isTolerated` and `isToleratedFrame` say so.
  */
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import { Duplex } from 'node:stream';
@@ -17,7 +17,7 @@ import { frame, PREFACE, REQUEST, settings, uint32 } from './raw-client.test-sup
 
 interface Request {
   readonly id: number;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly fields: readonly string[];
   readonly body: string;
 }
@@ -37,7 +37,7 @@ function integer(value: number, bits: number, pattern: number): Buffer {
 const raw = (text: string): Buffer =>
   Buffer.concat([integer(text.length, 7, 0), Buffer.from(text, 'latin1')]);
 
-/** Random bits that we take for a Huffman string. Runs of ones lead to the long codes. */
+/** Random bits that we accept as a Huffman string. Runs of ones lead to the long codes. */
 function huffman(dice: Dice): Buffer {
   for (;;) {
     const bytes = Buffer.from(dice.list(6, () => (dice.oneIn(3) ? 0xff : dice.below(256))));
@@ -47,7 +47,7 @@ function huffman(dice: Dice): Buffer {
       if (text.subarray(0, length).some((byte) => byte <= 0x20 || byte === 0x7f)) continue;
       return Buffer.concat([integer(bytes.length, 7, 0x80), bytes]);
     } catch {
-      // Its padding is wrong.
+      // The padding is invalid, so try again.
     }
   }
 }

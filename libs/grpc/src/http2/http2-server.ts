@@ -23,7 +23,7 @@ export class Http2Server implements SessionOwner {
   /** Set only while there are connections, so that an idle server can sleep. */
   #ticker: NodeJS.Timeout | undefined;
   #toFlush: Http2Session[] = [];
-  /** The `resolve` of each `close`. */
+  /** The `resolve` callbacks of pending `close` calls. */
   readonly #onEmpty: (() => void)[] = [];
   #closing = false;
 
@@ -48,8 +48,8 @@ export class Http2Server implements SessionOwner {
   }
 
   /**
-   * Resolves with the port. Rejects with the system's error. `onConnection` gets each connection, and passes
-   * it to `accept` in its own time.
+   * Resolves with the port. Rejects with the system's error. `onConnection` gets each connection,
+   * and passes it to `accept` when ready.
    */
   async listen(
     host: string,

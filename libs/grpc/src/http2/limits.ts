@@ -21,8 +21,8 @@ export interface Http2Limits {
    */
   readonly queuedBytesMax: number;
   /**
-   * Limits for streams that the peer resets or makes this side reset: at once, and per second. Each
-   * answered stream allows one more.
+   * Limits for streams that the peer resets or makes this side reset: a burst size and a rate per
+   * second. Each answered stream allows one more.
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;

@@ -3,8 +3,8 @@
  * of the event-loop turn, however many responses it has.
  *
  * Buffers come from a pool. They are reused if the socket has sent them at once. Only a
- * `net.Socket` (or TLS over one) shows this: nothing is queued after `write`. Other streams keep
- * their chunks.
+ * `net.Socket` (or TLS over one) reveals this, by having nothing queued after `write`. Other
+ * streams may retain the chunks written to them.
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

@@ -1,9 +1,9 @@
 /**
- * Converts header blocks to requests, and remembers the last few blocks. Clients send the same
- * block over and over, and decoding, checking and interpreting it costs more than the rest of a
- * small call.
+ * Converts header blocks to requests, and caches the last few blocks. Clients send the same block
+ * over and over, and decoding, checking and interpreting it costs more than the rest of a small
+ * call.
  *
- * A block is remembered only if decoding it did not change the dynamic table. Its meaning stays the
+ * A block is cached only if decoding it did not change the dynamic table. Its meaning stays the
  * same until the table changes. All requests with the same block share the result of `interpret`.
  * So it must be immutable and depend only on the fields.
  */
@@ -33,7 +33,7 @@ const MEMO_BLOCK_BYTES_MAX = 512;
 const HASH_PRIME = 0x0100_0193;
 
 export class RequestHeads<Request> {
-  /** For blocks in parts. Their lists are passed to `ofList` or `areTrailers`. */
+  /** Decodes blocks that arrive in parts. The resulting lists are passed to `ofList` or `areTrailers`. */
   readonly split: SplitBlock;
   readonly #decoder: HeaderDecoder;
   readonly #interpret: (fields: readonly HeaderField[]) => Request;

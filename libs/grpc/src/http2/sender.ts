@@ -40,7 +40,10 @@ export interface SenderHost {
 
 const COPY_BY_LOOP_MAX = 48;
 const BACKLOG_BYTES = 256 * 1024;
-/** Behind a backlog, longer responses wait in their queues, where their owners can count them. */
+/**
+ * While the connection has a backlog, responses above this size are queued, so that their owners
+ * can account for the memory.
+ */
 const UNQUEUED_BYTES_MAX = 2 * 1024;
 
 export class Sender implements StreamSender {
@@ -48,7 +51,7 @@ export class Sender implements StreamSender {
   readonly #host: SenderHost;
   readonly #queuedBytesMax: number;
   readonly #waiting = new Set<Http2Stream>();
-  /** Streams whose receivers must be told that they have room. */
+  /** Streams whose receivers must be notified that they have room. */
   #roomy: Http2Stream[] = [];
   #window = WINDOW_DEFAULT;
   #queuedBytes = 0;
@@ -183,7 +186,7 @@ export class Sender implements StreamSender {
     for (const stream of this.#waiting) {
       if (this.#output.blocked || this.#window <= 0) break;
       if (!this.#sendFrame(stream) || stream.queue === undefined) continue;
-      // Why moved to the end: otherwise the first streams would use up the whole window.
+      // Move the stream to the end, or the first streams would use up the whole window.
       this.#waiting.delete(stream);
       this.#waiting.add(stream);
     }

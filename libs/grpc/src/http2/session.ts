@@ -29,7 +29,7 @@ import { encodeSettings } from './settings.ts';
 export interface SessionOwner {
   /** The owner must call `flush` at the end of the turn. */
   scheduleFlush(session: Http2Session): void;
-  /** An unexpected exception, after which the session ends. */
+  /** Called with an unexpected exception, after which the session ends. */
   threw(error: unknown): void;
   closed(session: Http2Session): void;
 }
@@ -207,8 +207,8 @@ export class Http2Session {
   }
 
   /**
-   * Does not end while the peer still has to read answers: after the end, the connection is soon
-   * cut.
+   * Ends the session only once the peer has read all responses, because the connection is cut soon
+   * afterwards.
    */
   #maybeEnd(): void {
     if (!this.#refuses || this.#connection.streamCount > 0) return;

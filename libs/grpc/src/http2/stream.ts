@@ -10,7 +10,10 @@ import type { Duplex } from 'node:stream';
 import type { ErrorCode } from './protocol.ts';
 import type { SendQueue } from './send-queue.ts';
 
-/** The owner of a stream. Its bytes are views, which stay valid while they are referenced. */
+/**
+ * The owner of a stream. The bytes that it receives are views, which stay valid while they are
+ * referenced.
+ */
 export interface StreamReceiver {
   /** Whether the request is a single message. A peer that does not end it in time is cut off. */
   readonly endsSoon: boolean;
@@ -23,9 +26,9 @@ export interface StreamReceiver {
    * the connection until it is answered, although that answer is not sent.
    */
   reset(): boolean;
-  /** The server closes. A call that only the peer would end must end now. */
+  /** Called when the server closes. A call that would stay open until the peer ends it must end now. */
   drain(): void;
-  /** At most `roomBelow` bytes of the stream are waiting now. */
+  /** Called when the stream's queue has shrunk to `roomBelow` bytes or fewer. */
   room(): void;
 }
 
@@ -51,7 +54,7 @@ export interface StreamSender {
 
 export class Http2Stream {
   readonly id: number;
-  /** In the time of `performance.now()`. */
+  /** When the request arrived, according to `performance.now()`. */
   readonly arrivedMs: number;
   readonly contentLength: number | undefined;
   receiver: StreamReceiver | undefined;
@@ -59,9 +62,9 @@ export class Http2Stream {
   remoteOpen = true;
   /** Whether the last frame of the response is still to be sent. */
   localOpen = true;
-  /** Whether it counts as a stream with work in progress. */
+  /** Whether the stream counts as having work in progress. */
   working = true;
-  /** Whether the connection still has it: it is neither closed nor reset. */
+  /** True until the stream is closed or reset. */
   alive = true;
   /** While it is set, the receive window is not opened again. `resume` clears it. */
   isPaused = false;
@@ -72,11 +75,11 @@ export class Http2Stream {
   queue: SendQueue | undefined;
   /** Called once when the queue is sent or dropped. */
   onQueueEnd: (() => void) | undefined;
-  /** When no more than this waits, the receiver is notified once. */
+  /** The receiver is notified once when at most this many bytes are queued. */
   roomBelow = -1;
   /** Sent when the queue is empty. */
   trailers: Uint8Array | undefined;
-  /** When the queue made progress last. */
+  /** When the queue last made progress. */
   movedMs = 0;
   readonly #sender: StreamSender;
   readonly #widen: (stream: Http2Stream) => void;
@@ -134,7 +137,7 @@ export class Http2Stream {
     this.#sender.abort(this, code);
   }
 
-  /** Of its connection. */
+  /** The socket of the stream's connection. */
   get socket(): Duplex {
     return this.#sender.socket;
   }

@@ -1,4 +1,7 @@
-/** Every field that a log line may have beside `level`, `time` and `msg`: one name per meaning. The page of faults lists them. */
+/**
+ * Every field that a log line may have besides `level`, `time` and `msg`: one name per meaning. The
+ * manual's page on faults lists them.
+ */
 export const logFields = {
   cause: 'why it is so',
   consequence: 'what follows from it until it is over',
@@ -37,7 +40,7 @@ export const logFields = {
 
 export type LogField = keyof typeof logFields;
 
-/** Refuses other names, also those that a spread brings. */
+/** Makes unknown field names a type error, even if they come from a spread. */
 export type KnownFields<Given> = Readonly<Given> & {
   readonly [Name in Exclude<keyof Given, LogField>]: never;
 };

@@ -40,7 +40,7 @@ function startWriter(): ChildProcess {
   return child;
 }
 
-/** Oldest first. */
+/** The log files, oldest first. */
 function files(): readonly string[] {
   const names = readdirSync(directory).filter((name) => /^storage-1\.log(\.\d+)?$/.test(name));
   return names.toSorted((a, b) => Number(b.split('.')[2] ?? 0) - Number(a.split('.')[2] ?? 0));
@@ -56,7 +56,7 @@ async function expectEveryLine(writer: ChildProcess): Promise<void> {
     expect(numbers.length).toBeGreaterThan(0);
     expect(numbers.findIndex(([, number], i) => number !== `${i}`)).toBe(-1);
   }
-  // What bypasses the logger, as the fatal errors of Node.js do.
+  // Output that bypasses the logger, like the fatal errors of Node.js, is kept too.
   expect(text.at(-1)).toContain('last words\n');
 }
 

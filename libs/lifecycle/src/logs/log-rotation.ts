@@ -3,9 +3,11 @@
  *
  * Invariant: every line that a process logs is in one of its files, until the oldest one is deleted.
  *
- * A process of a local cluster has its log as standard output and error. Why not a pipe: a supervisor that is suspended or slow would
- * block it. Node.js cannot point these descriptors at another file, and writes its own fatal errors to them. So the process copies its log
- * and truncates it. Only for the last bytes it holds a lock, which its other threads take for each line.
+ * A process of a local cluster has its log as standard output and error. Why not a pipe: a
+ * supervisor that is suspended or slow would block it. Node.js cannot point these descriptors at
+ * another file, and writes its own fatal errors to them. So the process copies its log and
+ * truncates it. While it copies the last bytes it holds a lock, which its other threads take for
+ * each line.
  */
 import {
   appendFileSync,
@@ -23,22 +25,28 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 export interface LogRotation {
   readonly bytes: number;
-  /** Rotated files that are kept. */
+  /** The number of rotated files to keep. */
   readonly files: number;
   readonly checkMs: number;
 }
 
 export const LOG_ROTATION: LogRotation = { bytes: 16 * 1024 * 1024, files: 4, checkMs: 5_000 };
 
-/** Names the file that a process appends its output to, and is to rotate. Not KVSTORE_…: earlier versions refuse unknown ones. */
+/**
+ * The environment variable with the path of the log that a process appends to and must rotate. It
+ * lacks the prefix KVSTORE_, because earlier versions refuse unknown variables with that prefix.
+ */
 export const OWN_LOG_VARIABLE = 'KV_OWN_LOG';
 
 const LOCK_KEY = 'kvstore.log-lock';
-/** Then the thread that holds the lock is taken to have been terminated. */
+/** After this wait, the thread that holds the lock is assumed to have been terminated. */
 const LOCK_WAIT_MS = 5_000;
 const CHUNK_BYTES = 64 * 1024;
 
-/** For a log whose writer has ended, or can reopen it. Returns whether it was rotated. After an error the next call tries again. */
+/**
+ * Rotates a log whose writer has exited or can reopen it. Returns whether it was rotated. After an
+ * error the next call tries again.
+ */
 export function rotateByRename(log: string, rotation = LOG_ROTATION): boolean {
   try {
     if (logSize(log) < rotation.bytes) return false;
@@ -50,7 +58,10 @@ export function rotateByRename(log: string, rotation = LOG_ROTATION): boolean {
   }
 }
 
-/** Rotates the log of this process from now on. Call it before loggers and threads are created. It keeps no process alive. */
+/**
+ * Rotates the log of this process from now on. Call it before loggers and threads are created. It
+ * does not keep the process alive.
+ */
 export async function rotateOwnLog(log: string, rotation = LOG_ROTATION): Promise<never> {
   const lock = new Int32Array(new SharedArrayBuffer(4));
   setEnvironmentData(LOCK_KEY, lock);
@@ -78,7 +89,7 @@ async function copyAndTruncate(
   lock: Int32Array,
 ): Promise<void> {
   if (logSize(log) < rotation.bytes) return;
-  // Why first: it makes room for the copy.
+  // Delete the oldest file first, to make room for the copy.
   rmSync(`${log}.${rotation.files}`, { force: true });
   const copy = `${log}.next`;
   try {
@@ -86,7 +97,7 @@ async function copyAndTruncate(
     shift(log, rotation);
     locked(lock, () => {
       appendRest(log, copy);
-      // Why before the log is truncated: after a kill a line may be there twice, but is never missing.
+      // Rename before truncating the log, so that a kill may duplicate a line but never loses one.
       renameSync(copy, `${log}.1`);
       truncateSync(log);
     });
@@ -95,7 +106,7 @@ async function copyAndTruncate(
   }
 }
 
-/** What was logged while the copy was made. */
+/** Appends the lines that were logged while the copy was made. */
 function appendRest(log: string, copy: string): void {
   const file = openSync(log, 'r');
   try {

@@ -12,7 +12,7 @@ import { withLogLock } from './log-rotation.ts';
 export type LogLevel = Level;
 export type LogFields = Readonly<Partial<Record<LogField, unknown>>>;
 
-/** What the rest of the code logs through; `KvLogger` satisfies it. */
+/** The logging interface that the rest of the code uses. `KvLogger` implements it. */
 export interface EventLog {
   event<Given extends LogFields>(
     level: LogLevel,
@@ -72,7 +72,7 @@ export class KvLogger implements EventLog {
     this.#write(framework ? 'debug' : 'info', message, rest);
   }
 
-  /** What Nest logs of a failed start is thrown on as well, and reported by `main`. */
+  /** Nest's startup errors are logged at `debug`, because they are also rethrown and reported by `main`. */
   error(message: unknown, ...rest: unknown[]): void {
     const thrownOn = START_CONTEXTS.has(String(rest.at(-1)));
     this.#write(thrownOn ? 'debug' : 'error', message, rest);
@@ -99,7 +99,10 @@ export class KvLogger implements EventLog {
     return !this.#isQuiet;
   }
 
-  /** Nest's convention: the last text is the context, a text before it a stack. */
+  /**
+   * By Nest's convention, the last string argument is the context, and a string before it is a
+   * stack trace.
+   */
   #write(level: LogLevel, message: unknown, rest: readonly unknown[]): void {
     if (!this.#admit(level)) return;
     const texts = rest.filter((value) => typeof value === 'string');
@@ -115,12 +118,15 @@ function levelName(level: string): object {
   return { level };
 }
 
-/** Of lines that cannot be written, e.g. to a file on a full disk. They are written when there is room. */
+/**
+ * The buffer limit for lines that cannot be written, e.g. on a full disk. They are written once
+ * there is room.
+ */
 const HELD_BYTES_MAX = 1 << 20;
 
 function standardError(): DestinationStream {
   const output = pino.destination({ fd: 2, sync: true, maxLength: HELD_BYTES_MAX });
-  // Why: without a listener it would end the process, just when it has something to tell.
+  // Without a listener, a write error would crash the process just when it has something to report.
   output.on('error', () => undefined);
   // Why not `process.stderr`: in a worker thread it is never a terminal.
   if (isatty(2)) return { write: (line) => output.write(readableLine(line)) };

@@ -1,6 +1,9 @@
 const TELL_EVERY_MS = 600_000;
 
-/** Calls `tell` at once, and then at most once in ten minutes. For log lines about what may happen to each connection. */
+/**
+ * Throttles `tell`: the first call runs immediately, then at most one every ten minutes. Meant for
+ * log lines that every connection could trigger.
+ */
 export function rarely<Args extends unknown[]>(
   tell: (...args: Args) => void,
 ): (...args: Args) => void {

@@ -1,7 +1,8 @@
 /**
- * Runs one compaction after another, as long as the picking policy finds one. It works beside the
- * flusher; the manifest applies the edits of both to its present state. A large merge is divided by
- * key range into at most `compactors` parts, which run at the same time and are committed together.
+ * Runs one compaction after another, as long as the picking policy finds one. It runs concurrently
+ * with the flusher; the manifest applies the edits of both to its present state. A large merge is
+ * divided by key range into at most `compactors` parts, which run at the same time and are
+ * committed together.
  *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
  * outputs. If anything fails before, the outputs are removed. Once a commit was tried, it is
@@ -33,10 +34,13 @@ import { type Compaction, pickCompaction, type PickerState } from './picker.ts';
 import type { RewrappedKeys } from './reseal.ts';
 import { unreferred } from './value-wear.ts';
 
-/** Writers may have to wait for such a compaction soon, so it makes no pauses. */
+/** From this urgency on, a compaction runs without pauses, because writers may soon have to wait for it. */
 const URGENT = 2;
 
-/** An index that does not stay in its cache is read again for every lookup. */
+/**
+ * The index cache should fit at least this many indexes, because an evicted index is read again for
+ * every lookup.
+ */
 const CACHED_INDEXES_MIN = 16;
 const INDEX_BYTES_MIN = 256 * 1024;
 
@@ -84,7 +88,7 @@ export class Compactor {
   #error: Error | undefined;
   #stopping = false;
   #rewritesPlain = false;
-  /** Keys that are replaced before the next compaction. */
+  /** Rewrapped data keys to commit before the next compaction. */
   readonly #rewrapped = new Set<RewrappedKeys>();
   #compactions = 0;
   #readBytes = 0;
@@ -95,12 +99,12 @@ export class Compactor {
     this.#backoff = new Backoff(options.timers);
   }
 
-  /** The failure because of which a compaction is retried, or none runs any more. */
+  /** The error that is causing a retry, or that has stopped compaction. */
   get error(): Error | undefined {
     return this.#error;
   }
 
-  /** Since the engine was opened. */
+  /** Compaction statistics since the engine was opened. */
   get work(): CompactionWork {
     return {
       isRunning: this.#running !== undefined,
@@ -121,13 +125,16 @@ export class Compactor {
     this.wake();
   }
 
-  /** Why not committed by the caller: a compaction that moves a segment would bring its old key back. */
+  /**
+   * Queues rewrapped keys for a commit. If the caller committed them, a concurrent compaction that
+   * moves a segment would restore its old key.
+   */
   rewrap(keys: RewrappedKeys): void {
     this.#rewrapped.add(keys);
     this.wake();
   }
 
-  /** Resolves when nothing runs any more. What is not committed by then is given up. */
+  /** Resolves when compaction has stopped. Uncommitted work is discarded. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.#backoff.wake();
@@ -205,7 +212,7 @@ export class Compactor {
     this.#cursors[from] = upper.at(-1)?.lastKey;
   }
 
-  /** Changes what the manifest says of live segments. Their files stay as they are. */
+  /** Updates the manifest entries of live segments without changing their files. */
   async #relist(changed: readonly SegmentMetadata[]): Promise<void> {
     if (changed.length === 0) return;
     const byId = new Map(changed.map((segment) => [segment.id, segment]));
@@ -280,7 +287,8 @@ export class Compactor {
         if (this.#stopping && next !== undefined) throw new Error('the engine is closing');
       } while (next !== undefined && failures.length === 0);
     };
-    // Why all are awaited: a part that still ran would leave files behind, and read removed ones.
+    // Await all parts even after a failure: a part that kept running would leave files behind and
+    // read removed ones.
     await Promise.all(
       mergeParts(runs, keys, config.compactors).map((range, part) =>
         mergePart(range, part).catch((error: unknown) => void failures.push(error)),
@@ -296,13 +304,13 @@ export class Compactor {
     try {
       return await openReaders(segments, written, caches);
     } catch (error) {
-      // Why here: the next attempt writes other files.
+      // Remove the outputs now, because the next attempt writes different files.
       await segments.remove(written).catch(() => undefined);
       throw error;
     }
   }
 
-  /** What cannot be removed now, the next open removes. */
+  /** Discards the outputs. Files that cannot be removed now are removed at the next open. */
   async #giveUp(outputs: readonly SegmentReader[]): Promise<void> {
     for (const output of outputs) output.close();
     await this.#options.segments

@@ -18,12 +18,15 @@ const TWO_32 = 0x1_0000_0000;
 export type Verdict = 'keep' | 'drop' | 'drop changes';
 
 export class HistoryFilter {
-  /** The key before all changes after the watermark. */
+  /** The lower bound of the keys of all changes after the watermark. */
   readonly firstChange: Uint8Array;
   readonly #rules: HistoryRules | undefined;
   readonly #watermark: number;
   readonly #isLowest: boolean;
-  /** Length of the last version key up to the watermark, and how much of it the last key has. */
+  /**
+   * The length of the last version key at or below the watermark, and how many of its leading bytes
+   * the latest key shares.
+   */
   #versionLength = 0;
   #versionShared = 0;
 

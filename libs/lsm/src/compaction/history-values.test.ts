@@ -1,4 +1,4 @@
-/** Values of older versions in value files, so that the newest versions stand close together. */
+/** Values of older versions move to value files, so that the newest versions are stored close together. */
 import { ByteWriter } from '@kvstore/std';
 import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
 import type { KeyRules } from '../key-rules.ts';

@@ -1,9 +1,10 @@
 /**
- * What a choice of compactions must know of the segments: how large they are, which of them overlap,
- * and which must stay together. All of it comes from their metadata.
+ * What the compaction picker needs to know about the segments: how large they are, which of them
+ * overlap, and which must stay together. All of it comes from their metadata.
  *
- * Keys are compared by their stem: that of a version is its key without the revision. So a border
- * between two segments can part the versions of one user key, but overlaps are still found.
+ * Keys are compared by their stem: the stem of a version is its key without the revision. So a
+ * boundary between two segments can split the versions of one user key, but overlaps are still
+ * found.
  */
 import { compareBytes } from '@kvstore/std';
 import { REVISION_BYTES } from '../history-keys.ts';
@@ -11,17 +12,18 @@ import type { KeyRules } from '../key-rules.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import { LEVEL_MAX } from '../version/manifest-edit.ts';
 
-/** The oldest data is here. LevelMetadata above it come into use as the store grows. */
+/** The level with the oldest data. The levels above it come into use as the store grows. */
 export const LOWEST_LEVEL = LEVEL_MAX;
 
 export type Segments = readonly SegmentMetadata[];
 
-/** The levels of one moment. */
+/** A snapshot of the levels. */
 export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
-   * Without segments that have only changes. No merge needs these, and they overlap nothing,
-   * whatever the bounds of other segments say: changes are only appended, and each is stored once.
+   * Like `all`, without segments that contain only change records. No merge needs these, and they
+   * overlap nothing, whatever the bounds of other segments say: changes are only appended, and each
+   * is stored once.
    */
   readonly merged: readonly Segments[];
   readonly #keys: KeyRules;
@@ -35,8 +37,8 @@ export class LevelMetadata {
   }
 
   /**
-   * About how many bytes a merge has to handle. Files of lower levels are compressed, and by their
-   * size these levels would look small.
+   * About how many bytes a merge has to handle. Files of lower levels are compressed, so file sizes
+   * alone would understate the work.
    */
   bytesOf(segments: Segments): number {
     let sum = 0;
@@ -44,14 +46,14 @@ export class LevelMetadata {
     return sum;
   }
 
-  /** The same with the values to which they refer, which a merge does not copy. */
+  /** Like `bytesOf`, plus the referenced values in value files, which a merge does not copy. */
   dataOf(segments: Segments): number {
     let sum = this.bytesOf(segments);
     for (const { values } of segments) for (const { bytes } of values) sum += bytes;
     return sum;
   }
 
-  /** The next deeper level that has something, or the lowest. */
+  /** The next deeper non-empty level, or else the lowest level. */
   nextInUse(level: number): number {
     let next = level + 1;
     while (next < LOWEST_LEVEL && this.#at(next).length === 0) next += 1;
@@ -67,7 +69,10 @@ export class LevelMetadata {
     return begin >= end ? [] : others.slice(begin, this.#cleanCut(others, end));
   }
 
-  /** Neighbours with at least `wanted` bytes, if the level has so much, up to a clean cut. */
+  /**
+   * Adjacent segments from `begin` that total at least `wanted` bytes if possible, extended to a
+   * clean cut.
+   */
   run(level: number, begin: number, wanted: number): Segments {
     const segments = this.#at(level);
     let end = begin;
@@ -118,7 +123,7 @@ export class LevelMetadata {
     return this.merged[level] ?? [];
   }
 
-  /** The first index from `end` on that does not part the versions of a user key. */
+  /** Returns a clean cut: the first index from `end` on that does not split the versions of a user key. */
   #cleanCut(segments: Segments, end: number): number {
     let cut = end;
     for (; cut > 0 && cut < segments.length; cut++) {
@@ -156,7 +161,7 @@ function endsWithChanges({ lastKey }: SegmentMetadata, { history }: KeyRules): b
   return history !== undefined && lastKey[0] === history.changes.begins;
 }
 
-/** How many segments from the beginning on have a property that no later one has. */
+/** Counts the leading segments that satisfy `has`, by binary search. No later segment may satisfy it. */
 function countWhile(segments: Segments, has: (segment: SegmentMetadata) => boolean): number {
   let [from, to] = [0, segments.length];
   while (from < to) {

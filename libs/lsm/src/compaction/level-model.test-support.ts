@@ -11,7 +11,7 @@ import { pickCompaction, writeLimit, type Compaction, type WriteLimit } from './
 
 const MB = 1024 * 1024;
 const MERGED_PER_CORE_SECOND = 170 * MB;
-/** Part of the written bytes that are changes. */
+/** The fraction of the written bytes that are changes. */
 const CHANGES_SHARE = 0.15;
 /** A stored version is `key × REVISIONS - revision`, so that numbers sort like keys. */
 const REVISIONS = 2 ** 30;
@@ -32,12 +32,12 @@ export interface Workload {
   readonly keptSeconds: number;
   /** 80 % of the writes go to the first 20 % of the keys. */
   readonly isSkewed: boolean;
-  /** After all keys were written once: how often that much is written again. */
+  /** How many times the full data size is written again after the initial load. */
   readonly rounds: number;
   readonly entryBytes: number;
-  /** Every so many revisions is a removal. */
+  /** The interval, in revisions, between deletions. */
   readonly removedEvery?: number;
-  /** How often that much was written by the release, which did not compact. */
+  /** How many of these rounds were written by an earlier release, which did not compact. */
   readonly releasedRounds?: number;
 }
 
@@ -47,20 +47,20 @@ export interface Measured {
   /** Size of the files per byte that can be read, history included: on average, and at most. */
   disk: number;
   diskMax: number;
-  /** Segments that a read meets: all of level 0, and one per other level. */
+  /** Segments that a read must check: all of level 0, and one per other level. */
   runs: number;
   runsMax: number;
   longestMergeMb: number;
-  /** Part of one core. */
+  /** CPU use, as a fraction of one core. */
   core: number;
-  /** How often writers had to be slowed or stopped, in parts of the flushes. */
+  /** How often writers had to be slowed or stopped, as a fraction of the flushes. */
   slowed: number;
   stopped: number;
   segments: number;
 }
 
 interface Content {
-  /** Sorted. */
+  /** The stored versions, sorted. */
   readonly versions: Float64Array;
   /** Revisions of the first and last change. */
   readonly changes: readonly [number, number] | undefined;
@@ -181,7 +181,7 @@ export class LevelModel {
 
   /**
    * The revision at which the key had its value of revision `at`, as the engine finds it: in the
-   * first level that has a version of it. Undefined: the key did not exist.
+   * first level that has a version of it. Returns undefined if the key did not exist.
    */
   read(key: number, at: number): number | undefined {
     const [levelZero = [], ...others] = this.#levels;
@@ -197,7 +197,7 @@ export class LevelModel {
     return undefined;
   }
 
-  /** Bytes per level, for a look at what happens. */
+  /** Bytes per level, for debugging. */
   shape(): string {
     return this.#levels
       .map((segments) => `${segments.length}:${Math.round(this.#bytesOf(segments) / MB)}`)
@@ -241,7 +241,7 @@ export class LevelModel {
     return this.#isReleased ? 'free' : writeLimit(this.#levels[0] ?? [], this.#config);
   }
 
-  /** Ends the merges that are finished by then, and begins others. */
+  /** Advances time: completes the merges that are due, and starts new ones. */
   #advance(seconds: number): void {
     const until = this.#now + seconds;
     while (this.#running !== undefined && this.#running.endsAt <= until) {
@@ -337,7 +337,7 @@ export class LevelModel {
     return output;
   }
 
-  /** Of the versions up to the watermark, only the newest of each key, unless it is a removal. */
+  /** Among the versions up to the watermark, keeps only the newest of each key, unless that is a deletion. */
   #needed(versions: Float64Array, isLowest: boolean): Float64Array {
     let kept = 0;
     let passedKey = -1;

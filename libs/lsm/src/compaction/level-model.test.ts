@@ -1,4 +1,4 @@
-/** What the choice of compactions costs, on abstract segments (`level-model.test-support.ts`). */
+/** Measures the cost of the compaction policy on abstract segments (`level-model.test-support.ts`). */
 import { SeededRandom } from '@kvstore/std';
 import { LevelModel, type Workload } from './level-model.test-support.ts';
 

@@ -30,7 +30,7 @@ const SHARED_MAX = KEY_BYTES_MAX + 1;
 const VALUE_BITS = 9;
 const NOTHING = new Uint8Array(0);
 
-/** `byte` is -1 if the key expires there. Only an empty key does. */
+/** `byte` is -1 if the key ends at that offset, which only happens for an empty key. */
 export function codeOf(shared: number, byte: number): number {
   return ((SHARED_MAX - shared) << VALUE_BITS) | (byte + 1);
 }
@@ -63,10 +63,10 @@ export class MergeInput implements PlacedEntry {
   /** Where the offset of the next restart is. */
   #nextRestart = 0;
   #untilRestart = 0;
-  /** Of the present segment, once it was needed. */
+  /** The block index of the current segment, loaded on first use. */
   #index: BlockIndex | undefined;
 
-  /** `seek` moves to the first entry. */
+  /** Call `seek` to move to the first entry. */
   constructor(
     segments: readonly SegmentMetadata[],
     sources: readonly SegmentSource[],
@@ -104,7 +104,8 @@ export class MergeInput implements PlacedEntry {
     this.#untilRestart -= 1;
 
     const bytes = this.bytes;
-    // Why unchecked: the bytes after the entries suffice for this, and then `end` is too large.
+    // No bounds check is needed here: an overrun stays within the block's trailer, and is caught by
+    // the check of `end`.
     let at = this.#next;
     let shared = bytes[at++] as number;
     if (shared > 0x7f) {
@@ -134,7 +135,7 @@ export class MergeInput implements PlacedEntry {
     this.#setKey(at, shared, shared + rest, isRestart);
   }
 
-  /** What the key does not share with the one before begins at `at`. */
+  /** `at` is the offset of the key's unshared suffix. */
   #setKey(at: number, shared: number, length: number, isRestart: boolean): void {
     const { key, keyLength, bytes } = this;
     let common = shared;
@@ -175,7 +176,7 @@ export class MergeInput implements PlacedEntry {
     this.#untilRestart = RESTART_INTERVAL;
   }
 
-  /** False: the run is at its end. */
+  /** Returns false at the end of the run. */
   #openBlock(): boolean {
     if (this.bytes.length > 0 && this.#nextRestart !== this.bytes.length - 4) {
       throw this.#corrupt('too many restarts');
@@ -202,7 +203,7 @@ export class MergeInput implements PlacedEntry {
     return true;
   }
 
-  /** Leaves out segments and blocks whose keys are all below `target`. */
+  /** Skips segments and blocks whose keys are all below `target`. */
   #jump(target: Uint8Array): void {
     let segment = this.#segments[this.#segment];
     while (segment !== undefined && compareBytes(segment.lastKey, target) < 0) {
@@ -248,7 +249,7 @@ export class MergeInput implements PlacedEntry {
     return this.code !== END && compareSlice(this.key, 0, this.keyLength, key) === 0;
   }
 
-  /** The present one. */
+  /** The current segment. */
   get segment(): SegmentMetadata {
     return this.#segments[Math.min(this.#segment, this.#segments.length - 1)] as SegmentMetadata;
   }

@@ -28,7 +28,7 @@ const KEYS: KeyRules = {
     state: { key: [...STATE_KEY], watermarkAt: 0, levelAt: 8, levelOfFormat2: 1 },
   },
 };
-/** So few that the versions of a key are spread over several segments. */
+/** Few keys, so that the versions of a key are spread over several segments. */
 const USER_KEYS = 24;
 const WRITES_PER_ENTRY = 60;
 const ENTRIES = 14;
@@ -37,7 +37,7 @@ const KEPT_REVISIONS = 4 * WRITES_PER_ENTRY;
 interface Write {
   readonly key: number;
   readonly revision: number;
-  /** Its first byte. */
+  /** The first byte of the value. */
   readonly value: number;
 }
 

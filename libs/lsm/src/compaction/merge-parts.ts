@@ -11,13 +11,16 @@ import { type Segments, stemOf } from './level-metadata.ts';
 /** Each part ends with a segment that is not full, so smaller parts would leave many small files. */
 const PART_SEGMENTS_MIN = 2;
 
-/** Undefined: without a bound. */
+/** The key range of one part. An undefined bound means unbounded. */
 export interface MergePart {
   readonly from: Uint8Array | undefined;
   readonly until: Uint8Array | undefined;
 }
 
-/** In key order, and at least one. Each has about as many segments of the longest run. */
+/**
+ * Returns at least one part, in key order. Each covers about the same number of segments of the
+ * longest run.
+ */
 export function mergeParts(
   runs: readonly Segments[],
   keys: KeyRules,

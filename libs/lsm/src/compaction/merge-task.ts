@@ -13,9 +13,12 @@ export interface MergeTask {
    * Of two runs that have the same key, the earlier one has the later write.
    */
   readonly runs: readonly (readonly SegmentMetadata[])[];
-  /** The first key that is merged. Undefined: from the beginning. */
+  /** The first key that is merged. If undefined, the merge starts at the beginning. */
   readonly from: Uint8Array | undefined;
-  /** The first key that is not merged, never between two versions of a user key. Undefined: to the end. */
+  /**
+   * The first key that is not merged, never between two versions of a user key. If undefined, the
+   * merge runs to the end.
+   */
   readonly until?: Uint8Array | undefined;
   /** The part of the compaction, by default 0. Tasks of different parts may run at the same time. */
   readonly part?: number;
@@ -29,7 +32,7 @@ export interface MergeTask {
   readonly indexBytes?: number;
   /** The segment is also closed when its value file has this many bytes. */
   readonly valueFileBytes: number;
-  /** Value files of which little is still needed. Their values are written to the new one. */
+  /** Value files that are mostly garbage. Their live values are copied to the new value file. */
   readonly worn: readonly SegmentMetadata[];
   readonly keys: KeyRules;
   /**
@@ -48,6 +51,6 @@ export interface MergeTask {
 export interface MergeResult {
   /** The new segment, and perhaps its value file. Empty if nothing was left to write. */
   readonly segments: readonly SegmentMetadata[];
-  /** Where the next task begins. Undefined: the part is at its end. */
+  /** Where the next task begins. Undefined if the part is complete. */
   readonly next: Uint8Array | undefined;
 }

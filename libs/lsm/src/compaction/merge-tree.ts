@@ -58,7 +58,7 @@ export class MergeTree {
   }
 }
 
-/** Both codes are relative to the same key. That of the loser becomes relative to the winner. */
+/** Both codes are relative to the same key. The loser's code becomes relative to the winner. */
 function isBefore(a: MergeInput, b: MergeInput): boolean {
   const code = a.code;
   if (code !== b.code) return code < b.code;

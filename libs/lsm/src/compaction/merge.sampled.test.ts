@@ -93,7 +93,7 @@ class File implements SegmentSource {
   }
 }
 
-/** Of the present case. */
+/** The value files of the current test case. */
 const valueFiles = new ValueFiles();
 
 function caches(): SegmentCaches {
@@ -146,7 +146,7 @@ function changeKey(revision: number, n: number): Uint8Array {
   return Uint8Array.from(key);
 }
 
-/** What the merge of `runs`, the newest first, has to give. */
+/** The expected result of merging `runs`, which are ordered newest first. */
 function model(runs: readonly (readonly Entry[])[], task: MergeTask): Entry[] {
   const newest = new Map<string, Entry>();
   for (const run of runs.toReversed()) {
@@ -228,7 +228,7 @@ class Case {
     return this.worn.length === all.length;
   }
 
-  /** Without zeros, so none is the beginning of another one with its terminator. */
+  /** A random key without zero bytes, so that no key with its terminator is a prefix of another. */
   #userKey(): number[] {
     const { random } = this;
     const length = random.below(100) === 0 ? 40_000 : random.below(random.below(3) === 0 ? 200 : 6);
@@ -308,7 +308,7 @@ class Case {
   }
 }
 
-/** Why lines: comparing long arrays is slow in jest. */
+/** Entries are compared as lines of text, because comparing long arrays is slow in jest. */
 function lines(entries: readonly Entry[]): string[] {
   return entries.map(({ key, value }) => {
     const stored = value === TOMBSTONE ? 'tombstone' : `${value.length} ${crc32c(value)}`;
@@ -419,7 +419,7 @@ test('a read at the watermark or later finds the same version before and after',
   }
 });
 
-/** Reads as the engine does. A removed key and one that never was are the same to a reader. */
+/** Reads as the engine does. A removed key and one that never existed are the same to a reader. */
 function readsOf(files: readonly File[]): (userKey: number[], revision: number) => string {
   const segments = files.map((file) => file.reader());
   const version = new SuperVersion(
@@ -586,7 +586,8 @@ describe('a damaged input', () => {
             return;
           }
           accepted += 1;
-          // As many entries, or the other half has the changed key, too.
+          // The entry count is unchanged, unless the damaged key collides with a key in the other
+          // half.
           expect([all.length, all.length - 1]).toContain(entriesOf([merged!]).length);
         });
       }

@@ -17,28 +17,31 @@ import { MergeTree } from './merge-tree.ts';
 import { WornValues } from './worn-values.ts';
 
 const FIRST_KEY = new Uint8Array(0);
-/** Values that one task moves to a value file. Of small ones, a full file would take many seconds, and flushes wait. */
+/**
+ * The most values that one task moves to a value file. Filling a file with small values would take
+ * many seconds, and delay flushes.
+ */
 const VALUES_MAX = 200_000;
 
-/** The caller closes them. */
+/** The open input files of a merge. The caller closes them. */
 export interface MergeSources {
-  /** For each segment of `task.runs`, in the same order. */
+  /** One source per segment of `task.runs`, in the same order. */
   readonly runs: readonly (readonly SegmentSource[])[];
-  /** For each file of `task.worn`. */
+  /** One source per file of `task.worn`. */
   readonly worn: readonly SegmentSource[];
 }
 
 export interface MergedRuns {
   /**
-   * Of the segment, and of its value file if there is one. Empty if nothing was left to write. Then
-   * the sinks were not used.
+   * The properties of the new segment, and of its value file if any. Empty if nothing was left to
+   * write, in which case the sinks were not used.
    */
   readonly properties: readonly SegmentProperties[];
-  /** The first key that is kept after the segment. Undefined: the part is at its end. */
+  /** The first key that is kept after the segment. Undefined if the part is complete. */
   readonly next: Uint8Array | undefined;
 }
 
-/** Throws `SegmentError` if an input is damaged; what the sinks got is then worth nothing. */
+/** Throws `SegmentError` if an input is damaged; the output must then be discarded. */
 export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: SegmentSinks): MergedRuns {
   assert(sources.runs.length === task.runs.length, 'a run has its sources');
   const runs = task.runs.map(

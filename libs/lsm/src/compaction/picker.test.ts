@@ -1,6 +1,6 @@
 /**
  * Runs the cases in `testdata/picker/*.txt`: levels, `----`, the compactions that follow each other
- * until nothing is left to do. `REWRITE=1` writes what happens now.
+ * until nothing is left to do. `REWRITE=1` regenerates the expected output.
  *
  *   watermark 90              what can still be read begins at this revision. 0 if not given
  *   cursor 5 m                the last compaction from level 5 ended here
@@ -8,10 +8,10 @@
  *   5: 4 = a@7..f@3/32/history 9/newest 80/tombstones 5/format 1/zstd 100
  *
  * A level has its segments as `id = first..last`, with the size in MB (32 if not given). `.a` is a
- * key without versions, `a@7` the version of key `a` at revision 7 (1 if not given), `~80` a change.
- * History is in MB, `zstd` says how many blocks of 16 KB there were. `7: 9 = a..z/32/values 60` is a
- * value file with 60 MB, and `values 9*20+8*5` refers to 20 MB of it and to 5 MB of another one. The
- * result is `kind from>to: upper + lower`, and what is to be said of it.
+ * key without versions, `a@7` the version of key `a` at revision 7 (1 if not given), `~80` a
+ * change. History is in MB, `zstd` says how many blocks of 16 KB there were. `7: 9 = a..z/32/values
+ * 60` is a value file with 60 MB, and `values 9*20+8*5` refers to 20 MB of it and to 5 MB of
+ * another one. The result is `kind from>to: upper + lower`, followed by any notes.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,16 +1,16 @@
 /**
  * Chooses what is compacted next, from the metadata of the live segments. Pure and deterministic.
  *
- * The lowest level is always 6, and a small store has no other one below level 0. A level above the
- * first one comes into use when that has become much larger than what level 0 brings. So data moves
- * only downwards, and neighbours differ by a constant factor. (Leveled compaction with dynamic level
- * sizes, as in RocksDB.)
+ * The lowest level is always 6, and a small store uses only levels 0 and 6. A further level is
+ * added above the first level in use once that level is much larger than the input from level 0. So
+ * data moves only downwards, and neighbours differ by a constant factor. (Leveled compaction with
+ * dynamic level sizes, as in RocksDB.)
  *
  * Invariants
- *   1. Versions of a user key never go below older ones: with a segment go those after it that
+ *   1. Versions of a user key never go below older ones: a segment takes along later ones that
  *      begin with versions of its last key.
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
- *   3. What a compaction has reached is seen in the metadata, so it is not chosen again.
+ *   3. The result of a compaction shows in the metadata, so it is not chosen again.
  */
 import type { KeyRules } from '../key-rules.ts';
 import type { LsmConfig } from '../lsm-config.ts';
@@ -34,22 +34,24 @@ export interface PickerState {
 
 export interface Compaction {
   /**
-   * merge: `upper` and `lower` are replaced by what is left of them. With `from` = `to`, segments
-   * are rewritten without what is no longer needed.
-   * move: `upper` gets another level.
-   * drop: nothing in `upper` is needed any more.
+   * `merge`: `upper` and `lower` are replaced by their merged live entries. With `from` = `to`,
+   * segments are rewritten to drop garbage. `move`: `upper` moves to another level unchanged.
+   * `drop`: nothing in `upper` is needed any more.
    */
   readonly kind: 'merge' | 'move' | 'drop';
   readonly from: number;
   readonly to: number;
-  /** In the order of their level. */
+  /** The input segments from level `from`, in that level's order. */
   readonly upper: Segments;
   readonly lower: Segments;
-  /** No deeper level has keys of these segments, so tombstones end here. */
+  /** No deeper level has keys of these segments, so tombstones can be dropped. */
   readonly isLowest: boolean;
-  /** Value files of which little is needed. A merge writes their values to a new one. */
+  /** Value files that are mostly garbage. A merge copies their live values to a new file. */
   readonly worn: Segments;
-  /** 1: due. 2: at twice its trigger. Below 1: nothing waits for it. */
+  /**
+   * 1 means that the compaction is due, and 2 that its level is at twice the trigger. Below 1,
+   * nothing waits for it.
+   */
   readonly urgency: number;
 }
 
@@ -57,23 +59,26 @@ type Choice = Omit<Compaction, 'worn'>;
 
 export type WriteLimit = 'free' | 'slowed' | 'stopped';
 
-/** Level 0 is merged earlier if it has this share of what lies below, which limits small stores. */
+/**
+ * Level 0 is merged early once it reaches this fraction of the deeper levels' size. This bounds the
+ * size of small stores.
+ */
 const LEVEL_ZERO_SHARE = 0.4;
 /** How much larger a level is than the one above it. */
 const LEVEL_RATIO = 5;
-/** In segments of full size: what one compaction takes from a level. */
+/** The most that one compaction takes from a level, in full-size segments. */
 const LEVEL_ZERO_TAKEN = 64;
 const LEVEL_TAKEN = 8;
-/** In segments of full size: a level that is not worth having. */
+/** A level smaller than this many full-size segments is not worth keeping. */
 const SMALL_LEVEL = 2;
-/** Segments are rewritten if this share of the work removes something. */
+/** Segments are rewritten if that removes at least this fraction of the bytes processed. */
 const WASTE_SHARE = 0.25;
-/** In multiples of `levelZeroSegments`. */
+/** The level 0 sizes at which writes are slowed and stopped, in multiples of `levelZeroSegments`. */
 const SLOWED_AT = 2.4;
 const STOPPED_AT = 4;
 const WITHOUT_HURRY = 0.5;
 
-/** Undefined: nothing to do until a segment is added or the watermark moves. */
+/** Returns undefined if there is nothing to do until a segment is added or the watermark moves. */
 export function pickCompaction(state: PickerState, config: LsmConfig): Compaction | undefined {
   const levels = new LevelMetadata(state.levels, state.keys);
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
@@ -136,7 +141,7 @@ function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined
   return counted < segments.length ? mergeLevelZero(levels, config, WITHOUT_HURRY) : undefined;
 }
 
-/** The oldest segments go first. Usually that is all of them. */
+/** Takes the oldest segments of level 0, up to a size limit. Usually all of them fit. */
 function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: number): Choice {
   const segments = levels.all[0] ?? [];
   const isTooMuch = (taken: number): boolean =>
@@ -147,7 +152,10 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
   return descend(levels, 0, levelBelowZero(levels, upper, config), upper, urgency, config);
 }
 
-/** Usually the first level in use. If little would be merged into much, the one above it. */
+/**
+ * Chooses the target for level 0: the first level in use, or the level above it if the overlap
+ * there is much larger than the input.
+ */
 function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfig): number {
   const first = levels.nextInUse(0);
   const overlapped = levels.bytesOf(levels.overlapped(first, upper));
@@ -167,7 +175,8 @@ function* tooLarge(
     const to = levels.nextInUse(from);
     const limit = levels.bytesOf(levels.merged[to] ?? []) / ratioOf(config);
     if (bytes <= limit) continue;
-    // Why all of it: a level that should be so small is not needed.
+    // If the level's target size is this small, the level is not needed, so all of it counts as
+    // excess.
     const excess = limit < SMALL_LEVEL * config.segmentBytes ? bytes : bytes - limit;
     const wanted = Math.min(excess, LEVEL_TAKEN * config.segmentBytes);
     const upper = cheapestRun(levels, from, to, wanted, cursors[from]);
@@ -175,7 +184,7 @@ function* tooLarge(
   }
 }
 
-/** The one that overlaps the least for its size. Of equal ones, the first after the cursor. */
+/** Returns the run with the least overlap for its size. Ties go to the first run after the cursor. */
 function cheapestRun(
   levels: LevelMetadata,
   from: number,
@@ -214,7 +223,10 @@ function descend(
   return { kind: 'merge', from, to, upper, lower, isLowest, urgency };
 }
 
-/** Level 0 brings changes each time. A small last segment of them is filled up. */
+/**
+ * Every merge from level 0 adds change records, so a small last segment of changes is included and
+ * filled up.
+ */
 function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
   const isSmall = last !== undefined && 2 * levels.bytesOf([last]) < config.segmentBytes;
@@ -222,8 +234,8 @@ function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): 
 }
 
 /**
- * A segment that is in plain text, or refers to a value file that is. It is rewritten on its level,
- * together with those values. Level 0 is merged or moved down first.
+ * Picks a segment that is in plain text, or refers to a value file that is. It is rewritten on its
+ * level, together with those values. Level 0 is merged or moved down first.
  */
 function plainText(
   levels: LevelMetadata,
@@ -243,8 +255,8 @@ function plainText(
 }
 
 /**
- * History within segments, and tombstones where nothing lies below them. The watermark has passed
- * all of it, so the segments are rewritten without it, also without further writes.
+ * Picks segments with history below the watermark, or with tombstones that hide nothing deeper.
+ * They are rewritten without those entries, even if no more writes arrive.
  */
 function passedHistory(levels: LevelMetadata, { watermark }: PickerState): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
@@ -267,7 +279,10 @@ function passedHistory(levels: LevelMetadata, { watermark }: PickerState): Choic
   return undefined;
 }
 
-/** Tombstones that hide much in the next level, which is only seen when they are merged into it. */
+/**
+ * Picks segments whose tombstones hide much data in the next level. Only a merge into that level
+ * frees the space.
+ */
 function hiddenByTombstones(
   levels: LevelMetadata,
   { watermark }: PickerState,
@@ -296,7 +311,10 @@ function hiddenByTombstones(
   return undefined;
 }
 
-/** Segments that keep much in value files that nothing needs. Level 0 is merged soon anyway. */
+/**
+ * Picks segments that keep much garbage alive in value files. Level 0 is skipped, because it is
+ * merged soon anyway.
+ */
 function wornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const segments = levels.merged[level] ?? [];
@@ -322,7 +340,7 @@ function knowsHistory({ formatVersion }: SegmentMetadata): boolean {
   return formatVersion >= 2;
 }
 
-/** Whether nothing can read its history any more. */
+/** Whether the watermark has passed all history in the segment. */
 function isPassed({ formatVersion, newestRevision }: SegmentMetadata, watermark: number): boolean {
   return formatVersion >= 2 && newestRevision <= watermark;
 }

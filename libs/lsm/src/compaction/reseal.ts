@@ -1,19 +1,20 @@
 /**
- * What a reseal asks of compactions: to rewrite files in plain text, and to list encrypted ones with
- * their rewrapped keys. Both only change the manifest by ordinary commits, so a crash loses nothing.
+ * The compactor's part in a reseal: it rewrites unencrypted files, and lists encrypted ones with
+ * their rewrapped keys. Both only change the manifest by ordinary commits, so a crash loses
+ * nothing.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 
-/** The same data key under the current master key. Undefined: it is under that one already. */
+/** Wraps a data key with the current master key. Resolves to undefined if it already uses that master key. */
 export type Rewrap = (dataKey: Uint8Array) => Promise<Uint8Array | undefined>;
 
 export function isPlain({ dataKey }: SegmentMetadata): boolean {
   return dataKey === undefined;
 }
 
-/** Replacements for data keys. Asking for them may take long, so compactions do not wait for it. */
+/** Replacements for data keys. Rewrapping may be slow, so it is done outside of compactions. */
 export class RewrappedKeys {
-  /** By the bytes of the old key. */
+  /** The new keys, indexed by the bytes of the old key. */
   readonly #keys = new Map<string, Uint8Array | undefined>();
 
   /** Calls `rewrap` once for each key of the segments. */
@@ -26,7 +27,7 @@ export class RewrappedKeys {
     return rewrapped;
   }
 
-  /** Those of the segments whose key is replaced, with the new key. */
+  /** Returns the segments whose key is replaced, each with its new key. */
   applyTo(segments: readonly SegmentMetadata[]): readonly SegmentMetadata[] {
     return segments.flatMap((segment) => {
       const dataKey = segment.dataKey && this.#keys.get(segment.dataKey.join());

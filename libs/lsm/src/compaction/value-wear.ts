@@ -1,6 +1,6 @@
 /**
- * How much of the value files is still needed. Segments say in their metadata to which ones they
- * refer, so no file is read for it.
+ * Computes how much of each value file is still live. The metadata of segments lists their
+ * references, so no file is read.
  *
  * Invariant: a value file is removed by the same commit that removes the last segment that refers to
  * it.
@@ -9,16 +9,22 @@ import { type SegmentMetadata, VALUE_LEVEL } from '../segment/segment-metadata.t
 
 type Segments = readonly SegmentMetadata[];
 
-/** Below this share, the values are written to a new file by the next merge that meets them. */
+/**
+ * A value file is worn if less than this fraction is live. The next merge that meets its values
+ * copies them to a new file.
+ */
 const WORN_SHARE = 0.5;
-/** In full value files: how much of the worn and small ones one compaction rewrites. */
+/** How much worn and small value file data one compaction rewrites at most, in full-size value files. */
 const REWRITTEN_MAX = 4;
-/** In full value files: what a small one has at most. */
+/** A value file counts as small up to this fraction of the full size. */
 const SMALL = 1 / 8;
-/** So many small ones become one. So a value is rewritten once while its file grows by this factor. */
+/**
+ * Small files are joined once there are this many, so a value is rewritten only once each time its
+ * file grows by this factor.
+ */
 const JOINED_MIN = 8;
 
-/** By the id of the value file: the bytes to which `segments` refer. */
+/** The number of bytes that `segments` refer to, by value file id. */
 export function referredBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
   const sums = new Map<number, number>();
   for (const { level, values } of segments) {
@@ -40,9 +46,9 @@ export function unreferred(files: Segments, segments: Iterable<SegmentMetadata>)
 }
 
 export class ValueWear {
-  /** By id. */
+  /** All value files, by id. */
   readonly #files: ReadonlyMap<number, SegmentMetadata>;
-  /** By id: the value files of which little is needed, the most worn ones first. */
+  /** The value files that are mostly garbage, by id, the most worn first. */
   readonly #worn: ReadonlyMap<number, { readonly file: SegmentMetadata; readonly needed: number }>;
 
   constructor(files: Segments, segments: Iterable<SegmentMetadata>) {
@@ -56,8 +62,8 @@ export class ValueWear {
   }
 
   /**
-   * The files to which `segments` refer whose values are written again: the most worn ones first,
-   * then small ones if there are many. Up to a limit.
+   * Chooses which value files referenced by `segments` to rewrite, up to a size limit: the most
+   * worn first, then small files if there are many.
    */
   filesOf(segments: Segments, valueFileBytes: number): Segments {
     const referred = referredBytes(segments);
@@ -85,7 +91,7 @@ export class ValueWear {
 
   /**
    * About how many bytes of value files become free if `segment` no longer refers to worn ones: its
-   * part of what is not needed in them.
+   * share of their garbage.
    */
   wastedBy(segment: SegmentMetadata): number {
     let wasted = 0;

@@ -1,6 +1,6 @@
 /**
- * Reads values back from value files of which little is still needed. A merge writes them to a new
- * value file with what else it keeps, and the old files go when nothing refers to them any more.
+ * Reads live values from value files that are mostly garbage. A merge copies them to its new value
+ * file, and the old files are deleted once nothing refers to them.
  */
 import { readReference } from '../segment/value-reference.ts';
 import { SegmentError } from '../segment/segment-error.ts';
@@ -22,8 +22,8 @@ export class WornValues {
   }
 
   /**
-   * The entry itself, or with its value if that was in one of the files. Valid until the next call.
-   * Keys must ascend.
+   * Returns the entry with its value loaded if that is in a worn file, and otherwise unchanged.
+   * Valid until the next call. Keys must ascend.
    */
   restored(entry: PlacedEntry): PlacedEntry {
     if (!entry.isSeparated || this.#files.size === 0) return entry;

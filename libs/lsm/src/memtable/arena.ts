@@ -14,9 +14,12 @@ import { assert } from '@kvstore/std';
 export const CHUNK_WORDS_LOG2 = 18;
 export const WORD_MASK = (1 << CHUNK_WORDS_LOG2) - 1;
 const CHUNK_BYTES = 4 << CHUNK_WORDS_LOG2;
-/** Why smaller: many memtables stay small, and each chunk is cleared when it is allocated. */
+/**
+ * The first chunk is smaller, because many memtables stay small, and each chunk is cleared when it
+ * is allocated.
+ */
 const FIRST_CHUNK_BYTES = 64 * 1024;
-/** Limit with which addresses are non-negative 32-bit integers: 2^13 chunks of 1 MiB. */
+/** Keeps addresses within non-negative 32-bit integers: 2^13 chunks of 1 MiB. */
 const CHUNKS_MAX = 1 << (31 - CHUNK_WORDS_LOG2);
 
 export class Arena {

@@ -18,8 +18,8 @@
  * Ascending keys (counters, change records) are inserted in constant time: for each of 16 leading
  * key bytes, a "finger" remembers the path of the last insertion, like RocksDB's hints. A hash
  * index finds the first key of every filter prefix. The next version of a user key comes right
- * before that key, and is inserted there. 15 of 16 such nodes have one or two levels and need
- * no search. Each of them knows the oldest one, so a scan passes them all at once.
+ * before that key, and is inserted there. 15 of 16 such nodes have one or two levels and need no
+ * search. Each version links to the oldest one, so a scan can skip them all in one step.
  */
 import { assert, SeededRandom } from '@kvstore/std';
 import type { CursorEntry } from '../cursor-entry.ts';
@@ -104,7 +104,7 @@ export class Memtable implements Layer {
     return this.#bytes;
   }
 
-  /** Size of the largest value that was written, also if it was overwritten since. */
+  /** Size of the largest value that was written, even if it was overwritten since. */
   get valueBytesMax(): number {
     return this.#valueBytesMax;
   }
@@ -471,7 +471,7 @@ export class Memtable implements Layer {
     if (shape >>> 4 < length) return false;
     const start = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
     const bytes = this.#nodes.bytes[node >>> CHUNK_WORDS_LOG2] as Uint8Array;
-    // Why backwards: neighbours have the same beginning.
+    // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= 0; at--) if (bytes[start + at] !== key[at]) return false;
     return true;
   }

@@ -3,11 +3,11 @@
  * linear probing, from the hash of a prefix to a node's address.
  *
  * The index knows only hashes and addresses. The memtable checks whether a node really has the
- * prefix. A probe visits at most 128 slots, whatever keys a client chooses; by chance, so long a
- * probe does not occur at a load of one half. If a prefix finds no free slot, it is left out, and
- * `complete` is false from then on.
+ * prefix. A probe visits at most 128 slots, whatever keys a client chooses; at a load factor of
+ * 0.5, such a long probe does not occur by chance. If a prefix finds no free slot, it is left out,
+ * and `complete` is false from then on.
  *
- * Invariant: a prefix in the index is there with its first node. So no prefix is added to an
+ * Invariant: a prefix in the index always maps to its first node. So no prefix is added to an
  * incomplete index: one that is not found may already have nodes.
  */
 const SLOTS_MIN = 1024;

@@ -35,7 +35,7 @@ export class BlockIndex {
     const reader = new ByteReader(bytes);
     this.#bytes = bytes;
     const announced = reader.u32();
-    // Why limited: a damaged count must not allocate more than the bytes can hold.
+    // Cap the size: a damaged count must not allocate more than the bytes can hold.
     this.#keysAt = new Uint32Array(2 * Math.min(announced, Math.ceil(bytes.length / 12)));
     for (let block = 0; block < announced; block++) {
       reader.raw(8);

@@ -1,6 +1,6 @@
 /**
- * What stays in memory of a value file's block index: the shortest key between each two blocks, without the prefix that all
- * keys of the file share (Bayer and Unterauer 1977).
+ * The compact in-memory form of a value file's block index: the shortest key between each two
+ * blocks, without the prefix that all keys of the file share (Bayer and Unterauer 1977).
  *
  * That is enough, because a value file is only asked for keys that it has. The whole index has two keys for each block, and a
  * block often has one value. So the indexes of some gigabytes would exceed their cache, and reads would load them again and again.
@@ -12,7 +12,7 @@ import { compareSlice } from './byte-slice.ts';
 export class BlockSeparators {
   readonly #prefixLength: number;
   readonly #bytes: Uint8Array;
-  /** For each block, where the separator before it ends. That of the first block is empty. */
+  /** The end offset of the separator before each block. The first block's separator is empty. */
   readonly #ends: Uint32Array;
 
   constructor(index: BlockIndex) {

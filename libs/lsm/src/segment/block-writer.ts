@@ -14,7 +14,7 @@ import { placedEntry, type PlacedEntry } from './placed-entry.ts';
 import { putU32 } from './u32.ts';
 
 export const RESTART_INTERVAL = 16;
-/** Is added to the unshared length. No key is so long. */
+/** Added to the unshared length to flag a value reference. No real key is this long. */
 export const SEPARATED = KEY_BYTES_MAX + 1;
 const CAPACITY = 32 * 1024;
 /** Three varints of at most five bytes, one more restart, and the number of restarts. */
@@ -30,7 +30,7 @@ export class BlockWriter {
   #restarts: number[] = [];
   #entries = 0;
   #firstKey: Uint8Array = NOTHING;
-  /** The last key that was added, also after `finish`. -1: there was none. */
+  /** The last key that was added, kept across `finish`. `#lastLength` is -1 before the first key. */
   readonly #last = new Uint8Array(KEY_BYTES_MAX);
   #lastLength = -1;
 
@@ -42,7 +42,7 @@ export class BlockWriter {
     return this.#firstKey;
   }
 
-  /** A copy. */
+  /** Returns a copy of the last key that was added. */
   get lastKey(): Uint8Array {
     return this.#last.slice(0, this.#lastLength);
   }

@@ -63,7 +63,7 @@ function read(cursor: Cursor, sharing = 0): Entry[] {
   return entries;
 }
 
-/** Without those that share their first `length` bytes with the one before. */
+/** Drops the entries whose keys share their first `length` bytes with the previous key. */
 function firstsOf(entries: readonly Entry[], length: number): Entry[] {
   return entries.filter(({ key: at }, n) => {
     const before = entries[n - 1]?.key;

@@ -17,11 +17,14 @@ import { compareSlice } from './byte-slice.ts';
 import { u32At } from './u32.ts';
 import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 
-/** In place of an offset: there is no such entry. */
+/** The offset that means "no such entry". */
 const NONE = -1;
-/** Unwanted entries that are passed one by one, before the restarts are asked. */
+/** How many unwanted entries are skipped one by one before the restart points are used. */
 const PASSED_MAX = 2;
-/** A pass over so many bytes is remembered. A block has at most one shortcut for so many bytes. */
+/**
+ * A skip of at least this many bytes is cached as a shortcut. A block has at most one shortcut per
+ * this many bytes.
+ */
 const SHORTCUT_BYTES_MIN = 1024;
 
 /** The entries that share `sharing` bytes with the one before them end at `to`. */
@@ -34,7 +37,7 @@ export class Block {
   readonly bytes: Uint8Array;
   readonly #restartsAt: number;
   readonly #restartCount: number;
-  /** Long passes that were made before, by the offset at which they began. */
+  /** Cached long skips, keyed by their start offset. */
   #shortcuts: Map<number, Shortcut> | undefined;
   /** The entry that `#decode` has decoded last. */
   #shared = 0;
@@ -64,7 +67,7 @@ export class Block {
     return isFound ? this.#describeFound(from, entry) : undefined;
   }
 
-  /** The cursor describes its entries in `entry`. */
+  /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
     if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NONE, false);
     return new BlockCursor(this, this.#describeFound(from, entry), this.#next, false);
@@ -111,8 +114,8 @@ export class Block {
   }
 
   /**
-   * Decodes the first entry from `start` on that does not begin with `key[0, length)`, and returns its
-   * offset, or the end of the entries. A `length` of 0 passes nothing.
+   * Decodes the first entry from `start` on that does not begin with `key[0, length)`, and returns
+   * its offset, or the end of the entries. A `length` of 0 skips nothing.
    */
   #pass(start: number, key: Uint8Array, length: number): number {
     let offset = start;
@@ -125,7 +128,10 @@ export class Block {
     return offset;
   }
 
-  /** Passes overlap if they are made at different revisions. Without a limit, every entry could get a shortcut. */
+  /**
+   * Caches a shortcut, up to a limit. Skips overlap if they are made at different revisions.
+   * Without a limit, every entry could get a shortcut.
+   */
   #remember(from: number, shortcut: Shortcut): void {
     const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
     if (shortcuts.size * SHORTCUT_BYTES_MIN >= this.bytes.length) shortcuts.clear();
@@ -205,7 +211,7 @@ export class Block {
   #begins(key: Uint8Array, length: number): boolean {
     const rest = this.#shared;
     if (rest + this.#keyLength < length) return false;
-    // Why backwards: neighbours have the same beginning.
+    // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= rest; at--) {
       if (this.bytes[this.#keyAt + at - rest] !== key[at]) return false;
     }
@@ -226,14 +232,20 @@ export class Block {
     return low - 1;
   }
 
-  /** Describes what `#seek(key)` has found. What that shares with the entry before, it shares with `key`. */
+  /**
+   * Fills `entry` with the result of `#seek(key)`. The prefix shared with the previous entry is
+   * taken from `key`, which has it too.
+   */
   #describeFound(key: Uint8Array, entry: CursorEntry): CursorEntry {
     entry.setKey(0, key, 0, Math.min(this.#shared, key.length));
     this.#describe(entry);
     return entry;
   }
 
-  /** Describes the decoded entry in `entry`, which has the bytes that it shares with the one before. */
+  /**
+   * Fills `entry` with the decoded entry. `entry` must already hold the key prefix shared with the
+   * previous entry.
+   */
   #describe(entry: CursorEntry): void {
     if (this.#shared > entry.keyLength) throw new DecodeError('block key');
     entry.setKey(this.#shared, this.bytes, this.#keyAt, this.#keyLength);

@@ -68,7 +68,7 @@ export class BloomFilter {
     if (this.#bits === 0 || this.#probes === 0) throw new DecodeError('empty filter');
   }
 
-  /** False: no key of the segment has this prefix. */
+  /** Returns false only if no key of the segment has this prefix. */
   mayContain(hash: PrefixHash): boolean {
     let position = hash.start;
     for (let probe = 0; probe < this.#probes; probe++) {

@@ -1,11 +1,11 @@
 /**
  * A cache with a limit in bytes. It evicts by second chance (Corbató 1968), an approximation of
  * "least recently used": if the entry at the front of the queue was used since its last turn, it
- * moves to the end instead. Why not exact: every hit would have to move its entry, and hits are far
- * more frequent than evictions.
+ * moves to the end instead. With exact LRU, every hit would have to move its entry, and hits are
+ * far more frequent than evictions.
  *
- * Entries that are added within `transiently` have a small limit of their own, and leave in the order in
- * which they came. A lookup from outside makes such an entry an ordinary one.
+ * Entries that are added within `transiently` have a small limit of their own, and are evicted in
+ * FIFO order. A lookup from outside makes such an entry an ordinary one.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
@@ -53,7 +53,7 @@ export class ByteBoundedCache<Value> {
     return this.#bytesMax;
   }
 
-  /** Evicts what is above the new limit. */
+  /** Sets a new limit, and evicts entries to meet it. */
   resize(bytesMax: number): void {
     this.#bytesMax = bytesMax;
     if (this.#bytes > bytesMax) this.#makeRoom(0);
@@ -63,7 +63,7 @@ export class ByteBoundedCache<Value> {
     return { bytes: this.#bytes, hits: this.#hits, misses: this.#misses };
   }
 
-  /** Runs `read`, which will need what it looks up only for a short time. */
+  /** Runs `read`. The entries that it adds are transient, because it needs them only briefly. */
   transiently<Result>(read: () => Result): Result {
     this.#isTransient = true;
     try {
@@ -98,7 +98,7 @@ export class ByteBoundedCache<Value> {
     this.#bytes += bytes;
   }
 
-  /** Lets go of the entries `first`, `first + 1` … They need not be there. */
+  /** Removes `count` entries with consecutive keys, starting at `first`. Missing entries are ignored. */
   remove(first: number, count = 1): void {
     for (let key = first; key < first + count && this.#entries.size > 0; key++) {
       const entry = this.#entries.get(key);

@@ -1,4 +1,4 @@
-/** One entry of a segment on its way from a memtable or another segment. */
+/** An entry that is being copied into a segment, from a memtable or another segment. */
 import { type Stored, TOMBSTONE } from '../stored.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -8,13 +8,13 @@ const NOTHING = new Uint8Array(0);
  * otherwise create several objects for each. The fields are valid until the next entry.
  */
 export interface PlacedEntry {
-  /** Begins with the key. */
+  /** A buffer whose first `keyLength` bytes are the key. */
   readonly key: Uint8Array;
   readonly keyLength: number;
-  /** Has the value, or the reference to it, at `valueAt`. */
+  /** A buffer with the value, or the reference to it, at `valueAt`. */
   readonly bytes: Uint8Array;
   readonly valueAt: number;
-  /** -1: a tombstone. */
+  /** -1 for a tombstone. */
   readonly valueLength: number;
   /** Whether the value is in a value file. */
   readonly isSeparated: boolean;

@@ -1,6 +1,5 @@
 /**
- * Failures of segment files. None passes by retrying: the disk must be repaired or the node
- * rebuilt.
+ * Failures of segment files. None is retryable: the disk must be repaired or the node rebuilt.
  */
 export type SegmentErrorCode =
   /**

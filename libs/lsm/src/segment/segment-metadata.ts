@@ -27,13 +27,13 @@ import {
 export type SegmentFormat = 1 | 2;
 export const SEGMENT_FORMAT_VERSION = 2 satisfies SegmentFormat;
 
-/** How the blocks of a segment are compressed. The release knows only `none`. */
+/** How the blocks of a segment are compressed. The first release supports only `none`. */
 export const Compression = { none: 0, snappy: 1, zstd: 2, lz4: 3 } as const;
 export type Compression = (typeof Compression)[keyof typeof Compression];
 
 /**
- * The level of value files, which are beside the levels. They have the same layout, but are only
- * read through the segments that refer to them.
+ * The pseudo-level of value files. They have the same layout as segments, but are only read through
+ * the segments that refer to them.
  */
 export const VALUE_LEVEL = 7;
 
@@ -52,7 +52,7 @@ export interface SegmentProperties {
   readonly id: number;
   /** Names the cluster, group and node to which the data belongs. */
   readonly label: string;
-  /** 0: written by a flush. Segments of level 0 may overlap. Also `VALUE_LEVEL`. */
+  /** 0 for segments written by a flush, which may overlap. `VALUE_LEVEL` for value files. */
   readonly level: number;
   /** The last entry whose writes are in this segment. */
   readonly position: LogPosition;
@@ -70,7 +70,7 @@ export interface SegmentProperties {
   readonly newestRevision: number;
   /** Size of the blocks before they were compressed. 0 in format 1, which compresses nothing. */
   readonly rawBytes: number;
-  /** The value files to which the segment refers. A value file has itself, with all its values. */
+  /** The value files to which the segment refers. A value file lists itself, with all its values. */
   readonly values: readonly ValueShare[];
 }
 
@@ -81,7 +81,10 @@ export interface SegmentMetadata extends SegmentProperties {
   readonly bytes: number;
   /** SHA-256 of the whole file, in lower-case hexadecimal. */
   readonly sha256: string;
-  /** The wrapped key of an encrypted file, which only the adapter understands. Absent: plain text. */
+  /**
+   * The wrapped key of an encrypted file, which only the adapter understands. Absent for an
+   * unencrypted file.
+   */
   readonly dataKey?: Uint8Array;
 }
 

@@ -28,7 +28,7 @@ import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
-/** For `first`, which is done with it when it returns. */
+/** A scratch entry for `first`, which does not retain it. */
 const firstEntry = new CursorEntry();
 
 export interface SegmentCaches {
@@ -63,19 +63,22 @@ export class SegmentReader implements Layer {
     return this.#metadata;
   }
 
-  /** The manifest lists the segment on another level, or with a rewrapped key. The file stays as it is. */
+  /**
+   * Called when the manifest lists the segment on another level, or with a rewrapped key. The file
+   * stays as it is.
+   */
   relist(metadata: SegmentMetadata): void {
     assert(metadata.file === this.#metadata.file, 'a segment keeps its file');
     this.#metadata = metadata;
   }
 
-  /** False: the segment does not have `key`. */
+  /** Whether `key` is within the segment's key range. */
   covers(key: Uint8Array): boolean {
     const { firstKey, lastKey } = this.metadata;
     return compareBytes(lastKey, key) >= 0 && compareBytes(firstKey, key) <= 0;
   }
 
-  /** False: the segment has no key in [from, to). */
+  /** Whether the segment's key range overlaps [from, to). */
   overlaps(from: Uint8Array, to: Uint8Array | undefined): boolean {
     return (
       compareBytes(this.metadata.lastKey, from) >= 0 &&
@@ -83,7 +86,7 @@ export class SegmentReader implements Layer {
     );
   }
 
-  /** False: the segment has no key with this filter prefix. */
+  /** Returns false only if the segment has no key with this filter prefix. */
   mayContain(prefix: PrefixHash): boolean {
     return this.#index().filter.mayContain(prefix);
   }
@@ -114,7 +117,7 @@ export class SegmentReader implements Layer {
     }
   }
 
-  /** The cursor describes its entries in `entry`. */
+  /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
     return new SegmentCursor(this, entry, false, this.blockFrom(from), from);
   }
@@ -130,7 +133,7 @@ export class SegmentReader implements Layer {
     return this.#index().index.blockAtOrAfter(key);
   }
 
-  /** Also lets go of what is cached: it would stay until the caches are full. */
+  /** Also evicts the segment's cached data, which would otherwise stay until the caches are full. */
   close(): void {
     const { values, indexes, blocks } = this.#caches;
     values.closed(this);
@@ -286,7 +289,10 @@ class SegmentCursor implements Cursor {
     }
   }
 
-  /** Opens no block that has only keys that begin with the first `length` bytes of the last key. */
+  /**
+   * Skips all keys that share the first `length` bytes of the last key, without opening blocks that
+   * contain only such keys.
+   */
   #pass(length: number): void {
     const end = prefixEnd(this.entry.key, length);
     if (end === undefined) this.#cursor = undefined;

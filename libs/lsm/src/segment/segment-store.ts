@@ -5,7 +5,7 @@ import type { SegmentMetadata, SegmentPart } from './segment-metadata.ts';
 import type { SegmentOptions } from './segment-writer.ts';
 
 export interface ChecksummedBytes {
-  /** The caller owns them. */
+  /** The caller owns these bytes. */
   readonly bytes: Uint8Array;
   readonly checksum: number;
 }
@@ -24,7 +24,7 @@ export interface SegmentSource {
 }
 
 export interface SegmentStore {
-  /** Whether it has a key, and encrypts the segments whose options allow that. */
+  /** Whether the store has an encryption key, and encrypts the segments whose options allow that. */
   readonly encrypts: boolean;
   /**
    * Writes a memtable to a segment, and perhaps a value file, in another thread. When it resolves, the files
@@ -32,14 +32,15 @@ export interface SegmentStore {
    * next open would remove them.
    *
    * Rejects with `SegmentError` if the process must stop. After other errors it may be called
-   * again, and finds no leftovers in its way. The implementation may pause, to leave the processor
-   * to others.
+   * again, and leftover files do not interfere. The implementation may pause, to leave the
+   * processor to others.
    */
   write(memtable: SharedMemtable, options: SegmentOptions): Promise<readonly SegmentMetadata[]>;
   /**
    * Merges runs into one segment in another thread. That segment is durable like one of `write`,
-   * and must be committed before the next open. The inputs must stay until this resolves. Writes go
-   * before it unless it has begun. Tasks of different parts may be given at the same time.
+   * and must be committed before the next open. The inputs must stay until this resolves. A `write`
+   * takes priority over a merge that has not started. Tasks of different parts may be submitted
+   * concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -50,9 +51,9 @@ export interface SegmentStore {
    * one is missing. The next open removes what is left.
    */
   remove(segments: readonly SegmentMetadata[]): Promise<void>;
-  /** Something waits for the present task or the next write. Until then there are no pauses. */
+  /** Disables pauses for the current task or the next write, because something is waiting for it. */
   hurry(): void;
-  /** Nothing waits for the present merge any more. Its tasks reject soon, if there are any. */
+  /** Cancels the current merge, if any. Its tasks reject soon. */
   abandonMerge(): void;
   /** Opens a segment. Rejects with `SegmentError` if it is missing or has another size. */
   open(segment: SegmentMetadata): Promise<SegmentSource>;
@@ -63,11 +64,9 @@ export interface SegmentStore {
   read(segment: SegmentMetadata, offset: number, length: number): Promise<Uint8Array>;
   /**
    * Reads whole files and compares their SHA-256 with that of the segment. Rejects with
-   * SEGMENT_CORRUPT at the first difference. Leaves out files that are removed meanwhile.
+   * SEGMENT_CORRUPT at the first difference. Skips files that are removed meanwhile.
    */
   verify(segments: readonly SegmentMetadata[]): Promise<void>;
-  /**
-   * Ends the work that was started here. The sources must be closed by the code that opened them.
-   */
+  /** Stops this store's background work. The sources must be closed by the code that opened them. */
   close(): Promise<void>;
 }

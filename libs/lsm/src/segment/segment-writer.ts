@@ -24,9 +24,9 @@ import { readReference } from './value-reference.ts';
 export interface ValueOptions {
   /** The id of the value file. */
   readonly id: number;
-  /** `value_threshold`: values of so many bytes are taken out. At least 1. */
+  /** `value_threshold`: values of at least this many bytes go to the value file. At least 1. */
   readonly threshold: number;
-  /** The same for versions that have a newer one in the segment. At most `threshold`. */
+  /** The threshold for versions that have a newer one in the segment. At most `threshold`. */
   readonly historyThreshold: number;
   readonly compression: Compression;
 }
@@ -41,23 +41,26 @@ export interface SegmentOptions {
   readonly position: LogPosition;
   /** A block is closed when it has this many bytes. A large entry or long keys make it larger. */
   readonly blockBytes: number;
-  /** For the properties of format 2. A merge takes them from the rules of its task. */
+  /** Used to compute the history properties of format 2. A merge takes these rules from its task. */
   readonly history?: HistoryRules | undefined;
-  /** Undefined: all values are stored in the segment. Format 1 has no value files. */
+  /** If undefined, all values are stored in the segment. Format 1 has no value files. */
   readonly values?: ValueOptions | undefined;
-  /** A `SegmentStore` that has a key encrypts the files. Not in format 1. */
+  /** Allows a `SegmentStore` that has a key to encrypt the files. Format 1 is never encrypted. */
   readonly mayEncrypt?: boolean;
 }
 
 /** Receives the parts in this order: blocks 0, 1, 2…, index, filter, properties. */
 export interface SegmentSink {
-  /** Size of the blocks as they are stored. Undefined: they are stored as they are. */
+  /** The stored size of the blocks. Undefined if the sink stores them unchanged. */
   readonly storedBytes?: number | undefined;
   block(number: number, bytes: Uint8Array, checksum: number): void;
   part(part: SegmentPart, bytes: Uint8Array, checksum: number): void;
 }
 
-/** The block index has two keys of each block. Blocks of longer keys grow with them, so that it stays small. */
+/**
+ * For keys longer than this, the block size grows with the key length. That keeps the block index
+ * small, which holds two keys per block.
+ */
 const SHORT_KEY_BYTES = 256;
 
 export class SegmentWriter {
@@ -73,10 +76,10 @@ export class SegmentWriter {
   #tombstones = 0;
   #historyBytes = 0;
   #newestRevision = 0;
-  /** By id of the value file. */
+  /** The referenced bytes, by value file id. */
   readonly #valueBytes = new Map<number, number>();
   #lastKeyLength = 0;
-  /** Length of the prefix that the filter got last, and how much of it the last key has. */
+  /** The length of the last prefix added to the filter, and how many of its bytes the last key shares. */
   #filtered = 0;
   #filteredShared = 0;
 

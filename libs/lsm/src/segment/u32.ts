@@ -1,6 +1,6 @@
 /** Big-endian 32-bit integers in a block. Creating a `DataView` costs more than the entry that they belong to. */
 
-/** Returns the offset after it. */
+/** Returns the offset after the integer. */
 export function putU32(into: Uint8Array, at: number, value: number): number {
   into[at] = value >>> 24;
   into[at + 1] = value >>> 16;

@@ -1,4 +1,4 @@
-/** The open value files. The readers of other segments find the values here that they refer to. */
+/** The open value files, in which segment readers look up the values that they refer to. */
 import type { Placed } from '../stored.ts';
 import type { SegmentMetadata } from './segment-metadata.ts';
 
@@ -21,7 +21,7 @@ export class ValueFiles {
 
   closed(file: ValueFile): void {
     const { id } = file.metadata;
-    // Why: another attempt to write a segment has the same id.
+    // Check the identity, because a retried write reuses the id.
     if (this.#open.get(id) === file) this.#open.delete(id);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * What is in a segment instead of a value that is in a value file. The first byte is that of the
- * value: it says whether it is a removal (`HistoryRules`), so a merge need not read the value.
+ * The reference that a segment stores for a value in a value file. It repeats the value's first
+ * byte, which says whether the value is a removal (`HistoryRules`), so a merge need not read the
+ * value.
  *
  *   u8 first byte of the value, u32 id of the value file, u32 length of the value
  */

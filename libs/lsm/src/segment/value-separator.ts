@@ -36,7 +36,7 @@ export class ValueSeparator {
     this.#sinks = sinks;
   }
 
-  /** How many were taken out. */
+  /** The number of values moved to the value file. */
   get values(): number {
     return this.#count;
   }
@@ -47,8 +47,8 @@ export class ValueSeparator {
   }
 
   /**
-   * The entry as it is in the segment, valid until the next call. Keys must ascend. `isOlder`:
-   * there is a newer version of the same key.
+   * Returns the entry to store in the segment, valid until the next call. Keys must ascend.
+   * `isOlder`: there is a newer version of the same key.
    */
   separate(entry: PlacedEntry, isOlder: boolean): PlacedEntry {
     const values = this.#values;

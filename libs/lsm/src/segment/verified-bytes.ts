@@ -1,10 +1,10 @@
-/** What readers and merges do with bytes from a segment file before they use them. */
+/** Verifies bytes from a segment file before readers and merges use them. */
 import { DecodeError, plainBytes } from '@kvstore/std';
 import { SegmentError } from './segment-error.ts';
 import { segmentChecksum, type SegmentMetadata } from './segment-metadata.ts';
 import type { ChecksummedBytes } from './segment-store.ts';
 
-/** `number` is that of the block or part. `name` is what errors call it. */
+/** `number` identifies the block or part, and `name` describes it in errors. */
 export function verifiedBytes(
   segment: SegmentMetadata,
   found: ChecksummedBytes | undefined,
@@ -17,7 +17,8 @@ export function verifiedBytes(
   if (segmentChecksum(segment.id, number, found.bytes) !== found.checksum) {
     throw new SegmentError('SEGMENT_CORRUPT', segment.file, `${name} has a wrong checksum`);
   }
-  // Why: a value that was read is a part of the cached block, and its reader may change a slice of it.
+  // Return a plain Uint8Array, whose `slice` copies: values are views of the cached block, and a
+  // reader may modify a slice.
   return plainBytes(found.bytes);
 }
 

@@ -31,10 +31,10 @@ export interface EngineFiles {
    * is fenced already.
    */
   fence(why: string): Promise<void>;
-  /** Removes the mark. Of the copies that were set aside, only that of this fence is kept. */
+  /** Removes the fence, and deletes all set-aside copies except the one made under this fence. */
   unfence(): Promise<void>;
   /**
-   * Moves all files away in one step, to a name with the time. If this fence has already set a copy
+   * Moves all files away in one step, to a timestamped name. If this fence has already set a copy
    * aside, that copy is the better one, and the files are removed. The data must be fenced and
    * closed. The next `open` finds nothing.
    */
@@ -52,7 +52,7 @@ export interface EngineFiles {
 export interface IncomingFiles {
   /**
    * Removes files of other snapshots. Resolves with the number of bytes that are already here for
-   * each segment. Rejects without any change if the key of one is not available.
+   * each segment. Rejects without any change if the encryption key of a segment is not available.
    */
   prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]>;
   /**

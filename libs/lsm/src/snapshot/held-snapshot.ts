@@ -1,6 +1,6 @@
 /**
- * A snapshot of this storage that another one reads: the manifest and the segments at one moment.
- * They never change.
+ * A snapshot of this storage that another storage reads: the manifest and the segments at one
+ * moment. They never change.
  */
 import { assert, type LogPosition } from '@kvstore/std';
 import type { SegmentStore } from '../segment/segment-store.ts';

@@ -1,5 +1,5 @@
 /**
- * A snapshot of another storage that is being received, file by file. If it is given up, the
+ * A snapshot of another storage that is being received, file by file. If it is abandoned, the
  * received parts stay for the next snapshot that has the same files.
  */
 import { assert, type LogPosition } from '@kvstore/std';
@@ -44,8 +44,8 @@ export class ReceivedSnapshot {
   }
 
   /**
-   * Makes the file durable and verifies it. False: it differs from the manifest and must be
-   * received again.
+   * Makes the file durable and verifies it. Resolves to false if it differs from the manifest and
+   * must be received again.
    */
   async finish(file: number): Promise<boolean> {
     const isSound = await this.#incoming.finish(this.#segment(file));

@@ -5,9 +5,9 @@
  *   u16 version · u64 index · u64 term · u64 chain · u64 historyFrom, from version 2 on
  *   u32 segments × (u32+properties · u64 bytes · u8+SHA-256 · u16+data key, only in version 3)
  *
- * Version 3 is written if a segment is encrypted. One in plain text has an empty data key there.
+ * Version 3 is written if a segment is encrypted. Unencrypted segments then have an empty data key.
  *
- * It comes from another machine, so everything in it is checked.
+ * The manifest comes from another machine, so everything in it is checked.
  */
 import {
   ByteReader,
@@ -28,10 +28,10 @@ import {
 import { manifestFault } from '../version/manifest-edit.ts';
 import type { ManifestFormat, ManifestState } from '../version/manifest.ts';
 
-/** By the format of the manifest. The first release reads and writes version 1. */
+/** The snapshot version for each manifest format. The first release reads and writes version 1. */
 const VERSION_OF_FORMAT = { 2: 1, 3: 2 } as const;
 const VERSION_WITH_KEYS = 3;
-/** Leaves room for the ids of later segments. */
+/** The exclusive upper bound for received ids. It leaves room for the ids of later segments. */
 const ID_END = 2 ** 31;
 /** Checked strictly, because it is also the name of the received file. */
 const SHA256 = /^[0-9a-f]{64}$/;

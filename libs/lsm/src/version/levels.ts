@@ -25,7 +25,7 @@ export class Levels {
   readonly zero: readonly SegmentReader[];
   /** The deeper levels that have segments, from the upper to the lower ones. */
   readonly runs: readonly Run[];
-  /** Reads find them through the segments that refer to them. */
+  /** Reads reach value files through the segments that refer to them. */
   readonly valueFiles: readonly SegmentReader[];
 
   /** Throws `InvariantError` if segments of a deeper level overlap. */
@@ -54,7 +54,7 @@ export class Levels {
     yield* this.valueFiles;
   }
 
-  /** The levels without and with some segments. A moved one is in both lists. */
+  /** Returns new levels without `removed` and with `added`. A moved segment is in both. */
   change(removed: ReadonlySet<SegmentReader>, added: readonly SegmentReader[]): Levels {
     return new Levels([...[...this.all()].filter((segment) => !removed.has(segment)), ...added]);
   }
@@ -70,7 +70,7 @@ function ordered(run: readonly SegmentReader[]): Run {
   return sorted;
 }
 
-/** The place of the first segment whose last key is at or after `key`. */
+/** The index of the first segment whose last key is at or after `key`. */
 export function placeAtOrAfter(run: Run, key: Uint8Array): number {
   let low = 0;
   let high = run.length;
@@ -83,7 +83,7 @@ export function placeAtOrAfter(run: Run, key: Uint8Array): number {
   return low;
 }
 
-/** The place of the last segment whose first key is below `key`, or -1. */
+/** The index of the last segment whose first key is below `key`, or -1. */
 function placeBelow(run: Run, key: Uint8Array): number {
   const place = placeAtOrAfter(run, key);
   const segment = run[place];
@@ -132,7 +132,7 @@ export class RunCursor implements Cursor {
     this.#open(end ?? from);
   }
 
-  /** Opens the segment at the present place, or the next one that can have a key. */
+  /** Opens the segment at the current index, or the next one that can have a key. */
   #open(from: Uint8Array): void {
     const { to, reverse, prefix } = this.#bounds;
     this.#cursor = undefined;

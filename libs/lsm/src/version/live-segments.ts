@@ -3,7 +3,7 @@
  * compactions that keep them few and small.
  *
  * Invariants
- *   1. `levels` has exactly the segments of `state`, in both the same.
+ *   1. `levels` has exactly the segments of `state`, with the same metadata.
  *   2. A file is removed only when the manifest no longer lists it and nothing holds it.
  *   3. History is dropped up to the watermark of the durable state, never further: after a crash
  *      that state is read again.
@@ -42,7 +42,7 @@ export class LiveSegments {
   onIdle: () => void = () => undefined;
   /** The oldest revision that can be read in the durable state. The owner of the store sets it. */
   watermark = 0;
-  /** Whether that state allows encrypted segments. Set with `watermark`. */
+  /** Whether the durable state allows encrypted segments. Set with `watermark`. */
   mayEncrypt = false;
   /** Called when files are deleted that the manifest no longer lists. */
   onRemoved: () => void = () => undefined;
@@ -54,7 +54,7 @@ export class LiveSegments {
   #nextId: number;
   #writeLimit: WriteLimit = 'free';
   #flushedBytes = 0;
-  /** Ends when all files are removed that nothing needs any more. */
+  /** Resolves when all obsolete files have been removed. */
   #removing: Promise<void> = Promise.resolve();
   readonly #beingRemoved = new Set<SegmentMetadata>();
 
@@ -67,7 +67,7 @@ export class LiveSegments {
     this.#holds = new SegmentHolds((free) => {
       for (const segment of free) segment.close();
       const files = free.map(({ metadata }) => metadata);
-      // What cannot be removed now, the next open removes.
+      // Files that cannot be removed now are removed at the next open.
       const removed = segments.remove(files).catch(() => undefined);
       for (const file of files) this.#beingRemoved.add(file);
       this.#removing = this.#removing.then(async () => {
@@ -117,7 +117,7 @@ export class LiveSegments {
     return this.#writeLimit;
   }
 
-  /** The failure because of which a compaction is retried, or none runs any more. */
+  /** The error that is causing a compaction retry, or that has stopped compaction. */
   get compactionError(): Error | undefined {
     return this.#compactor.error;
   }
@@ -144,7 +144,10 @@ export class LiveSegments {
     this.#holds.release(levels);
   }
 
-  /** The manifest has got `edit`, which adds flushed segments or only moves the position. */
+  /**
+   * Called after the manifest has committed `edit`, which adds flushed segments or only moves the
+   * position.
+   */
   flushed(segments: readonly SegmentReader[], edit: ManifestEdit): void {
     for (const { metadata } of segments) this.#flushedBytes += metadata.bytes;
     this.#change(edit, new Set(), segments);
@@ -185,7 +188,7 @@ export class LiveSegments {
   ): void {
     this.#state = applyEdit(this.#state, edit);
     if (removed.size + added.length > 0) this.#levels = this.#levels.change(removed, added);
-    // Format 2 is that of the first release, which knows no levels.
+    // Manifest format 2 is from the first release, which has no levels.
     if (this.#state.format === 2) return;
     const levelZero = this.#levels.zero.map(({ metadata }) => metadata);
     this.#writeLimit = writeLimit(levelZero, this.#options.config);

@@ -1,4 +1,4 @@
-/** What an edit makes of a manifest, and which states are valid. All implementations share it. */
+/** Applies edits to a manifest and validates the result. Shared by all `Manifest` implementations. */
 import { assert, compareBytes, LOG_START } from '@kvstore/std';
 import {
   type SegmentMetadata,
@@ -34,7 +34,7 @@ export function applyEdit(state: ManifestState, edit: ManifestEdit): ManifestSta
   return next;
 }
 
-/** The order of `ManifestState.segments`. */
+/** Sorts segments into the order of `ManifestState.segments`. */
 export function inManifestOrder(segments: readonly SegmentMetadata[]): readonly SegmentMetadata[] {
   return segments.toSorted((a, b) => {
     if (a.level !== b.level) return a.level - b.level;
@@ -46,7 +46,7 @@ type AnyState = Omit<ManifestState, 'segments'> & {
   readonly segments: readonly SegmentProperties[];
 };
 
-/** What is wrong with the order of the segments or with their properties. */
+/** Describes a fault in the order or properties of the segments, or returns undefined if there is none. */
 export function manifestFault(state: AnyState): string | undefined {
   const { segments, position, format, historyFrom } = state;
   if (format === 2 && historyFrom !== 0) return 'dropped history in format 2';

@@ -12,7 +12,10 @@ import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 export type ManifestFormat = 2 | 3;
 
 export interface ManifestState {
-  /** By level. Those of level 0 and value files by id, the newest last, the others by key. */
+  /**
+   * Sorted by level. Level 0 and value files are then sorted by id, newest last, and the other
+   * levels by key.
+   */
   readonly segments: readonly SegmentMetadata[];
   /** The last entry whose effects are all in live segments. */
   readonly position: LogPosition;
@@ -24,15 +27,18 @@ export interface ManifestState {
   readonly historyFrom: number;
 }
 
-/** A change of the present state. What it leaves out stays as it is. */
+/** A change to the current state. Omitted fields stay unchanged. */
 export interface ManifestEdit {
-  /** Ids. They are removed before `added` is added, so a segment can move to another level. */
+  /**
+   * The ids of the segments to remove. They are removed before `added` is added, so a segment can
+   * move to another level.
+   */
   readonly removed: readonly number[];
   readonly added: readonly SegmentMetadata[];
   readonly position?: LogPosition;
   /** Raises the format. It never falls again, except by `replace`. */
   readonly format?: 3;
-  /** Has no effect if it is lower than that of the state. */
+  /** Ignored if lower than the state's current `historyFrom`. */
   readonly historyFrom?: number;
 }
 
@@ -47,11 +53,11 @@ export interface Manifest {
    */
   commit(edit: ManifestEdit): Promise<void>;
   /**
-   * Replaces the whole state. Durable when it resolves. Rejects like `commit`; after an error that
-   * allows a repetition, the old state is still there.
+   * Replaces the whole state. Durable when it resolves. Rejects like `commit`; after a retryable
+   * error, the old state is still there.
    */
   replace(state: ManifestState): Promise<void>;
-  /** Leaves nothing of earlier states in its files. Rejects like `commit`. */
+  /** Erases all traces of earlier states from the manifest's files. Rejects like `commit`. */
   vacuum(): Promise<void>;
   close(): Promise<void>;
 }

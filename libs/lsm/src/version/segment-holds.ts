@@ -1,7 +1,7 @@
 /**
- * Which segments are still needed though the manifest no longer lists them. Scans that began
- * before a compaction, and snapshots that other storages read, hold the levels of that moment. A
- * segment is closed and its file removed when no held levels have it.
+ * Tracks the segments that are still needed though the manifest no longer lists them. Scans that
+ * began before a compaction, and snapshots that other storages read, hold the levels of that
+ * moment. A segment is closed and its file removed when no held levels have it.
  */
 import { assert } from '@kvstore/std';
 import type { SegmentReader } from '../segment/segment-reader.ts';
@@ -32,7 +32,7 @@ export class SegmentHolds {
     if (this.#retired.size > 0) this.#sweep();
   }
 
-  /** The manifest no longer lists these segments. */
+  /** Called when the manifest no longer lists these segments. */
   retire(segments: readonly SegmentReader[]): void {
     for (const segment of segments) this.#retired.add(segment);
     this.#sweep();

@@ -31,7 +31,7 @@ export class SuperVersion {
     return new SuperVersion(fresh, [this.active, ...this.sealed], this.levels);
   }
 
-  /** `levels` have what was in the oldest sealed memtable. */
+  /** Drops the oldest sealed memtable, whose content is now in `levels`. */
   goLive(memtable: Memtable, levels: Levels): SuperVersion {
     assert(this.sealed.at(-1) === memtable, 'memtables go live in the order they were sealed');
     return new SuperVersion(this.active, this.sealed.slice(0, -1), levels);

@@ -1,9 +1,10 @@
 /**
- * One process per name: asks whether another one answers to it. A process that runs already keeps
- * its name; of two that start at the same time the one with the lower random number does.
+ * Ensures one process per name, by asking whether another process answers to it. A running process
+ * keeps its name; if two start concurrently, the one with the lower random number wins.
  *
- * What this catches is two nodes that were given one id, which no lock on a directory can see. It
- * rests on an answer in time and is no part of safety: votes are kept apart by the founders' disks.
+ * This catches two nodes that were given the same id, which a directory lock cannot detect. The
+ * check depends on a timely reply, so safety does not rely on it: votes are distinguished by the
+ * founders' disks.
  */
 import {
   type Bus,

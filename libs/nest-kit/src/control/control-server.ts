@@ -22,7 +22,7 @@ import { assert, crashIfInvariant, term } from '@kvstore/std';
 export interface ControlServerOptions {
   readonly bus: Bus;
   readonly subjects: Subjects;
-  /** One per role that this process plays, with the name it plays it under. */
+  /** One service per role of this process, with the name that it uses in that role. */
   readonly services: Readonly<Partial<Record<SenderRole, ControlService>>>;
   readonly log: EventLog;
 }
@@ -32,7 +32,7 @@ export interface ControlService {
   readonly frames: FrameCodec;
 }
 
-/** The request is what the operation takes: its sender is a part of the cluster. */
+/** Requests are trusted to have the operation's type, because their sender belongs to the cluster. */
 type Handler = (request: never) => unknown;
 
 export class ControlServer {

@@ -23,10 +23,10 @@ export interface NameMonitorOptions {
 }
 
 const ANSWER_MS = 1_000;
-/** The pause between two questions doubles from the first to the second. */
+/** The pause between checks starts at `pauseMsMin` and doubles up to `pauseMsMax`. */
 const CHECKS = { pauseMsMin: 500, pauseMsMax: 60_000 };
 
-/** Returns what stops it. */
+/** Returns a function that stops the monitor. */
 export function monitorGatewayName(options: NameMonitorOptions): () => void {
   const { bus, frames, subjects, self, timers, log } = options;
   const subject = subjects.control(self.role, self.name, ControlOperation.hello);

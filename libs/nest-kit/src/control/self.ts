@@ -1,4 +1,4 @@
-/** Who this process is, as it answers `hello`: of one start of one process. */
+/** The identity that this process reports in reply to `hello`. It is unique to each start. */
 import { randomBytes } from 'node:crypto';
 import type { Hello, HelloRequest, MemberHello, SenderRole } from '@kvstore/contract';
 
@@ -16,12 +16,12 @@ export class Self {
     this.#member = member;
   }
 
-  /** The name is claimed: a process that comes later with the same one has to go. */
+  /** Marks the name as claimed, so that a later process with the same name must exit. */
   run(): void {
     this.#running = true;
   }
 
-  /** Undefined when the question is this process's own. */
+  /** Returns undefined if this process sent the request itself. */
   hello(request: HelloRequest): Hello | undefined {
     if (request.process === this.process) return undefined;
     const { role, name, process } = this;

@@ -6,7 +6,7 @@ import { HealthRegistry, reasonIn, type CheckResult } from '@kvstore/process';
 
 interface Healthy {
   readonly status: 'ok';
-  /** Each is `ok`, or a note of what is wrong although requests can be served. */
+  /** The result of each check: `ok`, or a note about a problem that does not prevent serving. */
   readonly checks?: Readonly<Record<string, string>>;
 }
 

@@ -35,8 +35,8 @@ export async function* excludingBackpressure<Part>(
 }
 
 /**
- * For a request that has reached Node's time limit, which Node reports only once. Calls `expire`
- * when the added time is over too, unless the body has arrived by then.
+ * Extends a request that has reached Node's time limit, which Node reports only once. Calls
+ * `expire` when the added time is over too, unless the body has arrived by then.
  */
 export function extendTimeLimit(request: IncomingMessage, expire: () => void): void {
   const reachedMs = performance.now();

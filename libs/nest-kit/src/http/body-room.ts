@@ -1,6 +1,7 @@
 /**
- * Bounds the bytes of all requests that a server has at a time, from their heads on until they are answered. A request
- * that does not fit waits with its body unread, so TCP holds its client back. A single request always fits.
+ * Limits the total body size of the requests in flight, from the arrival of their headers until
+ * they are answered. A request that does not fit waits with its body unread, so TCP holds its
+ * client back. A single request always fits.
  *
  * Small bodies have a queue of their own, and never wait for the large ones of other connections.
  */
@@ -11,7 +12,7 @@ import { onClosed } from './on-closed.ts';
 
 export interface BodyRoomOptions {
   readonly bytesMax: number;
-  /** The limit of one body, which counts for a body whose length is not announced. */
+  /** The size limit of one body. This much is reserved for a body without a Content-Length. */
   readonly largest: (request: IncomingMessage) => number;
   readonly waitMsMax: (request: IncomingMessage) => number;
 }
@@ -41,8 +42,8 @@ export class BodyRoom {
   }
 
   /**
-   * Calls `then` once, unless the client leaves: with false if the queue is full or the time is over. What was taken is
-   * free again when `response` is closed.
+   * Reserves memory for the body, and calls `then` once unless the client disconnects: with false
+   * if the queue is full or the wait times out. The memory is released when `response` closes.
    */
   take(request: IncomingMessage, response: ServerResponse, then: (hasRoom: boolean) => void): void {
     const { socket } = request;
@@ -73,7 +74,7 @@ export class BodyRoom {
   #bytesOf(request: IncomingMessage): number {
     const announced = request.headers['content-length'];
     if (announced === undefined && request.headers['transfer-encoding'] === undefined) return 0;
-    // Why not more: a longer one is refused after its head.
+    // No more is reserved, because a longer body is refused right after its headers.
     const largest = this.#options.largest(request);
     return Math.min(Number(announced ?? largest), largest);
   }

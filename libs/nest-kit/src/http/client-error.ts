@@ -1,8 +1,9 @@
 /**
- * Errors below HTTP: what Node's parser refuses before there is a request. The answer is written to
+ * Handles input that Node's parser rejects before a request object exists. The answer is written to
  * the socket by hand, as a complete problem document, and the connection is closed.
  *
- * Invariant: it is the answer to what was refused. Whole requests before that have theirs first.
+ * Invariant: earlier complete requests get their responses first, so the error response lines up
+ * with the rejected request.
  */
 import { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -19,10 +20,10 @@ const STATUS_TEXT: Readonly<Record<number, string>> = {
   431: 'Request Header Fields Too Large',
 };
 
-/** What Node says of a connection after its first error follows from that. */
+/** Connections that have had an error. Later errors on them are only consequences of the first. */
 const refused = new WeakSet<Duplex>();
 
-/** For Node's `clientError` event. */
+/** Handles Node's `clientError` event. */
 export function answerClientError(error: Error, socket: Duplex): void {
   const request = answerUnderWay(socket)?.req;
   if (errorCode(error) === 'ERR_HTTP_REQUEST_TIMEOUT' && request?.complete === false) {
@@ -46,7 +47,7 @@ function refuse(error: Error, socket: Duplex): void {
     underWay.once('finish', () => refuse(error, socket));
     return;
   }
-  // Bytes of an answer that already left cannot be followed by another status line.
+  // Once part of a response has been sent, another status line cannot follow.
   if (!socket.writable || underWay?.headersSent === true) {
     socket.destroy();
     return;
@@ -54,7 +55,7 @@ function refuse(error: Error, socket: Duplex): void {
   socket.end(lastAnswer(failureOf(error)));
 }
 
-/** A whole answer, behind which the connection is closed. */
+/** Builds a complete response, after which the connection is closed. */
 export function lastAnswer(why: Failure): Buffer {
   const { status, headers, body } = problemAnswer(why, newRequestId());
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
@@ -84,7 +85,7 @@ function failureOf(error: Error): Failure {
   }
 }
 
-/** Node gives the socket to the answers one after another. */
+/** Returns the response that currently owns the socket. Node assigns the socket to one response at a time. */
 function answerUnderWay(socket: Duplex): ServerResponse | undefined {
   const message: unknown = Reflect.get(socket, '_httpMessage');
   return message instanceof ServerResponse ? message : undefined;

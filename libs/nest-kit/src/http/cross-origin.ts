@@ -1,5 +1,5 @@
 /**
- * Which pages of other origins may use this server: what a browser is told (CORS), and what it is refused.
+ * The cross-origin policy: which CORS headers are sent, and which browser requests are refused.
  *
  * Credentials are never allowed, so that a browser adds none by itself; a page may send an Authorization header.
  * `*` stands for every origin, and `https://*.example.com` for subdomains. Neither applies to administrative routes:
@@ -18,14 +18,15 @@ const SUBDOMAIN = /^[a-z0-9_-][a-z0-9_.-]*$/;
 const ADMIN = '/api/v1/admin';
 
 const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
-// Why names beside the `*`: it does not cover Authorization, and older browsers do not know it.
+// Names are listed as well as `*`, because the wildcard does not cover Authorization, and older
+// browsers do not support it.
 const REQUEST_FIELDS =
   '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, KV-Store-Id, Last-Event-ID, X-Request-Id';
 const ANSWER_FIELDS =
   '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Mirror-Age, KV-Store-Id, Retry-After, X-Request-Id';
 const PREFLIGHT_SECONDS = '600';
 
-/** Names and values in turn. */
+/** Header fields as alternating names and values. */
 type FlatFields = readonly string[];
 
 export class CrossOrigin {
@@ -33,10 +34,13 @@ export class CrossOrigin {
   /** Each origin with a wildcard, split at its `*`. */
   readonly #patterns: readonly (readonly string[])[];
   readonly #any: boolean;
-  /** The answer depends on the origin, which a cache must know also when this request had none. */
+  /**
+   * The `Vary` header. Caches must know that the response depends on the origin, even if this
+   * request had none.
+   */
   readonly #vary: FlatFields;
 
-  /** As a browser writes them, or `*`; none: no page of another origin may use the server. */
+  /** `origins` are written as browsers send them, or `*`. An empty list allows no cross-origin use. */
   constructor(origins: readonly string[]) {
     this.#any = origins.includes(ANY);
     const listed = origins.filter((origin) => origin !== ANY);
@@ -51,7 +55,7 @@ export class CrossOrigin {
     return !this.#any && this.#named.size === 0 && this.#patterns.length === 0;
   }
 
-  /** What belongs to the answer to a request with this `Origin`. */
+  /** Returns the CORS response headers for a request with this `Origin`. */
   fieldsFor(origin: string | undefined, target: string): FlatFields {
     const allowed = this.#allowedFor(origin, target);
     if (allowed === undefined) return this.#vary;
@@ -59,7 +63,10 @@ export class CrossOrigin {
     return ['access-control-allow-origin', allowed, ...expose, ...this.#vary];
   }
 
-  /** The further fields of an answer that lets a page send its request; undefined: it may not, or did not ask. */
+  /**
+   * Returns the extra headers that approve a preflight request, or undefined if it is denied or is
+   * not a preflight.
+   */
   preflightFor({
     method,
     headers,
@@ -74,16 +81,20 @@ export class CrossOrigin {
     };
   }
 
-  /** A browser sends some POSTs of any page without asking first, and only hides the answer. */
+  /**
+   * Refuses POSTs from disallowed origins. Browsers send some POSTs without a preflight, and only
+   * hide the response.
+   */
   refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
     if (method !== 'POST' || !isOfOtherOrigin(headers['sec-fetch-site'])) return undefined;
     return this.#allowedFor(headers.origin, url) === undefined ? notAllowed() : undefined;
   }
 
-  /** A browser opens a WebSocket for any page, and lets it read what comes. */
+  /** Refuses WebSockets from disallowed origins. Browsers let any page open a WebSocket and read from it. */
   refusalOfSocket({ headers, url = '' }: IncomingMessage): Failure | undefined {
     const { origin, host, 'sec-fetch-site': site } = headers;
-    // Not every browser sends the latter with a WebSocket. Behind a proxy only the latter is right.
+    // Not every browser sends `Sec-Fetch-Site` with a WebSocket, but behind a proxy it is the only
+    // reliable header.
     if (origin === undefined || site === 'same-origin') return undefined;
     if (site === undefined && URL.parse(origin)?.host === host?.toLowerCase()) return undefined;
     return this.#allowedFor(origin, url) === undefined ? notAllowed() : undefined;
@@ -103,7 +114,7 @@ function matches(origin: string, [scheme = '', domain = '']: readonly string[]):
   return origin === scheme + subdomain + domain && SUBDOMAIN.test(subdomain);
 }
 
-/** By the `Sec-Fetch-Site` of a request. */
+/** `site` is the request's `Sec-Fetch-Site` header. */
 export function isOfOtherOrigin(site: unknown): boolean {
   return site === 'cross-site' || site === 'same-site';
 }
@@ -115,7 +126,10 @@ function notAllowed(): Failure {
   );
 }
 
-/** Everything that the router might take for such a route, which decodes a path first. */
+/**
+ * True for any target that the router might match to an administrative route. The router decodes
+ * paths first.
+ */
 function isAdministrative(target: string): boolean {
   if (!target.startsWith('/')) return true;
   try {
@@ -127,7 +141,7 @@ function isAdministrative(target: string): boolean {
 
 type Fields = OutgoingHttpHeaders | OutgoingHttpHeader[];
 
-/** The answers of a server whose every answer has the fields of `crossOrigin`, whatever writes it. */
+/** Returns a response class that adds the CORS headers to every response, whichever code writes it. */
 export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
   return class<R extends IncomingMessage = IncomingMessage> extends ServerResponse<R> {
     override writeHead(status: number, first?: string | Fields, second?: Fields): this {
@@ -139,7 +153,7 @@ export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
   };
 }
 
-/** A name may come more than once then, which an object cannot say. */
+/** Converts headers to a flat list, which unlike an object can repeat a name. */
 function flat(fields: Fields | undefined): OutgoingHttpHeader[] {
   if (fields === undefined) return [];
   if (Array.isArray(fields)) return fields;

@@ -1,6 +1,6 @@
 /**
- * Two servers that answer alike, by what they have read: `node:http` alone, and the same behind an edge. What
- * a peer sees of them must not differ.
+ * Two servers that echo the request they have parsed: plain `node:http`, and `node:http` behind the
+ * hot edge. A peer must see no difference between them.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
@@ -12,7 +12,7 @@ import type { Http1Edge, Http1Request } from '@kvstore/http1';
 export const PREFIX = '/k/';
 const FIELDS = ['if-match', 'content-type', 'x-request-id'];
 
-/** Status, header lines and body of what was read. */
+/** Builds the status, headers and body that echo a parsed request. */
 function echo(
   method: string,
   target: string,
@@ -30,7 +30,7 @@ function echo(
 
 export interface EchoServer {
   readonly port: number;
-  /** Requests that the edge answered; none of a server without one. */
+  /** The requests that the edge answered. Empty for a server without an edge. */
   readonly hot: readonly Http1Request[];
   readonly edge: Http1Edge | undefined;
   close(): Promise<void>;
@@ -39,7 +39,7 @@ export interface EchoServer {
 export interface EchoOptions {
   readonly edge: boolean;
   readonly limits?: Partial<HttpLimits>;
-  /** Instead of the echo. */
+  /** Handles requests instead of the echo. */
   readonly handler?: (request: Http1Request) => void;
 }
 
@@ -142,8 +142,8 @@ export async function talk(port: number, pieces: readonly Buffer[]): Promise<Tal
 }
 
 /**
- * Of the event loop, which is the servers' too: what they do about a piece is done, so that an end overtakes
- * nothing.
+ * Event loop turns to wait between pieces. The servers share this loop, so they finish handling
+ * each piece before the connection is ended.
  */
 const TURNS_BETWEEN = 2;
 const TURNS_BEFORE_END = 12;
@@ -165,7 +165,7 @@ export function collect(socket: Socket): Promise<Talk> {
   });
 }
 
-/** Without what may differ: times and generated request ids. */
+/** The received text without the parts that may differ: times and generated request ids. */
 export function comparable({ received }: Talk): string {
   return received
     .replaceAll(/\r\nDate: [^\r]*/gi, '\r\nDate: …')

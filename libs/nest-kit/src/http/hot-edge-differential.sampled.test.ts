@@ -1,6 +1,7 @@
 /**
- * The edge against `node:http`: the same bytes, cut anywhere, give the same answers and the same end. What
- * the edge would read in another way than the server behind it could be smuggled past either.
+ * Compares the edge with `node:http`: the same bytes, split anywhere, must give the same responses
+ * and close the connection in the same way. Any difference in parsing would allow request
+ * smuggling.
  */
 import { amount } from '@kvstore/testing';
 import fc from 'fast-check';
@@ -130,7 +131,7 @@ test.each(CASES)('%s, after a good request and before one', async (_what, bytes)
   await expectAlike([Buffer.from(AFTER, 'latin1'), Buffer.from(bytes + AFTER, 'latin1')]);
 });
 
-/** After one of the `rare` ones the edge hands the connection over, and reads no more of it. */
+/** After one of the `rare` values, the edge hands the connection over, and reads no more of it. */
 const mostly = (common: readonly string[], rare: readonly string[]): fc.Arbitrary<string> =>
   fc.noBias(
     fc.oneof(
@@ -174,7 +175,7 @@ const requests = fc.array(usual, { minLength: 1, maxLength: 5 }).map((all) =>
     })
     .join(''),
 );
-/** Evenly from 0 to below 1. Most of the values of `fc.double` are next to 0. */
+/** Uniform in [0, 1). `fc.double` is not used, because most of its values are close to 0. */
 const share = fc.noBias(fc.nat(9_999)).map((n) => n / 10_000);
 const mutation = fc.record({
   // Parsers differ most at the end of a name or a line.

@@ -27,7 +27,7 @@ afterEach(async () => {
   await server.close();
 });
 
-/** Waits, turn by turn of the event loop, which is the server's too. */
+/** Polls once per turn of the event loop, which the server shares. */
 async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise(setImmediate);
 }
@@ -277,7 +277,7 @@ describe('time', () => {
     const answerAtMs = performance.now() + 1_100;
     await until(() => performance.now() > answerAtMs);
     server.hot.forEach(answerHot);
-    // The clock is due before the turn ends.
+    // Block the loop, so that the timeout check is due before the turn ends.
     const blockedUntilMs = performance.now() + 5;
     while (performance.now() < blockedUntilMs);
     expect(targets(await received)).toEqual(['a']);

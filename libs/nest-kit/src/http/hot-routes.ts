@@ -1,7 +1,7 @@
 /**
- * Puts an `Http1Edge` before a server of `node:http`: every connection begins at the edge, and the server gets
- * it when a request is none for the hot routes. There stays one listening socket, and one server that counts
- * connections and waits for their end.
+ * Puts an `Http1Edge` in front of a `node:http` server. Every connection starts at the edge, and is
+ * handed to the server at its first request outside the hot routes. There is still one listening
+ * socket, and one server that counts connections and waits for them to close.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -12,7 +12,7 @@ import { answerClientError } from './client-error.ts';
 import { CrossOrigin, isOfOtherOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
-/** The routes, and what answers them. Everything else about HTTP is the server's. */
+/** The hot routes and their handler. The server handles all other HTTP. */
 export type HotRoutes = Pick<
   Http1Options,
   'methods' | 'prefix' | 'fields' | 'serves' | 'servesBody' | 'handler'
@@ -57,7 +57,7 @@ export function serveHotRoutes(
 
 const PLAIN_MEDIA_TYPE = /^[a-z]+\/[a-z][a-z0-9.+-]*(; ?charset=[a-z0-9-]+)?$/i;
 
-/** Leaves to the server each POST that it might refuse: for the page that sent it, or for its Content-Type. */
+/** Leaves a POST to the server if the server might refuse it because of its origin or Content-Type. */
 function withPostChecks(routes: HotRoutes): HotRoutes {
   return {
     ...routes,

@@ -395,7 +395,7 @@ test('a body for which there is no room is refused unread, until another request
   const first = connect(small.port, '127.0.0.1');
   let answer = '';
   first.on('data', (chunk: Buffer) => (answer += chunk.toString()));
-  // More than there is room for: one request always fits.
+  // This body exceeds the budget, but a single request is always admitted.
   first.write(head(120));
   const body = { method: 'POST', body: 'x'.repeat(10) };
   let refused: Response;

@@ -40,9 +40,9 @@ export interface HttpAppOptions {
   /** Origins whose pages may use the routes, or `*`; by default none. */
   readonly corsOrigins?: readonly string[];
   /**
-   * Why a request is not served at all, whatever its route; undefined: it is. Hot routes and WebSockets are not asked
-   * here, nor are the questions of browsers before a request of another origin. `route`: the path of its route, as it is
-   * declared. Undefined: there is none.
+   * Returns a failure to refuse a request on any route, or undefined to serve it. Not called for
+   * hot routes, WebSockets or CORS preflights. `route` is the declared path of the matching route,
+   * or undefined if none matches.
    */
   readonly refusalOf?: (
     request: IncomingMessage,
@@ -125,12 +125,12 @@ export class HttpApp {
     return new HttpApp(app, limits, crossOrigin, sockets, options.log);
   }
 
-  /** A provider of the application. */
+  /** Returns a Nest provider of the application. */
   get<T>(token: symbol | (new (...dependencies: never[]) => T)): T {
     return this.#app.get<T>(token, { strict: false });
   }
 
-  /** Has these routes served before Nest and Fastify, by the same port. Call it before `listen`. */
+  /** Serves these routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
   serveHot(routes: HotRoutes): void {
     assert(this.#edge === undefined, 'an application has one set of hot routes');
     this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
@@ -141,7 +141,10 @@ export class HttpApp {
     this.#server.prependListener('connection', listener);
   }
 
-  /** Each connection is for the listener, which passes it on by `serve`. Call it after `serveHot`, and before `listen`. */
+  /**
+   * Routes each connection to a front listener, which passes it on by calling `serve`. Call it
+   * after `serveHot`, and before `listen`.
+   */
   putBehind(open: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;
     const own = server.listeners('connection');
@@ -154,8 +157,8 @@ export class HttpApp {
   }
 
   /**
-   * Connections that ask for `target` as a WebSocket are for `take`, which has to end them before `close` can resolve.
-   * They count as connections of the server.
+   * Passes WebSocket connections for `target` to `take`, which has to close them before `close` can
+   * resolve. They count as connections of the server.
    */
   serveWebSocket(target: string, take: TakeSocket): void {
     this.#sockets.add(target, take);
@@ -223,7 +226,8 @@ function fastifyAdapter(
     http: {
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.headersTimeoutMs,
-      // Why rarer: Node's timer runs without any connection too, and would wake an idle process every second.
+      // Checked less often, because Node's timer runs even without connections, and would wake an
+      // idle process every second.
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
       // Why: Node answers a missing Host without a body; `configure` checks it.
       requireHostHeader: false,

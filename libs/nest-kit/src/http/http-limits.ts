@@ -1,20 +1,26 @@
-/** What a client may send, how long it may take, and how many may come. */
+/** Limits on the size and duration of requests, and on the number of connections. */
 export interface HttpLimits {
-  /** Of the request line and all headers together. */
+  /** The maximum size of the request line and all headers together. */
   readonly headerBytesMax: number;
-  /** Of bodies that Fastify reads. */
+  /** The maximum size of a body that Fastify reads. */
   readonly bodyBytesMax: number;
-  /** Of bodies that are left to the handlers: what one counts whose length is not announced. */
+  /** The size assumed for a body that a handler reads itself, if it has no Content-Length. */
   readonly rawBodyBytesMax: number;
-  /** Of the bodies of all requests that are not answered yet, those for the hot routes apart. */
+  /** The maximum total body size of all unanswered requests, excluding hot routes. */
   readonly bodiesBytesMax: number;
-  /** From the first byte of a request to the end of its headers. */
+  /** The timeout from the first byte of a request to the end of its headers. */
   readonly headersTimeoutMs: number;
-  /** From the first byte of a request to the end of its body. `excludingBackpressure` extends it. */
+  /**
+   * The timeout from the first byte of a request to the end of its body. `excludingBackpressure`
+   * extends it.
+   */
   readonly requestTimeoutMs: number;
   /** How long a connection may idle between requests. */
   readonly keepAliveTimeoutMs: number;
-  /** How often the limits above are checked; a fifth as often for what Node's own server serves. */
+  /**
+   * The interval at which timeouts are checked. It is five times as long for connections that
+   * Node's own server handles.
+   */
   readonly timeoutCheckMs: number;
   readonly connectionsMax: number;
 }

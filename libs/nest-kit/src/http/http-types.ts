@@ -1,4 +1,4 @@
-/** What our handlers use of Fastify's request and reply; the adapter's types satisfy them. */
+/** The parts of Fastify's request and reply that our handlers use; the adapter's types satisfy them. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export interface HttpRequest {

@@ -1,9 +1,9 @@
-/** The end of a response of node:http, also of a pipelined one. */
+/** Detects the end of a node:http response, including a pipelined one. */
 import type { ServerResponse } from 'node:http';
 
 /** Calls back once when the response is sent or its connection is lost. Returns a function that cancels this. */
 export function onClosed(response: ServerResponse, callback: () => void): () => void {
-  // Why the socket too: a pipelined response gets no event when its connection closes.
+  // Listen on the socket too: a pipelined response gets no event when its connection closes.
   const { socket } = response.req;
   const cancel = (): void => {
     response.off('close', closed);

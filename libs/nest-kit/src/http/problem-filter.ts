@@ -1,7 +1,7 @@
 /**
- * The one place where an exception becomes an answer: whatever a route, Nest or Fastify throws leaves
- * as a problem document. What is not known here is INTERNAL: logged with the request id, and the
- * client learns the id only.
+ * The one place where an exception becomes an answer: whatever a route, Nest or Fastify throws
+ * leaves as a problem document. An unrecognized error becomes INTERNAL: logged with the request id,
+ * and the client learns the id only.
  */
 import { crashIfInvariant } from '@kvstore/std';
 import { Catch, HttpException, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
@@ -82,7 +82,10 @@ function isNotFound(exception: unknown): boolean {
   return exception instanceof HttpException && exception.getStatus() === 404;
 }
 
-/** Codes of Fastify, and the HTTP status as the last resort: a 4xx of the framework is no 500. */
+/**
+ * Maps Fastify's error codes to failures. Falls back on the HTTP status, so that a 4xx from the
+ * framework does not become a 500.
+ */
 function failureOfFramework(
   exception: unknown,
   bodyBytesMax: number,

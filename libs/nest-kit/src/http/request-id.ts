@@ -16,7 +16,7 @@ export function requestIdOf(given: string | undefined): string {
   return given !== undefined && ACCEPTED.test(given) ? given : newRequestId();
 }
 
-/** Of a request that Node has read. */
+/** Returns the request id for headers that Node has parsed. */
 export function requestIdIn(headers: IncomingHttpHeaders): string {
   const given = headers[REQUEST_ID_HEADER];
   return requestIdOf(typeof given === 'string' ? given : undefined);

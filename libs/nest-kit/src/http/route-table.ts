@@ -1,7 +1,7 @@
 /** The routes of an application, to tell a wrong method (405) from a wrong path (404). */
 
 interface Route {
-  /** Without a trailing `*`. One that begins with a colon is any text. */
+  /** The path segments, without a trailing `*`. A segment that begins with a colon matches any text. */
   readonly segments: readonly string[];
   readonly wildcard: boolean;
   readonly methods: Set<string>;

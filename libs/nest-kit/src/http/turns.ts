@@ -1,14 +1,16 @@
 /**
- * Pipelined requests, which Node hands out side by side. Reads may be served so, and writes, which the store takes in
- * their order. But a read sees the writes before it and none behind it (RFC 9112, 9.3.2): it has to wait, and so do they.
+ * Orders pipelined requests, which Node dispatches concurrently. Consecutive reads may run
+ * concurrently, and so may consecutive writes, which the store applies in order. But a read must
+ * see all earlier writes and no later ones (RFC 9112, 9.3.2), so reads and writes wait for each
+ * other.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Requests of one kind that follow each other on a connection. */
+/** Consecutive reads, or consecutive writes, on one connection. */
 interface Turn {
   readonly isRead: boolean;
-  /** Answers leave in order: with it all of them have left. */
+  /** The turn's last response. Responses are sent in order, so the turn is over once it is sent. */
   last: ServerResponse;
   readonly begins: Promise<void>;
 }

@@ -1,13 +1,13 @@
 /**
- * Which requests make their connection a WebSocket (RFC 6455, 4.2.1). Every other one stays a request, whatever upgrade
- * it offers, and so does one of a page that may not use the server: it is answered as any other.
+ * Decides which requests are upgraded to a WebSocket (RFC 6455, 4.2.1). Any other upgrade request,
+ * including one from a disallowed origin, is answered as an ordinary request.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Failure } from '@kvstore/contract';
 import type { CrossOrigin } from './cross-origin.ts';
 
-/** Takes the connection; `head` are the bytes of it that came behind the request. */
+/** Takes over the connection. `head` holds the bytes that were received after the request. */
 export type TakeSocket = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 const KEY = /^[\w+/]{22}==$/;
@@ -20,7 +20,7 @@ export class WebSocketRoutes {
     this.#crossOrigin = crossOrigin;
   }
 
-  /** `target` has no query, because a parameter would be passed over without a word. */
+  /** `target` has no query, because a parameter would be silently ignored. */
   add(target: string, take: TakeSocket): void {
     this.#routes.set(target, take);
   }

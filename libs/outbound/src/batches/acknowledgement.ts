@@ -1,7 +1,7 @@
 /** How a receiver declines a batch, and which answers of a webhook acknowledge one. */
 import type { IncomingMessage } from 'node:http';
 
-/** The receiver has answered, and would answer the same batch alike. Any other error counts as temporary. */
+/** The receiver has rejected the batch, and would reject it again. Any other error counts as temporary. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
   readonly code: 'refused' | 'too-large';

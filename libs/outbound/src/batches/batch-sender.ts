@@ -17,14 +17,14 @@ export interface Batch {
   send(): Promise<void>;
 }
 
-/** Takes the first items that wait, up to `countMax`. `signal` also applies to `send`. */
+/** Builds a batch from the first pending items, up to `countMax`. `signal` also applies to `send`. */
 type MakeBatch = (countMax: number, signal: AbortSignal) => Promise<Batch>;
 
 export interface BatchFailure {
   readonly kind: 'failed';
   readonly reason: string;
   readonly pauseMs: number;
-  /** Set if the receiver refuses the first item by itself. */
+  /** Set if the receiver refuses the first item even when it is sent alone. */
   readonly refusal: RefusedError['code'] | undefined;
 }
 
@@ -57,7 +57,7 @@ export class BatchSender {
     this.#limit = countMax;
   }
 
-  /** One call at a time. It never rejects. */
+  /** Sends one batch. Calls must not overlap. Never rejects. */
   async attempt(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
     const attempt = new AbortController();
     const abort = (): void => attempt.abort();

@@ -19,7 +19,7 @@ export interface CertificateReport {
   readonly warnings: readonly string[];
 }
 
-/** Certificates of 90 days are renewed 30 days before they expire. */
+/** Warn 14 days before expiry. A 90-day certificate should have been renewed 30 days before. */
 const WARNING_MS = 14 * 86_400_000;
 
 export class CertificatesInUse {
@@ -29,7 +29,10 @@ export class CertificatesInUse {
   readonly #sources = new Map<string, CertificateSource>();
   readonly #validities = new WeakMap<Certificates, readonly Validity[]>();
 
-  /** Why by the log: a thread has one, and every reader of certificates is given it. */
+  /**
+   * The list is keyed by the logger, because each thread has one, and all code that reads
+   * certificates receives it.
+   */
   static of(log: object): CertificatesInUse {
     const list = this.#byLog.get(log) ?? new CertificatesInUse();
     this.#byLog.set(log, list);

@@ -1,7 +1,7 @@
 /** The period in which the certificates of a TLS connection are valid. */
 import { X509Certificate } from 'node:crypto';
 
-/** The own chain and the authorities, in PEM. */
+/** This side's certificate chain and the trusted CAs, in PEM. */
 export interface Certificates {
   readonly cert?: string | Buffer | undefined;
   readonly ca?: string | Buffer | undefined;
@@ -15,7 +15,7 @@ export interface Validity {
 
 const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1-----/gs;
 
-/** One period for the own chain, and one for the authorities, as far as the files have them. */
+/** Returns one validity period for this side's chain and one for the CAs, where present. */
 export function validitiesOf({ cert, ca }: Certificates, nowMs: number): readonly Validity[] {
   const chain = certificatesIn(cert);
   const authorities = relevantAuthorities(certificatesIn(ca), chain.at(-1), nowMs);
@@ -24,14 +24,17 @@ export function validitiesOf({ cert, ca }: Certificates, nowMs: number): readonl
   );
 }
 
-/** Words such as "expired on …". Undefined within the period. */
+/** Returns a phrase such as "expired on …", or undefined within the validity period. */
 export function whyInvalid({ fromMs, toMs }: Validity, nowMs: number): string | undefined {
   const iso = (ms: number): string => new Date(ms).toISOString();
   if (nowMs > toMs) return `expired on ${iso(toMs)}`;
   return nowMs < fromMs ? `is not valid before ${iso(fromMs)}` : undefined;
 }
 
-/** Says why `next` must not replace `current`: it would put an invalid certificate in the place of a valid one. */
+/**
+ * Returns a reason to refuse `next` if it would replace a valid certificate in `current` with an
+ * invalid one.
+ */
 export function refusedReplacement(
   current: Certificates,
   next: Certificates,
@@ -48,7 +51,7 @@ export function refusedReplacement(
   return undefined;
 }
 
-/** Whether one of the authorities has signed the own chain. */
+/** Whether one of the authorities has signed this side's chain. */
 export function trustsItself({ cert, ca }: Certificates): boolean {
   const authorities = certificatesIn(ca);
   return certificatesIn(cert).some((own) =>
@@ -57,8 +60,8 @@ export function trustsItself({ cert, ca }: Certificates): boolean {
 }
 
 /**
- * A file may keep authorities that were renewed or have retired. So only the best one of each name counts, and an
- * invalid one only if it has signed the own chain, or if none is valid.
+ * A file may keep authorities that were renewed or have retired. So only the best one of each name
+ * counts, and an invalid one only if it has signed this side's chain, or if none is valid.
  */
 function relevantAuthorities(
   all: readonly X509Certificate[],

@@ -1,9 +1,10 @@
 /**
- * Decides whether a connection passes the proxy.
+ * Decides whether a connection goes through the proxy.
  *
  * Invariants
- *   1. A connection to this machine never does: the proxy would connect to its own.
- *   2. The proxy gets no refused address, and no name that resolves to one here. Other names are the proxy's to check.
+ *   1. A connection to this machine never does: the proxy would connect to its own machine.
+ *   2. The proxy gets no refused address, and no name that resolves to one here. The proxy must
+ *      check other names.
  */
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -24,7 +24,7 @@ export interface TunnelProgress {
   unanswered?: string | undefined;
 }
 
-/** Makes `agent` choose, for each new connection, between a tunnel and its own way. */
+/** Makes `agent` choose, for each new connection, between a tunnel and a direct connection. */
 export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: string): void {
   const connect = agent.createConnection.bind(agent) as (to: object) => Duplex;
   const route = async ({

@@ -26,7 +26,7 @@ export class DataEncryption {
     keyring?.monitor(data);
   }
 
-  /** A reseal goes on after the answer. */
+  /** A reseal continues in the background after the reply. */
   answer(request: EncryptionRequest): EncryptionState {
     const keyring = this.#keyring;
     if (request === 'reseal' && keyring && !this.#isResealing) this.#reseal(keyring).catch(crash);

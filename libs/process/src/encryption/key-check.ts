@@ -1,10 +1,10 @@
 /**
  * Keeps a process without the cluster's master key out of an encrypted cluster.
  *
- * Invariant: a consensus with a new disk becomes a member only after it has unwrapped the data key that each
- * answering member shows in its `hello`. Until then it encrypts no file, and its storage fetches nothing.
- * So a refused start leaves no plain text, and nothing that needs the wrong key.
- * Directories that have taken part are not checked: members get a key, or change it, one at a time.
+ * Invariant: a consensus with a new disk becomes a member only after it has unwrapped the data key
+ * that each answering member shows in its `hello`. Until then it encrypts no file, and its storage
+ * fetches nothing. So a refused start leaves no plain text, and nothing that needs the wrong key.
+ * Directories of existing members are not checked: members get a key, or change it, one at a time.
  */
 import type { MemberHello } from '@kvstore/contract';
 import {
@@ -18,13 +18,13 @@ import type { NodeId } from '@kvstore/std';
 import type { NodeContext } from '../node-context.ts';
 
 interface Names {
-  /** The one that wants to join. */
+  /** The node that wants to join. */
   readonly node: string;
   readonly member: string;
   readonly masterKey: string;
 }
 
-/** For `MemberHello`. */
+/** Encodes the current wrapped data key for `MemberHello`. */
 export function dataKeyText(keyring: Keyring): string {
   return Buffer.from(encodeWrappedKey(keyring.current().wrapped)).toString('base64');
 }
@@ -39,7 +39,8 @@ export async function requireKeysOf(
     const key = decodeWrappedKey(Buffer.from(dataKey, 'base64'));
     const names = { node, member, masterKey: key.masterKey };
     requireMasterKey(keyring, names);
-    // Why also this: two key services may each have a key of that name.
+    // Unwrap the key too, because two key services may each have a different key with the same
+    // name.
     await keyring?.open(key).catch((error: unknown) => {
       throw error instanceof KeyUnavailableError ? refusal(names, error.message) : error;
     });

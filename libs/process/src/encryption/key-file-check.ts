@@ -4,7 +4,7 @@ import { timelyReader, whyUnreadable } from './timely-reader.ts';
 
 const SAVE_DATA = 'If it is lost, make a backup or run `kvstore export` before any restart.';
 
-/** The returned check rejects with `KeyUnavailableError`. `name` is that of the key in memory. */
+/** The returned check rejects with `KeyUnavailableError`. `name` is the name of the key in memory. */
 export function keyFileCheck(path: string, name: string): () => Promise<void> {
   const read = timelyReader(path);
   return async () => {

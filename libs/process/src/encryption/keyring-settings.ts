@@ -1,4 +1,7 @@
-/** From the options `encryption.*` to a keyring. Incomplete options are refused: they must never mean plain text. */
+/**
+ * Builds a keyring from the `encryption.*` options. Incomplete options are refused: they must never
+ * mean plain text.
+ */
 import { closeSync, existsSync, globSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { type Config, pathValue } from '@kvstore/config';

@@ -3,7 +3,10 @@ import { type Config, hasEncryption } from '@kvstore/config';
 import type { RotatingKeyring } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 
-/** Undefined: encryption is off. Its timers do not keep the process alive. Throws `StartError` or `KeyUnavailableError`. */
+/**
+ * Returns undefined if encryption is off. The keyring's timers do not keep the process alive.
+ * Throws `StartError` or `KeyUnavailableError`.
+ */
 export async function openKeyring(
   config: Config,
   log: EventLog,

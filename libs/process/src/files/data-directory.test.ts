@@ -124,7 +124,7 @@ describe('the data directory', () => {
     await directory.found('c1', { [member.node]: directory.identity.disk });
     const whole = disk.peek('identity.json');
     const damaged: Uint8Array[] = [];
-    // Without the line's end it says the same.
+    // The last byte is skipped, because losing only the final newline changes nothing.
     for (let length = 0; length < whole.length - 1; length++) {
       damaged.push(whole.slice(0, length));
     }
@@ -144,7 +144,8 @@ describe('the data directory', () => {
         (error: StartError) => count(error.code),
       );
     }
-    // In the name of the checksum, which says nothing of the member.
+    // The only harmless flips are in the field name `checksum`, which says nothing about the
+    // member.
     expect(outcomes.get('the same')).toBeLessThanOrEqual('checksum'.length * 8);
     expect([...outcomes.keys()].toSorted()).toEqual(['DATA_DIR_DAMAGED', 'the same']);
   });

@@ -1,6 +1,7 @@
 /**
- * The data directory of one process: of one cluster and one member for ever, and with an
- * incarnation that grows durably with every start. The caller holds the directory's lock.
+ * The data directory of one process. It belongs permanently to one cluster and one member, and has
+ * a durable incarnation number that increases with every start. The caller holds the directory's
+ * lock.
  *
  *   identity.json   {format, cluster, node, incarnation, disk, established,
  *                    cluster_id?, founders?, cluster_tag?, yielded_to?, checksum?}
@@ -12,13 +13,13 @@
  * directory without them is damaged, not new. `yielded_to` names the node for whose older cluster
  * an empty store has stopped for good.
  *
- * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of one that may be
- * missing would make the member forget its cluster.
+ * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of an optional field
+ * would make the member forget its cluster.
  *
- * `format` is 2 once the data has a feature level that the release cannot read. The release then
- * refuses the directory and says that a later version wrote it. What it would say of the files
- * inside is that they are damaged. It is 3 from before the first encrypted byte on, so that
- * `540eda48` refuses the directory in the same way.
+ * `format` is 2 once the data has a feature level that the first release cannot read. That release
+ * then refuses the directory and says that a later version wrote it, instead of reporting its files
+ * as damaged. `format` becomes 3 before the first encrypted byte is written, so that `540eda48`
+ * refuses the directory in the same way.
  *
  * The file is replaced atomically (temporary file, fsync, rename, fsync of the directory) before
  * anything of the new incarnation leaves the process.
@@ -45,13 +46,13 @@ export interface NodeIdentity {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly disk: string;
-  /** The member has taken part before: its log must be there. */
+  /** The member has participated in the cluster before, so its log must exist. */
   readonly established: boolean;
   readonly clusterId: string | undefined;
   readonly founders: MemberHello['founders'];
   readonly clusterTag: number | undefined;
   readonly yieldedTo: string | undefined;
-  /** 1: the release can open the directory. */
+  /** The directory's format. The first release can open only format 1. */
   readonly format: number;
 }
 
@@ -70,7 +71,7 @@ const FORMAT_ENCRYPTED = 3;
 const IDENTITY = 'identity.json';
 const SECRET = 'cluster-secret';
 const SECRET_BYTES = 32;
-/** The same minimum as the option's. */
+/** The same minimum as for the option `cluster_secret`. */
 const SECRET_BYTES_MIN = 16;
 const DISK_BYTES = 12;
 
@@ -112,7 +113,8 @@ export class DataDirectory {
   }
 
   /**
-   * The node that the directory belongs to. Changes nothing. Undefined: it has no data yet. Throws `StartError`.
+   * The node that the directory belongs to. Changes nothing. Returns undefined if it has no data
+   * yet. Throws `StartError`.
    */
   static async ownerOf(disk: Disk, path: string): Promise<DirectoryOwner | undefined> {
     const stored = await readIdentity(disk, path);
@@ -132,32 +134,38 @@ export class DataDirectory {
     return clusterTag ?? (clusterId === undefined ? undefined : clusterTagOf(clusterId));
   }
 
-  /** The cluster is founded, and this disk is one of its founders. */
+  /** Records that the cluster is founded, and that this disk is one of its founders. */
   async found(clusterId: string, founders: NonNullable<NodeIdentity['founders']>): Promise<void> {
     this.#identity = { ...this.#identity, clusterId, founders };
     await this.#write();
   }
 
-  /** The member is about to take part: from now on a missing log is damage. */
+  /** Records that the member is about to participate. From now on, a missing log counts as damage. */
   async establish(): Promise<void> {
     if (this.#identity.established) return;
     this.#identity = { ...this.#identity, established: true };
     await this.#write();
   }
 
-  /** The cluster that what is stored here belongs to. */
+  /** Records which cluster the stored data belongs to. */
   async learnCluster(clusterTag: number): Promise<void> {
     this.#identity = { ...this.#identity, clusterTag };
     await this.#write();
   }
 
-  /** The store here is empty, and `node` is of an older cluster that had a member of this name. */
+  /**
+   * Records that this empty store yields to `node`, which belongs to an older cluster that had a
+   * member of this name.
+   */
   async yieldTo(node: NodeId): Promise<void> {
     this.#identity = { ...this.#identity, yieldedTo: node };
     await this.#write();
   }
 
-  /** The data has a feature level that the release cannot read: it refuses the directory from now on. */
+  /**
+   * Makes the first release refuse this directory from now on, because it cannot read the data's
+   * feature level.
+   */
   async refuseRelease(): Promise<void> {
     if (this.#identity.format >= FORMAT_PLAIN) return;
     this.#identity = { ...this.#identity, format: FORMAT_PLAIN };
@@ -172,11 +180,12 @@ export class DataDirectory {
   /** Must resolve before the first encrypted byte is written. Versions without encryption then refuse the directory. */
   async markEncrypted(): Promise<void> {
     this.#identity = { ...this.#identity, format: FORMAT_ENCRYPTED };
-    // Why written even if it was set: an earlier call may have failed, or may not have finished.
+    // Write even if the format was already set: an earlier call may have failed, or may not have
+    // finished.
     await this.#write();
   }
 
-  /** One after another: a storage may learn its cluster and a feature level at once. */
+  /** Serializes writes, because a storage may learn its cluster and a feature level concurrently. */
   #write(): Promise<void> {
     const written = this.#writing.then(() => this.#replace());
     this.#writing = written.catch(() => undefined);
@@ -199,7 +208,7 @@ export class DataDirectory {
     };
     const text = JSON.stringify({ ...stored, checksum: checksumOf(stored) });
     await this.#file.write(encodeUtf8(`${text}\n`));
-    // Why: the next start writes it again, on a full disk too.
+    // Reserve space, because the next start must rewrite the file even if the disk is full.
     this.#file.reserve();
   }
 }
@@ -216,7 +225,7 @@ export async function clusterSecret(
   return generated;
 }
 
-/** For a process that shares its cluster with others and must not make a secret of its own. */
+/** Like `clusterSecret`, but never generates one. Used by a process that shares its cluster with others. */
 export async function existingClusterSecret(
   disk: Disk,
   configured: string | undefined,
@@ -230,7 +239,7 @@ export async function existingClusterSecret(
   );
 }
 
-/** The same, with the second secret that this process accepts, if there is one. */
+/** Returns the existing cluster secret, along with the second secret that this process accepts, if any. */
 export async function clusterSecrets(
   disk: Disk,
   { clusterSecret: first, clusterSecretAlso: also }: Pick<Config, SecretField>,

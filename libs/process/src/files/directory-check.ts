@@ -1,8 +1,10 @@
 /**
- * Checks that the data path still leads to the files that this process has opened. Open files go on
- * taking writes after they are deleted, moved or hidden by a mount, and the next start lacks those writes.
+ * Checks that the data path still leads to the files that this process has opened. Open files keep
+ * accepting writes after they are deleted, moved or hidden by a mount, and the next start lacks
+ * those writes.
  *
- * Invariant: only proof counts as a fault. Any other error of the file system is passed on.
+ * Invariant: a fault is reported only if it is certain. Any other error of the file system is
+ * passed on.
  */
 import type { BigIntStats } from 'node:fs';
 import { type FileHandle, open, readFile, stat } from 'node:fs/promises';
@@ -32,7 +34,7 @@ export class DirectoryCheck {
     this.#checks.push(async () => {
       const found = await statOf(path);
       if (found === undefined) return 'directory-missing';
-      // Why again: some network file systems renumber their inodes.
+      // Stat the handle again: some network file systems renumber their inodes.
       if (!isSameFile(found, own) && !this.#isClosed) own = await handle.stat({ bigint: true });
       return isSameFile(found, own) ? undefined : 'directory-replaced';
     });

@@ -16,7 +16,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crash } from '@kvstore/std';
 
 export interface FollowOptions<Content> {
-  /** `read` is called only when the content of one of them has changed. */
+  /** `read` is called only when the content of one of these files has changed. */
   readonly paths: readonly string[];
   /** The content read at startup. */
   readonly first: Content;
@@ -53,10 +53,10 @@ export function followFiles<Content>(options: FollowOptions<Content>): () => str
 
 class FileReloader<Content> {
   readonly #options: FollowOptions<Content>;
-  /** A message without content asks for it. */
+  /** A message without content requests the main thread's content. */
   readonly #threads: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
-  /** What `#content` was read from. */
+  /** The raw file contents from which `#content` was parsed. */
   #bytes = '';
   /** The last error logged, so that it is not repeated at every poll. */
   #fault = '';
@@ -100,7 +100,7 @@ class FileReloader<Content> {
         await this.#threads?.askOthers(content);
         this.#options.onInForce?.(content);
       }
-      // Why the bytes from before the read: a change since then is found by the next poll.
+      // Keep the bytes from before the read, so that the next poll detects any change since then.
       this.#bytes = bytes;
     } catch (error) {
       if (!(error instanceof StartError)) throw error;

@@ -1,6 +1,7 @@
 /**
- * Decides which member a node runs as when its name comes from `peers` and `link_address`. That list can be older than the data
- * directory, as after `helm rollback`. The directory then wins, so that no empty folder begins beside a member's data.
+ * Decides which member a node runs as when its name comes from `peers` and `link_address`. That
+ * list can be older than the data directory, as after `helm rollback`. The directory then wins, so
+ * that the node does not start with an empty folder next to a member's data.
  *
  * Several nodes may share one data directory. So a member is another node's if `peers` has it at another address, unless it last ran
  * at this one.
@@ -16,7 +17,7 @@ import { readPeers } from './peers-file.ts';
 
 type Named = Pick<Config, 'nodeId' | 'peers' | 'linkAddress' | 'dataDir'>;
 
-/** For a configuration without `node_id`. Changes nothing on disk. Throws `StartError`. */
+/** Chooses the member for a configuration without `node_id`. Changes nothing on disk. Throws `StartError`. */
 export async function withHeldMember<Given extends Named>(
   config: Given,
   log: EventLog,

@@ -43,7 +43,7 @@ export async function readPeers(disk: Disk): Promise<KnownPeers> {
   };
 }
 
-/** `disk` has to belong to this process, or to none. */
+/** `disk` must not be in use by another process. */
 export async function writePeers(
   disk: Disk,
   { cluster, endpoints, linkAddress }: KnownPeers,

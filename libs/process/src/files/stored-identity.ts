@@ -7,13 +7,13 @@ export interface StoredIdentity {
   readonly node: string;
   readonly incarnation: number;
   readonly established: boolean;
-  /** Absent in directories of the first version, which were of one node each. */
+  /** Absent in directories from the first version, which ran only single nodes. */
   readonly disk?: string | undefined;
   readonly cluster_id?: string | undefined;
   readonly founders?: Readonly<Record<string, string>> | undefined;
   readonly cluster_tag?: number | undefined;
   readonly yielded_to?: string | undefined;
-  /** Absent in what was written before there was one. */
+  /** Absent in files written before checksums were introduced. */
   readonly checksum?: number | undefined;
 }
 
@@ -30,7 +30,7 @@ const CHECKS: Readonly<Record<keyof StoredIdentity, Check>> = {
   format: Number.isFinite,
   cluster: isText,
   node: isText,
-  // The next start adds one.
+  // The next start must be able to increment the value.
   incarnation: (value) => isCount(value) && value !== Number.MAX_SAFE_INTEGER,
   established: (value) => typeof value === 'boolean',
   disk: optional(isText),
@@ -41,7 +41,7 @@ const CHECKS: Readonly<Record<keyof StoredIdentity, Check>> = {
   checksum: optional(Number.isFinite),
 };
 
-/** `fields`: parsed JSON, in which a later version may have put more. Throws `DecodeError`. */
+/** `fields` is parsed JSON, and may have extra fields from a later version. Throws `DecodeError`. */
 export function decodeIdentity(fields: unknown): StoredIdentity {
   if (!isMapping(fields)) throw new DecodeError('it is not an object');
   for (const [name, check] of Object.entries(CHECKS)) {

@@ -1,4 +1,4 @@
-/** Finds the cluster secrets that lie in `data_dir`. They are plain text, also beside encrypted data. */
+/** Finds the cluster secrets stored in `data_dir`. They are plain text, even if the data is encrypted. */
 import { lstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 

@@ -1,6 +1,6 @@
 /**
- * Finds a recovery or a restore that has not ended. No node may start beside one: the old data may be gone
- * from its place already, and the new data not be there yet, so the node would begin empty.
+ * Detects an unfinished recovery or restore. No node may start while there is one: the old data may
+ * already be moved away and the new data still missing, so the node would start empty.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { shellWord } from '@kvstore/std';
 
-/** `dataDir` is absolute. Undefined: there is none. */
+/** `dataDir` is absolute. Returns undefined if there is no unfinished work. */
 export function unfinishedWorkIn(dataDir: string): StartError | undefined {
   if (existsSync(join(dataDir, RECOVERED))) {
     return new StartError(

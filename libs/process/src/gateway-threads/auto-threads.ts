@@ -1,13 +1,16 @@
 /** How many gateway threads a machine can use. */
 export interface Machine {
-  /** Within the CPU quota of the container. */
+  /** The usable cores, capped by the container's CPU quota. */
   readonly cores: number;
   readonly limitBytes: number;
 }
 
-/** A thread needs far less by itself. The rest keeps the caches and the largest requests at a useful size. */
+/**
+ * The memory required per thread. The thread itself needs far less. The rest keeps the caches and
+ * the largest requests at a useful size.
+ */
 const LIMIT_BYTES_PER_THREAD = 512 * 1024 ** 2;
-/** More threads would wait for the storage's. */
+/** More gateway threads would only wait for the storage thread. */
 const AUTO_THREADS_MAX = 8;
 
 /** The choice of `gateway_threads: auto`. One core is left to the storage and the consensus. */

@@ -9,7 +9,7 @@ export function joinThreads(links: ThreadLinks, log: KvLogger): GatewayThread {
   return thread;
 }
 
-/** For the main thread. `threadLinks` are for the `count` threads that it will start. */
+/** Called in the main thread. `threadLinks` are for the `count` threads that it will start. */
 export function prepareThreads(count: number, log: KvLogger) {
   const [own, ...threadLinks] = linkThreads(count);
   return { thread: joinThreads(own as ThreadLinks, log), threadLinks };

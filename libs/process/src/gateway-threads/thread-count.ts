@@ -15,7 +15,7 @@ export function chooseThreads(
   const wanted = option === 'auto' ? autoThreads(machine) : option;
   if (wanted === 1 || !parts.includes('gateway')) return { gatewayThreads: 1 };
   if (!parts.includes('storage')) {
-    // Why no warning: the systemd unit sets `auto` for every kind of process.
+    // No warning, because the systemd unit sets `auto` for every kind of process.
     if (option === 'auto') return { gatewayThreads: 1 };
     const warning = 'gateway_threads has no effect on a gateway process: start more gateways';
     return { gatewayThreads: 1, warning };
@@ -25,7 +25,10 @@ export function chooseThreads(
   return { gatewayThreads: 1, warning };
 }
 
-/** Whether this Node.js can pass a connection to another thread. If so, it has a code for refusing a socket without one. */
+/**
+ * Whether this Node.js can pass a connection to another thread. Such versions refuse to transfer an
+ * unconnected socket with a specific error code.
+ */
 function canTransferSockets(): boolean {
   const socket = new Socket();
   try {

@@ -4,7 +4,10 @@ import { checkAfterScavenge } from './forced-gc.ts';
 
 const LIMIT = 26;
 
-/** Collections after two scavenges: the first leaves 21, the second this much at its end and then later. */
+/**
+ * Counts the forced collections after two scavenges. The first scavenge leaves 21 bytes held. The
+ * second leaves `atEnd`, which then changes to `later`.
+ */
 function collections(atEnd: number, later: number, isNearLimit = () => false): number {
   const time = new VirtualTime();
   let held = 21;

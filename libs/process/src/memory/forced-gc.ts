@@ -5,8 +5,8 @@
  * it ends, and may alone reach the limit. So the size is checked again a moment later, unless
  * the process is near its memory limit.
  *
- * The last collection of a series is followed by one more. What was in use then, such as a memtable
- * during its flush, would otherwise stay until the next load.
+ * The last collection of a series is followed by one more. Memory that was still in use then, such
+ * as a memtable during its flush, would otherwise stay until the next load.
  */
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';

@@ -1,9 +1,9 @@
 /**
  * Decides when to start a full GC to free old garbage. Has no clock.
  *
- * A collection takes tens of milliseconds of CPU. Large values pass through several buffers each, so
- * one would be due several times a second. If there is enough memory, V8's own collections then take
- * over, which tolerate more garbage.
+ * A collection takes tens of milliseconds of CPU. Large values pass through several buffers each,
+ * so a collection would be due several times a second. If there is enough memory, V8's own
+ * collections then take over, which tolerate more garbage.
  *
  * Invariant: unless the process is near its memory limit, these collections run at most a tenth of the time.
  */

@@ -23,12 +23,15 @@ import type { MemoryBudget } from './memory-budget.ts';
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 
-/** Percent of the headroom between the last collection and the limit. */
+/** Marking starts at this percentage of the headroom between the last collection and the limit. */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
-/** V8 scavenges when new buffers hold four times what this flag says. */
+/** V8 scavenges when new buffers hold four times the value of its scavenger flag. */
 const YOUNG_BUFFERS_PER_FLAG = 4;
-/** That of Node.js 24. Later ones print an error for the flag, and use their own limit for young buffers. */
+/**
+ * The V8 version of Node.js 24. Later versions print an error for the flag, and use their own limit
+ * for young buffers.
+ */
 const LAST_V8_WITH_SCAVENGER_FLAG = 13;
 /** Smaller buffers are allocated on the heap. */
 const BUFFER_BYTES = 128;
@@ -51,7 +54,8 @@ export function tuneHeaps(budget: GarbageBudget): void {
   }
   let growth = 2;
   afterEachGc(() => {
-    // Why each time: V8 shrinks it when idle, and it then has to grow again.
+    // Checked each time, because V8 shrinks the young generation when idle, and it then has to grow
+    // again.
     const nextGrowth = space('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
     if (nextGrowth !== growth) setFlagsFromString(`--semi-space-growth-factor=${nextGrowth}`);
     growth = nextGrowth;
@@ -95,7 +99,7 @@ function heldBytes(): number {
   return getHeapStatistics().external_memory + space('old_space').space_used_size;
 }
 
-/** Reading it needs a file descriptor. Without one, the process counts as being at its limit. */
+/** Reading the RSS needs a file descriptor. Without one, the process counts as being at its limit. */
 function residentBytes(): number {
   try {
     return process.memoryUsage.rss();

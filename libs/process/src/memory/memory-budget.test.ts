@@ -7,7 +7,7 @@ const NODE: readonly ServicePart[] = ['gateway', 'consensus', 'storage'];
 const budget = (mib: number, parts = NODE, set = {}): MemoryBudget =>
   budgetMemory({ limitBytes: mib * MIB, cores: 8, parts, set });
 
-/** What may be held at a time, with the copies that a flush and a write on its way are made of. */
+/** The most that may be held at once, including the copies made by a flush and by a write in flight. */
 function heldBytes(of: MemoryBudget): number {
   return (
     of.memtableBytes * (of.numMemtables + 2) +

@@ -18,21 +18,21 @@ export interface MemorySettings {
   readonly blockCacheBytes: number;
   /** The cache of block indexes and filters. */
   readonly indexCacheBytes: number;
-  /** Threads that merge at a time. Each builds a segment and a value file in memory. */
+  /** The number of concurrent compaction threads. Each builds a segment and a value file in memory. */
   readonly compactors: number;
 }
 
 export interface MemoryBudget extends MemorySettings {
   readonly limitBytes: number;
-  /** Threads that serve connections. `bodyBytes`, `requestBytes` and `sentBytes` are the share of each. */
+  /** Threads that serve connections. `bodyBytes`, `requestBytes` and `sentBytes` are per thread. */
   readonly gatewayThreads: number;
   /** The number that `gateway_threads: auto` would choose. */
   readonly autoThreads: number;
-  /** The least limit for this process and the sizes that the operator has set. */
+  /** The lowest memory limit that fits this process and the sizes that the operator has set. */
   readonly neededBytes: number;
   /**
-   * What memtables and the block cache share under `tuning: auto`. `blockCacheBytes` is then the
-   * least that the cache has. 0: each has its fixed size.
+   * The memory that memtables and the block cache share under `tuning: auto`. `blockCacheBytes` is
+   * then the cache's minimum. 0 if both have fixed sizes.
    */
   readonly poolBytes: number;
   /** What decides the size of the block cache. `default`: a higher limit would not enlarge it. */
@@ -62,7 +62,7 @@ export interface MemoryBudget extends MemorySettings {
   readonly garbageBytes: number;
   /** Whether the allocator must be told to give memory back. */
   readonly isShort: boolean;
-  /** Above this resident size, the main thread pauses to collect garbage. Only if memory `isShort`. */
+  /** Above this resident size, the main thread pauses to collect garbage. Set only if `isShort` is true. */
   readonly pauseAboveBytes: number | undefined;
   /** Set if the limit is too low. */
   readonly warning: string | undefined;
@@ -74,7 +74,7 @@ export interface MemoryBudgetOptions {
   readonly parts: readonly ServicePart[];
   /** Default: 1, which is the main thread. */
   readonly gatewayThreads?: number;
-  /** What the operator has set. */
+  /** The sizes that the operator has set explicitly. */
   readonly set: Partial<MemorySettings>;
   readonly tuning?: 'off' | 'auto';
 }
@@ -99,7 +99,7 @@ const DEFAULTS = {
 
 /** Resident memory of a serving process without data. */
 const NEED_MIB = { process: 80, gateway: 10, consensus: 6, storage: 22 } as const;
-/** A gateway in a thread of its own, with the young generation of its heap. */
+/** The memory of a gateway in a thread of its own, with the young generation of its heap. */
 const GATEWAY_THREAD_BYTES = 64 * MIB;
 
 /** The share of the limit that the kernel uses for sockets and file reads. */
@@ -109,13 +109,19 @@ const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
 /** Room for what the main thread and the consensus thread can each add before a concurrent collection ends. */
 const PAUSE_MARGIN_BYTES = 2 * RELAXED_GARBAGE_BYTES;
-/** Whatever the limit. Without this cap, a node under full write load needs 100 to 200 MB more. */
+/**
+ * Caps garbage regardless of the memory limit. Without this cap, a node under full write load needs
+ * 100 to 200 MB more.
+ */
 const GARBAGE_BYTES_MAX = 52 * MIB;
 const GARBAGE_BYTES_MIN = 16 * MIB;
 
 /** Copies during a flush: the file built from a memtable, and the buffer being written. */
 const FLUSH_COPIES = 2;
-/** Few large memtables make few segments; more of them only when they stay as large as this. */
+/**
+ * A few large memtables produce fewer segments, so more memtables are used only if each can still
+ * have this size.
+ */
 const MEMTABLE_BYTES_GOOD = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
 /** The part of a pool that the block cache keeps when flushes are as far behind as they can be. */
@@ -130,7 +136,10 @@ const ANSWER_BYTES_MIN = 12 * MIB;
 const ENTRY_SHARE = 1 / 16;
 const SEGMENT_SHARE = 1 / 32;
 
-/** For each of these a storage has one compactor. The other cores are left to the requests. */
+/**
+ * A storage gets one compactor per this much memory and this many cores. The other cores are left
+ * for requests.
+ */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
 
 /** How the remaining memory is divided. */
@@ -153,13 +162,14 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
 }
 
 /**
- * The same total, as one pool (ADR 29). Memtables get as large as the pool allows, because the
- * cache has their memory whenever they do not use it.
+ * Combines the fixed memtable and cache budgets into one pool of the same total size (ADR 29).
+ * Memtables get as large as the pool allows, because the cache has their memory whenever they do
+ * not use it.
  */
 function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
   const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
   if (set.memtableBytes !== undefined) {
-    // Why of `set`: only so much was kept free for these memtables.
+    // Size the pool from `set`, because only that much was reserved for these memtables.
     return { ...fixed, poolBytes: bytesOf({ ...set, blockCacheBytes, indexCacheBytes: 0 }) };
   }
   const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
@@ -244,8 +254,8 @@ function bytesOf({
 function openShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
   const open: Share[] = [];
   if (parts.includes('gateway')) open.push('requests', 'answers');
-  // Why not both: beside its gateway, a consensus proposes the same bytes that the gateway has
-  // sent.
+  // Proposals need no share if the process has a gateway: they are the same bytes that the gateway
+  // has sent.
   else if (parts.includes('consensus')) open.push('proposals');
   if (!parts.includes('storage')) return open;
   if (set.memtableBytes === undefined) open.push('memtables');
@@ -254,7 +264,10 @@ function openShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
   return [...open, 'segments', 'ahead'];
 }
 
-/** What has no share is bounded by something else, and by its default. */
+/**
+ * Divides `bytes` among the `open` shares by weight. The others get Infinity, because their default
+ * or another limit bounds them.
+ */
 function shareOut(bytes: number, open: readonly Share[]): Readonly<Record<Share, number>> {
   const sum = open.reduce((total, share) => total + WEIGHTS[share], 0);
   const shareOf = (share: Share): number =>

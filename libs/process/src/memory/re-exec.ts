@@ -16,8 +16,9 @@ export interface CommandLine {
 
 const MMAP_THRESHOLD = 'MALLOC_MMAP_THRESHOLD_';
 /**
- * Below the 64 KiB in which Node reads a socket: a burst of uploads would leave those scattered over
- * the heap. Above the 32 KiB of pooled buffers, which small requests allocate all the time.
+ * The threshold is below the 64 KiB of Node's socket buffers, which a burst of uploads would
+ * scatter over the heap. It is above the 32 KiB of pooled buffers, which small requests allocate
+ * all the time.
  */
 const ALLOCATOR = { [MMAP_THRESHOLD]: String(40 * 1024), MALLOC_ARENA_MAX: '2' };
 

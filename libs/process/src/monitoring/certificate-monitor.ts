@@ -1,4 +1,7 @@
-/** Metrics and log lines for the certificates that a thread has in use. A thread without any has neither, and no timer. */
+/**
+ * Metrics and log lines for the certificates that a thread has in use. A thread without
+ * certificates has no metrics, log lines or timer.
+ */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { CertificatesInUse, expiryWarning } from '@kvstore/outbound';
@@ -19,7 +22,7 @@ export function monitorCertificates(metrics: MetricRegistry, log: EventLog): voi
   else start();
 }
 
-/** Unusable files are logged by their owner. */
+/** Logs changes of the warnings. Unusable files are logged by their owner instead. */
 function changeLogger(list: CertificatesInUse, log: EventLog): () => void {
   let logged: readonly string[] = [];
   return () => {

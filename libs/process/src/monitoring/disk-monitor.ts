@@ -16,7 +16,7 @@ export interface DiskMonitorOptions {
   /** An absolute path on the disk. */
   readonly path: string;
   readonly probe?: DiskProbe | undefined;
-  /** For each writer, why it cannot write, if so. */
+  /** One function per writer, which returns why it cannot write, or undefined if it can. */
   readonly writers: readonly (() => string | undefined)[];
   readonly metrics: MetricRegistry;
   /** Set in processes that serve requests. */
@@ -148,7 +148,7 @@ class DiskSpace {
           this.#freeBytes = bavail * bsize;
           this.#sizeBytes = blocks * bsize;
         },
-        // The next write there says what is wrong.
+        // Ignore the error: the next write to this disk will report it.
         () => undefined,
       )
       .finally(() => {

@@ -71,7 +71,7 @@ export class DiskProbe {
     }
   }
 
-  /** Checks anew, because the directory may have been replaced since the last round. */
+  /** Checks again, because the directory may have been replaced since the last round. */
   async #isInPlace(): Promise<boolean> {
     // The caller's own call reports any other error.
     await this.#locate().catch(() => undefined);

@@ -8,6 +8,6 @@ export type FramesOptions = RefusedFramesOptions & SecondSecretOptions;
 export function monitorFrames(options: FramesOptions): void {
   monitorRefusedFrames(options);
   monitorSecondSecret(options);
-  // Why: an alert needs the series before the first alarm.
+  // Register the gauge now, because an alert needs the series to exist before the first alarm.
   OtherStoreAlarm.of(options.metrics, options.log);
 }

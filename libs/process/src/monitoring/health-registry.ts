@@ -1,13 +1,14 @@
 /**
- * Whether this process is alive and ready, as the sum of named checks.
+ * Whether this process is alive and ready, as determined by named checks.
  *
- * A check is synchronous and cheap: it reads a state that its owner keeps, it measures nothing. Live
- * means that the process need not be restarted; ready, that it can serve requests now. Only an inquiry may ask others: it
- * runs when a request wants the whole list.
+ * A check is synchronous and cheap: it reads a state that its owner keeps, it measures nothing.
+ * Live means that the process need not be restarted; ready, that it can serve requests now. An
+ * inquiry is a check that may query other processes. It runs only when a request asks for the full
+ * list.
  */
 export interface Check {
   readonly name: string;
-  /** Undefined when all is well, else why not, in one line. */
+  /** Returns a one-line reason if the check fails, or undefined if it passes. */
   readonly failing: () => string | undefined;
 }
 
@@ -23,7 +24,7 @@ export type HealthQuestion =
   | { readonly kind: 'live' }
   | { readonly kind: 'ready'; readonly inquires: boolean; readonly awaitsCatchUp: boolean };
 
-/** Why the process is not live or not ready, in one line. Notes are no reason. */
+/** Why the process is not live or not ready, in one line. Notes are ignored. */
 export function reasonIn(results: readonly CheckResult[]): string | undefined {
   const reasons = results.flatMap(({ name, failing, isNote }) =>
     failing === undefined || isNote ? [] : `${name}: ${failing}`,
@@ -51,12 +52,12 @@ export class HealthRegistry {
     this.#ready.push({ name, failing });
   }
 
-  /** What an operator should know although it can serve; listed with what readiness depends on. */
+  /** Adds a note for the operator. It is listed with the readiness checks, but does not affect readiness. */
   addNote(name: string, failing: Check['failing']): void {
     this.#notes.push({ name, failing });
   }
 
-  /** A note for which other processes are asked, in a second or so. */
+  /** Adds a note that queries other processes, which may take about a second. */
   addInquiry(name: string, failing: () => Promise<string | undefined>): void {
     this.#inquiries.push({ name, failing });
   }
@@ -66,7 +67,7 @@ export class HealthRegistry {
     this.addInquiry(CAUGHT_UP, failing);
   }
 
-  /** As a condition of readiness, not as a note. */
+  /** Runs the catch-up inquiry as a readiness condition instead of a note. */
   async catchUp(): Promise<readonly CheckResult[]> {
     const inquiry = this.#inquiries.find(({ name }) => name === CAUGHT_UP);
     if (inquiry === undefined) return [];

@@ -9,7 +9,7 @@ const REPORTED_MS = 60_000;
 export class NameMonitor {
   static readonly #byLog = new WeakMap<EventLog, NameMonitor>();
   readonly #log: EventLog;
-  /** The timer of each unanswered name ends its report. */
+  /** A timer per unanswered name. When it fires, the name is no longer reported. */
   readonly #unanswered = new Map<string, NodeJS.Timeout>();
 
   /** Call it once in a process. */

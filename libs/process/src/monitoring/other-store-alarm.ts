@@ -1,6 +1,6 @@
 /**
- * The alarm for two stores that hear each other although they have one name: a gauge, and an error
- * in the log at most once a minute. It only reports. Neither store gives up its data for it.
+ * The alarm for traffic from another store with the same cluster name: a gauge, and an error in the
+ * log at most once a minute. It only reports. Neither store gives up its data for it.
  */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -44,12 +44,15 @@ export class OtherStoreAlarm {
     return this.#nowMs() < this.#raisedUntilMs;
   }
 
-  /** Who was heard last. Undefined unless it is raised. */
+  /** Describes the latest sender from the other store. Undefined unless the alarm is raised. */
   get detail(): string | undefined {
     return this.isRaised ? this.#detail : undefined;
   }
 
-  /** Call it whenever the other store is heard. `detail` says who was heard, and becomes the cause in the log. */
+  /**
+   * Call it whenever the other store is detected. `detail` describes the sender, and is logged as
+   * the cause.
+   */
   raise(detail: string, remedy = REMEDY): void {
     const nowMs = this.#nowMs();
     this.#raisedUntilMs = nowMs + RAISED_MS;

@@ -40,8 +40,8 @@ export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: La
 }
 
 /**
- * Serves `/metrics`, and `/livez` and `/readyz` as `health` has them. Without it the process is ready as long as it
- * answers. Resolves with the bound port.
+ * Serves `/metrics`, and `/livez` and `/readyz` from `health`. Without `health`, the process is
+ * ready as long as it answers. Resolves with the bound port.
  */
 export async function serveMetrics(
   metrics: MetricSource,

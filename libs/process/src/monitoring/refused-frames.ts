@@ -12,7 +12,7 @@ export interface RefusedFramesOptions {
   /** All codecs of the process, including its control plane's. */
   readonly codecs: readonly Pick<FrameCodec, 'refused' | 'onRefused'>[];
   readonly metrics: MetricRegistry;
-  /** As in `kvstore_<part>_frames_refused_total`. */
+  /** The `<part>` in the metric name `kvstore_<part>_frames_refused_total`. */
   readonly part: string;
   readonly labels: Labels;
   readonly log: EventLog;
@@ -46,7 +46,7 @@ export function monitorRefusedFrames(options: RefusedFramesOptions): void {
   shutdown.add('refused frames', async () => clearTimeout(timer));
 }
 
-/** Decides when a line is due. */
+/** Decides when a log line is due. */
 export class RefusalReport {
   readonly #log: EventLog;
   #logged: Readonly<Record<string, number>> = {};
@@ -56,7 +56,7 @@ export class RefusalReport {
     this.#log = log;
   }
 
-  /** Returns whether refusals remain that it is too early to log. */
+  /** Returns true if some refusals are still unlogged because of the rate limit. */
   check(refused: Readonly<Record<string, number>>, nowMs: number): boolean {
     const since = Object.entries(refused)
       .map(([reason, count]) => [reason, count - (this.#logged[reason] ?? 0)] as const)

@@ -12,7 +12,7 @@ export interface SecondSecretOptions extends Omit<RefusedFramesOptions, 'codecs'
 
 const POLL_MS = 1_000;
 const LOG_INTERVAL_MS = 60_000;
-/** No running process is silent for so long: a gateway without requests renews its session before. */
+/** No running process is silent for this long: even an idle gateway renews its session sooner. */
 const SILENCE_MS = 60_000;
 
 export function monitorSecondSecret(options: SecondSecretOptions): void {
@@ -21,7 +21,8 @@ export function monitorSecondSecret(options: SecondSecretOptions): void {
     'counter',
     `kvstore_${part}_frames_second_secret_total`,
     'Frames that were signed with cluster_secret_also, by their sender.',
-    // Why the first: without any sender the sum is 0, not missing.
+    // The first series is a placeholder, so that the sum is 0 instead of missing when there are no
+    // senders.
     () =>
       [['', 0] as const, ...sum(codecs)].map(([from, value]) => ({
         value,
@@ -34,11 +35,11 @@ export function monitorSecondSecret(options: SecondSecretOptions): void {
   shutdown.add('second secret', async () => clearInterval(timer));
 }
 
-/** Decides when a line is due. */
+/** Decides when a log line is due. */
 export class SecondSecretReport {
   readonly #log: EventLog;
   #seen: ReadonlyMap<string, number> = new Map();
-  /** Those that were heard since the last line. */
+  /** The senders seen since the last log line. */
   readonly #heard = new Set<string>();
   #heardAtMs: number | undefined;
   #quietUntilMs = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,6 @@
 /**
- * Logs event loop stalls of several seconds, during which other processes may have missed this one.
- * The line is written when the process resumes.
+ * Logs event loop stalls of several seconds, during which other processes may have considered this
+ * one down. The line is written when the process resumes.
  *
  * The event loop measures its own turns. The result is read every five seconds, together with the
  * liveness checks of connections (`Liveness`), so nothing else wakes an idle process.

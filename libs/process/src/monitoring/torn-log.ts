@@ -1,6 +1,9 @@
 import type { EventLog } from '@kvstore/lifecycle/logs';
 
-/** The end of the log was half written when the machine died: reported, never silent. */
+/**
+ * Logs that a half-written record was cut from the end of the log after a crash. This must never go
+ * unreported.
+ */
 export function logTornTail(
   log: EventLog,
   { file, bytes }: { readonly file: string; readonly bytes: number },

@@ -30,7 +30,10 @@ function listExtraAuthorities(path: string | undefined, log: EventLog): void {
   }
 }
 
-/** Why no error for an invalid entry: other programs read the variable too, and understand other forms. */
+/**
+ * An invalid entry is only a warning, because other programs read the variable too, and understand
+ * other forms.
+ */
 function noProxyOf(env: NodeJS.ProcessEnv, log: EventLog): readonly string[] {
   const entries = (env['no_proxy'] || env['NO_PROXY'])?.match(/[^\s,]+/g) ?? [];
   for (const entry of entries) {

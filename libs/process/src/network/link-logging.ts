@@ -84,7 +84,7 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
   }
 }
 
-/** The same for a mesh, where links are the only transport. */
+/** Logs the link events of a mesh, where links are the only transport. */
 export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent): void {
   const { peer } = event;
   if (event.kind === 'opened') {

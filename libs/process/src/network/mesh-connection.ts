@@ -44,9 +44,9 @@ export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
   readonly peers: MeshPeers;
   readonly plainLinks: PlainLinks;
-  /** Where it listens. */
+  /** The address at which this node listens for links. */
   readonly endpoint: LinkEndpoint;
-  /** Other nodes that members of this cluster have called at this address. */
+  /** The names of other nodes that members of this cluster expected to find at this address. */
   readonly calledHere: ReadonlySet<string>;
 }
 
@@ -77,7 +77,8 @@ export async function connectToMesh(
   const { linkHost: host = own?.host ?? config.host } = config;
   // With port 0, reuse the port that the others know.
   const first = config.linkPort || own?.port || 0;
-  // Another process may have taken the port of a node begun by `start`. The new port is announced.
+  // Another process may have taken the port of a node launched by `start`. The new port is
+  // announced.
   const isFixed = first === 0 || Boolean(config.linkPort) || !isStarted(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
@@ -140,8 +141,8 @@ export async function connectToMesh(
 }
 
 /**
- * Stops the process when another one has its name. Why not at once: after a crash the others need a
- * few seconds to notice that this node's previous process is gone.
+ * Stops the process when another one has its name. It waits first, because after a crash the others
+ * need a few seconds to notice that this node's previous process is gone.
  */
 class NameConflictMonitor {
   readonly #node: NodeId;

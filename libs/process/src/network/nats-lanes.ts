@@ -33,7 +33,7 @@ export interface LaneOptions {
   readonly name: string;
   readonly log: KvLogger;
   readonly shutdown: Shutdown;
-  /** Whether this process gets what it publishes itself. Default true. */
+  /** Whether this process receives its own messages. Default true. */
   readonly hearsItself?: boolean;
   /**
    * The inbox for replies, by default under its own name. It determines which processes may reply.
@@ -43,7 +43,7 @@ export interface LaneOptions {
   readonly onStatus?: () => void;
 }
 
-/** Connects both; throws `StartError`. Closing is registered with `shutdown`. */
+/** Connects both lanes; throws `StartError`. Closing is registered with `shutdown`. */
 export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
   const tls = await openNatsTls(options.config, options);
   try {

@@ -31,7 +31,7 @@ export const tlsRemedies: Readonly<Record<TlsFaultCode, string>> = {
     'Use one that has not expired, and that an authority of the nats-server has signed for clients.',
 };
 
-/** Undefined: without TLS. Rejects with a `StartError` if the files cannot be used. */
+/** Returns undefined if TLS is off. Rejects with a `StartError` if the files cannot be used. */
 export async function openNatsTls(
   {
     natsTlsCaFile: caFile,

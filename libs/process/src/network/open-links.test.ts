@@ -18,7 +18,7 @@ const secret = new Uint8Array(32).fill(1);
 const [ONE, TWO] = [nodeId('node-1'), nodeId('node-2')];
 
 let bus: MemoryBus;
-/** What the bus has carried. */
+/** The messages that the bus has carried. */
 let carried: string[];
 let lines: string[];
 let shutdowns: Shutdown[];

@@ -1,7 +1,7 @@
 /**
  * Direct links between the consensus processes of a cluster, for the messages of Raft: `raft` on
  * the lane `data`, `vote` on `control`. Everything else stays on the lanes that are given, and so
- * does what finds no link.
+ * do messages for a peer without a link.
  *
  * Each process announces its link address in its reply to `hello`, and is asked again before each
  * dial. So no list of members is needed, and processes without links still work.
@@ -39,7 +39,7 @@ export interface LinksOptions {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. `lanes` must sign the frames that have it. */
   readonly localTag: Uint8Array | undefined;
-  /** Certificates of the cluster; undefined: links are encrypted by the secret. */
+  /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;
@@ -52,7 +52,7 @@ export interface LinksOptions {
 
 export interface LinkedLanes {
   readonly lanes: Lanes;
-  /** For the answer to `hello`; undefined: this process takes no links. */
+  /** The link address for the reply to `hello`. Undefined if this process accepts no links. */
   readonly link: string | undefined;
 }
 
@@ -80,7 +80,7 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
   return { lanes: { data, control }, link: hostPort(address, listener.port) };
 }
 
-/** At the first port that is free, up to `last`. Throws `StartError`. */
+/** Listens on the first free port, up to `last`. Throws `StartError`. */
 export async function listen(
   options: Omit<LinksOptions, 'lanes' | 'frames' | 'shutdown'> & {
     readonly onRefused?: (refusal: LinkRefusal) => void;

@@ -11,7 +11,7 @@ const ENCRYPTED_LINKS_LEVEL = 9;
 const FILE = 'encrypted-links';
 
 export class PlainLinks {
-  /** The peers that have such a link to this process. Set once it listens. */
+  /** Lists the peers with an unencrypted link to this process. Set once the process listens. */
   peers: () => readonly string[] = () => [];
   readonly #disk: Disk;
   #areRefused: boolean;

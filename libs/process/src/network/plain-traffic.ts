@@ -6,7 +6,7 @@ import { isLoopback, withoutBrackets } from '@kvstore/std';
 
 export interface PlainTraffic {
   readonly what: string;
-  /** Undefined: it has no keys, values or credentials. */
+  /** Undefined if the traffic contains no keys, values or credentials. */
   readonly remedy: string | undefined;
 }
 
@@ -59,7 +59,7 @@ export function plainOverHttp(what: string, url: string | undefined): readonly P
   }));
 }
 
-/** None for an address of this machine. Never the user and password of the URL. */
+/** Returns the URL's host and port, without credentials. Empty for an address of this machine. */
 function remoteAddress(url: string): readonly string[] {
   const parsed = URL.parse(url);
   return parsed === null || isLoopback(withoutBrackets(parsed.hostname)) ? [] : [parsed.host];

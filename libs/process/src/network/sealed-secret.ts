@@ -23,7 +23,7 @@ const NONCE = Buffer.alloc(12);
 export interface SecretReceiver {
   /** In base64. */
   readonly publicKey: string;
-  /** Undefined: it was sealed for another receiver, or was tampered with. */
+  /** Returns undefined if the secret was sealed for another receiver, or was tampered with. */
   open(sealed: string): Uint8Array | undefined;
 }
 
@@ -49,7 +49,7 @@ export function secretReceiver(): SecretReceiver {
   };
 }
 
-/** Undefined: `publicKey` is invalid. */
+/** Returns undefined if `publicKey` is invalid. */
 export function sealSecret(publicKey: string, secret: Uint8Array): string | undefined {
   const receiver = Buffer.from(publicKey, 'base64');
   const key = publicKeyOf(receiver);

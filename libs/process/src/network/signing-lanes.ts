@@ -1,4 +1,4 @@
-/** The lanes over NATS of a process with a local tag: every frame that leaves on them has a MAC. */
+/** Wraps the NATS lanes of a process that has a local tag, so that every outgoing frame has a MAC. */
 import { SigningBus } from '@kvstore/bus';
 import { frameSigner, type Lanes } from '@kvstore/contract';
 import type { NatsClusterConnection } from '../join-cluster.ts';

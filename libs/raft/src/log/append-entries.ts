@@ -58,7 +58,8 @@ function lastOf({ previousIndex, entries }: AppendRequest): LogIndex {
 }
 
 /**
- * The hint skips every entry whose term is above the leader's term at the refused place: the leader cannot have it.
+ * The hint skips every entry whose term is above the leader's term at the rejected index: the
+ * leader cannot have it.
  */
 function reject(log: RaftLog, request: AppendRequest): Rejected {
   const { previousIndex, previousTerm } = request;

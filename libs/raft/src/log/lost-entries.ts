@@ -1,8 +1,9 @@
 import { InvariantError, type LogIndex } from '@kvstore/std';
 
 /**
- * A leader counts on entries that this log does not hold, although this replica has acknowledged them: its disk was replaced by an
- * older copy. The replica has to stop, and begins again as one that has lost entries.
+ * Thrown when a leader relies on entries that this log does not hold, although this replica has
+ * acknowledged them: its disk was replaced by an older copy. The replica has to stop, and restarts
+ * as one that has lost entries.
  */
 export class LostEntriesError extends InvariantError {
   constructor(committed: LogIndex, last: LogIndex) {

@@ -46,7 +46,7 @@ describe('writes in flight', () => {
     pending.add(logIndex(5), term(3));
     pending.truncate(logIndex(4));
     pending.add(logIndex(5), term(2));
-    // The disk holds 5/2 now, but the write of 5/3 behind it will cut it off.
+    // The disk holds 5/2 now, but the pending write of 5/3 will overwrite it.
     expect(complete(pending, 5, 2)).toBe(4);
     expect(complete(pending, 5, 3)).toBe(4);
     expect(complete(pending, 5, 2)).toBe(5);

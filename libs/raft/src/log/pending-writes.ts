@@ -19,12 +19,12 @@ interface Write {
 export class PendingWrites {
   readonly #writes: Write[] = [];
 
-  /** Entries up to `index`, of `term`, were handed out. */
+  /** Records that entries up to `index`, of `term`, were handed out. */
   add(index: LogIndex, term: Term): void {
     this.#writes.push({ index, term, proves: index });
   }
 
-  /** Entries above `last` were removed by log compaction. */
+  /** Called when the log is truncated after `last`, or replaced by a leader's base. */
   truncate(last: LogIndex): void {
     for (const write of this.#writes) if (write.proves > last) write.proves = last;
   }

@@ -245,7 +245,7 @@ describe('the log', () => {
           }
           log.check();
           expect(log.last.index).toBe(model.length);
-          // Whatever is called durable is on the disk and stays there under the writes under way.
+          // Whatever is reported as durable must be on disk, and must survive the pending writes.
           const future = pending.reduce(
             (on, write) => [...on.slice(0, (write.entries[0]?.index ?? 0) - 1), ...write.entries],
             disk,

@@ -32,7 +32,7 @@ import { LostEntriesError } from './lost-entries.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { TermSpans } from './term-spans.ts';
 
-/** Dropped places at the front of the array before it is compacted. */
+/** How many dropped slots may accumulate at the front of the array before it is compacted. */
 const SLACK_ENTRIES_MAX = 1024;
 
 export interface LogOptions {
@@ -55,7 +55,7 @@ export class RaftLog {
   #commitIndex: LogIndex;
   #durableIndex: LogIndex;
   #settledIndex: LogIndex;
-  /** Handed out up to here by `takeAppend` and `takeCommitted`. */
+  /** The indexes up to which `takeAppend` and `takeCommitted` have handed out entries. */
   #appendTaken: LogIndex;
   #commitTaken: LogIndex;
   #isInstalled = false;
@@ -130,7 +130,7 @@ export class RaftLog {
     return this.#entry(index);
   }
 
-  /** Entries from `from`, all of them in memory: one, then as many more as fit into `maxBytes`. */
+  /** Returns in-memory entries starting at `from`: the first one, and as many more as fit in `maxBytes`. */
   entriesFrom(from: LogIndex, maxBytes: number): readonly Entry[] {
     if (from <= this.#before.index || from > this.#last.index) return [];
     let to: number = from;
@@ -144,14 +144,18 @@ export class RaftLog {
   }
 
   /**
-   * Entries that this replica acknowledged may be missing. They are back once the log has an entry of the repair term
-   * or a later one: it comes from a leader that was elected without this replica and has all that is committed.
+   * True while entries that this replica acknowledged may be missing. They are back once the log
+   * has an entry of the repair term or a later one: it comes from a leader that was elected without
+   * this replica and has all that is committed.
    */
   get isUnderRepair(): boolean {
     return this.#last.term < this.#repairTerm;
   }
 
-  /** Whether a log that ends there is as complete as this one (thesis 3.6.1), lost entries included. */
+  /**
+   * Whether a log that ends at this index and term is as complete as this one (thesis 3.6.1), lost
+   * entries included.
+   */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     if (lastTerm < this.#repairTerm) return false;
     if (lastTerm !== this.#last.term) return lastTerm > this.#last.term;
@@ -163,7 +167,7 @@ export class RaftLog {
     return this.#spans.lastAtMost(logIndex(Math.min(index, this.#last.index)), termMax);
   }
 
-  /** A leader's own entry at the end of its log. The log owns `body` from here on. */
+  /** Appends a new entry on the leader. The log owns `body` from here on. */
   appendNew(term: Term, kind: EntryKind, body: Uint8Array): Entry {
     const index = logIndex(this.#last.index + 1);
     const chain = nextChain(this.#last.chain, index, term, kind, body);
@@ -261,7 +265,10 @@ export class RaftLog {
     this.#settle();
   }
 
-  /** A write that was handed out is durable. Returns whether that makes more of the log durable. */
+  /**
+   * Records that a write that was handed out is durable. Returns whether that makes more of the log
+   * durable.
+   */
   persisted(index: LogIndex, term: Term): boolean {
     const proven = this.#writes.complete(index, term);
     if (proven === undefined || proven <= this.#durableIndex) return false;
@@ -312,7 +319,7 @@ export class RaftLog {
     }
   }
 
-  /** Invariants 1 and 2, in constant time. */
+  /** Checks invariants 1 and 2, in constant time. */
   check(): void {
     assert(this.#base.position.index <= this.#before.index, 'the tail begins below the base');
     assert(this.#base.position.index <= this.#commitIndex, 'a base that is not committed');

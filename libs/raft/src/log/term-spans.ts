@@ -2,8 +2,8 @@
  * The term of every entry of the log, as runs of equal term: a few numbers per leader ever elected instead of one per
  * entry.
  *
- * Invariants: first indexes and terms both strictly ascend, and the first span begins right above the base. Where the
- * newest span ends only the log knows.
+ * Invariants: first indexes and terms both strictly ascend, and the first span begins right above
+ * the base. Only the log knows where the newest span ends.
  */
 import { assert, logIndex, type LogIndex, type LogPosition, type Term } from '@kvstore/std';
 
@@ -35,7 +35,7 @@ export class TermSpans {
     return at < 0 ? this.#base.term : this.#at(at).term;
   }
 
-  /** An entry was appended at `index`. */
+  /** Records that an entry was appended at `index`. */
   extend(index: LogIndex, entryTerm: Term): void {
     const newest = this.#spans[this.#spans.length - 1];
     if (newest === undefined || newest.term !== entryTerm) {
@@ -64,7 +64,7 @@ export class TermSpans {
     this.#spans = rest;
   }
 
-  /** The cut reached the end of the log: nothing is above `base`. */
+  /** Forgets all spans, when the log has no entry above `base`. */
   reset(base: TermBase): void {
     this.#base = base;
     this.#spans = [];

@@ -20,7 +20,7 @@ export type Change =
   | { readonly kind: 'add-voter'; readonly node: NodeId; readonly disk?: string }
   /** A learner, joining or not, becomes a voter now. Refused while it has not caught up. */
   | { readonly kind: 'promote'; readonly node: NodeId }
-  /** The node becomes a learner that is not promoted by itself, whatever it was before. */
+  /** The node becomes a learner that is not promoted automatically, whatever it was before. */
   | { readonly kind: 'add-learner'; readonly node: NodeId }
   | { readonly kind: 'remove'; readonly node: NodeId }
   | { readonly kind: 'set-priority'; readonly node: NodeId; readonly priority: number };
@@ -45,7 +45,7 @@ export function changed(
   return next(configuration, lists);
 }
 
-/** Joining learners become voters. */
+/** Returns the configuration in which these joining learners are voters. */
 export function promoted(
   configuration: Configuration,
   nodes: readonly NodeId[],
@@ -108,7 +108,8 @@ function carryOut(lists: Lists, removed: readonly NodeId[], change: Change): boo
 function next(before: Configuration, lists: Lists): Configuration | undefined {
   const voters = [...lists.voters];
   const stays = new Set([...voters, ...lists.learners, ...lists.joining]);
-  // Why without the outgoing voters: their votes count until the joint configuration is left.
+  // Outgoing voters are not counted as removed yet, because their votes count until the joint
+  // configuration is left.
   const gone = [...before.learners, ...before.joining].filter((node) => !stays.has(node));
   const after: Configuration = {
     voters,

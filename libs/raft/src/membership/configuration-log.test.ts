@@ -3,7 +3,7 @@ import { nodeIds } from '../../testdata/replica.ts';
 import { ConfigurationLog } from './configuration-log.ts';
 import { configurationOf } from './configuration.ts';
 
-/** The configuration with that many voters, at an index. */
+/** A configuration with `voters` voters at `index`. */
 function at(index: number, voters: number) {
   return { index: logIndex(index), configuration: configurationOf(nodeIds(voters)) };
 }

@@ -3,7 +3,8 @@
  * effect as soon as it is in the log, committed or not (thesis 4.1). When its entry is truncated, the one before is in
  * effect again.
  *
- * Invariants: there is always one; indexes strictly ascend; the first is at or below the log's base.
+ * Invariants: there is always a configuration; indexes strictly ascend; the first is at or below
+ * the log's base.
  */
 import { assert, type LogIndex } from '@kvstore/std';
 import type { Configuration, ConfigurationAt } from './configuration.ts';
@@ -25,30 +26,30 @@ export class ConfigurationLog {
     this.#all.push({ index, configuration });
   }
 
-  /** Entries above `last` are cut off. */
+  /** Drops the configurations of entries above `last`. */
   truncate(last: LogIndex): void {
     while (this.#all.length > 1 && this.latest.index > last) this.#all.pop();
     assert(this.latest.index <= last, 'the configuration at the base is cut off');
   }
 
-  /** The one in effect at `index`, which is not below the log's base. */
+  /** The configuration in effect at `index`, which is not below the log's base. */
   at(index: LogIndex): ConfigurationAt {
     let found = this.#all[0] as ConfigurationAt;
     for (const each of this.#all) if (each.index <= index) found = each;
     return found;
   }
 
-  /** The one in effect at `index`, and all later ones. */
+  /** The configuration in effect at `index`, and all later ones. */
   since(index: LogIndex): readonly ConfigurationAt[] {
     return this.#all.slice(this.#all.indexOf(this.at(index)));
   }
 
-  /** The log was compacted up to `index`. */
+  /** Called when the log was compacted up to `index`. */
   cut(index: LogIndex): void {
     this.#all = [...this.since(index)];
   }
 
-  /** The whole log was replaced. */
+  /** Called when the whole log was replaced. */
   reset(base: ConfigurationAt): void {
     this.#all = [base];
   }

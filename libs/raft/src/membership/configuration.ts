@@ -6,14 +6,14 @@
  *      those lists too.
  *   2. A removed id never becomes a voter or learner again. An id names one disk; a member that lost its disk comes back
  *      under another id.
- *   3. A configuration has voters, except that of a replica which was not told of any yet.
+ *   3. A configuration has voters, except that of a replica which waits to be admitted.
  *   4. The disk of a member never changes. It is dropped together with the member.
  */
 import { isCount, isNodeId, type LogIndex, type LogPosition, type NodeId } from '@kvstore/std';
 
 export interface Priority {
   readonly node: NodeId;
-  /** Leadership moves to the voter with the highest one. 0 for members that are not listed. */
+  /** Leadership moves to the voter with the highest priority. 0 for members that are not listed. */
   readonly priority: number;
 }
 
@@ -27,11 +27,11 @@ export interface Configuration {
   readonly voters: readonly NodeId[];
   /** The voters of the previous configuration, while both majorities decide; else empty. */
   readonly outgoing: readonly NodeId[];
-  /** Receive the log, never count towards a quorum, and are not promoted without a request. */
+  /** Learners receive the log, never count towards a quorum, and are not promoted without a request. */
   readonly learners: readonly NodeId[];
   /** Learners that the leader promotes once their log and storage have caught up. */
   readonly joining: readonly NodeId[];
-  /** Ids that were removed and never come back; the newest `REMOVED_MAX`. */
+  /** The last `REMOVED_MAX` ids that were removed. They can never rejoin. */
   readonly removed: readonly NodeId[];
   readonly priorities: readonly Priority[];
   readonly disks: readonly MemberDisk[];
@@ -44,8 +44,8 @@ export interface ConfigurationAt {
 }
 
 /**
- * Comes before the first entry of a log: the position of the last entry that was cut off, the configuration there,
- * and a note of the driver, which is opaque to the core.
+ * The state before the first entry of a log: the position of the last entry that was cut off, the
+ * configuration there, and a note of the driver, which is opaque to the core.
  */
 export interface LogBase {
   readonly position: LogPosition;
@@ -53,7 +53,7 @@ export interface LogBase {
   readonly note: Uint8Array;
 }
 
-/** Configuration entries to bytes and back; the core has no codec of its own. */
+/** Encodes and decodes configuration entries; the core has no codec of its own. */
 export interface ConfigurationCodec {
   /** Returns the body of the entry. Called when the entry is appended. */
   encode(configuration: Configuration): Uint8Array;
@@ -61,9 +61,9 @@ export interface ConfigurationCodec {
   decode(body: Uint8Array): Configuration | undefined;
 }
 
-/** Learners included. */
+/** The maximum number of members, including learners. */
 export const MEMBERS_MAX = 64;
-/** The newest are last. */
+/** How many removed ids a configuration remembers. The newest come last. */
 export const REMOVED_MAX = 256;
 /** Codecs have 32 bits for a priority. */
 const PRIORITY_MAX = 0xffff_ffff;
@@ -84,7 +84,7 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0;
 }
 
-/** Every replica that is sent the log, once. */
+/** Lists every replica that receives the log, without duplicates. */
 export function replicasOf(configuration: Configuration): readonly NodeId[] {
   const { voters, outgoing, learners, joining } = configuration;
   return [...new Set([...voters, ...outgoing, ...learners, ...joining])];

@@ -80,7 +80,10 @@ export class Membership {
     return this.#configurations.at(commitIndex).configuration.removed.includes(node);
   }
 
-  /** The storage of `node` holds everything up to `index` durably. Ignored unless `node` is a member. */
+  /**
+   * Records that the storage of `node` holds everything up to `index` durably. Ignored unless
+   * `node` is a member.
+   */
   storageDurable(node: NodeId, index: LogIndex): void {
     const members = replicasOf(this.configuration);
     if (!members.includes(node)) return;
@@ -96,7 +99,8 @@ export class Membership {
   }
 
   /**
-   * No log may be compacted above it. It is at least the base: after a restart that is all that is left of earlier cut points.
+   * The highest index up to which any log may be compacted. It is at least the base: after a
+   * restart that is all that is left of earlier cut points.
    */
   cutPoint({ base, commitIndex }: Cuttable): LogIndex {
     const held = Math.min(commitIndex, this.#heldBy(this.quorum));
@@ -105,16 +109,17 @@ export class Membership {
   }
 
   /**
-   * This replica leads from now on, with a log that ends at `lastIndex`. Cut points that it computed before were never
-   * published. It may not know those of earlier leaders, nor which logs have been or will be cut there. But they were
-   * committed indexes, so all of them are within this log.
+   * Called when this replica becomes leader, with a log that ends at `lastIndex`. Cut points that
+   * it computed before were never published. It may not know those of earlier leaders, nor which
+   * logs have been or will be cut there. But they were committed indexes, so all of them are within
+   * this log.
    */
   beginLeading(lastIndex: LogIndex): void {
     this.#cutPoint = logIndex(0);
     this.#inheritedIndex = lastIndex;
   }
 
-  /** A storage counts for a change of voters if it holds everything up to here. Asked on a leader. */
+  /** A storage counts for a change of voters if it holds everything up to here. Called only on a leader. */
   changePoint(log: Cuttable): LogIndex {
     return logIndex(Math.max(this.cutPoint(log), this.#inheritedIndex));
   }

@@ -5,8 +5,8 @@
  * Hysteresis: the preferred voter must have kept up at every tick for `yieldTicks`, and as long again before the next
  * attempt. A new leader starts to measure again, so leadership cannot bounce.
  *
- * A reluctant leader does not wait that long: it hands over to any voter that keeps up and is not reluctant. When all
- * are, it keeps leading.
+ * A reluctant leader does not wait that long: it hands over to any voter that keeps up and is not
+ * reluctant. If all voters are reluctant, it keeps leading.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
@@ -34,7 +34,8 @@ export class Preference {
     const { config, membership, log } = this.#state;
     const { configuration } = membership;
     if (config.yieldTicks === 0 || configuration.priorities.length === 0) {
-      // Why: a member that kept up when there last were priorities may have been away since.
+      // Start over, because a member that kept up when priorities were last set may have been down
+      // since.
       this.#keepsUpSince.clear();
       return undefined;
     }
@@ -59,7 +60,7 @@ export class Preference {
     if (this.#relief !== undefined && tick - this.#relief.atTick < pauseTicks) return undefined;
     const able = membership.configuration.voters.filter((node) => {
       const progress = this.#tracker.of(node);
-      // Why an answered heartbeat: whether a voter is reluctant is heard with it.
+      // Require an answered heartbeat, because the response says whether the voter is reluctant.
       if (progress === undefined || progress.confirmedRound === 0 || reluctant.has(node))
         return false;
       return progress.matchIndex >= log.commitIndex && this.#tracker.isActive(node, tick);
@@ -69,7 +70,7 @@ export class Preference {
     return to;
   }
 
-  /** Another one than the last that was asked in vain, then the highest priority. */
+  /** Ranks by priority, except that the target of the last failed handover comes last. */
   #rank(node: NodeId): number {
     return node === this.#relief?.to ? -1 : priorityOf(this.#state.membership.configuration, node);
   }
@@ -92,7 +93,10 @@ export class Preference {
     return this.#fallsBehind(node, tick) ? undefined : 0;
   }
 
-  /** A transfer begins. Whatever its outcome, voters have to keep up for `yieldTicks` again before the next. */
+  /**
+   * Called when a transfer begins. Whatever its outcome, voters have to keep up for `yieldTicks`
+   * again before the next.
+   */
   restart(): void {
     this.#keepsUpSince.clear();
   }

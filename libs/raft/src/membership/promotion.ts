@@ -13,7 +13,7 @@ import type { Tracker } from '../tracker/tracker.ts';
 interface Round {
   readonly target: LogIndex;
   readonly beganAtTick: number;
-  /** The round before this one was short. */
+  /** Whether the previous round finished within one election timeout. */
   readonly followsShort: boolean;
 }
 
@@ -36,7 +36,7 @@ export class Promotion {
     return caughtUp.filter((node) => joining.includes(node) && this.#hasStorage(node));
   }
 
-  /** What a learner lacked at the last tick; undefined when it may vote. */
+  /** Why a learner was not ready at the last tick, or undefined if it may vote. */
   lackOf(node: NodeId): 'log-behind' | 'storage-behind' | undefined {
     if (this.#rounds.get(node)?.followsShort !== true) return 'log-behind';
     return this.#hasStorage(node) ? undefined : 'storage-behind';

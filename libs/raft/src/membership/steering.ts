@@ -48,7 +48,7 @@ export class Steering {
     return this.#propose(next);
   }
 
-  /** More of the log is committed. */
+  /** Called when the commit index advances. */
   onCommit(): void {
     const { membership, log } = this.#state;
     const { index, configuration } = membership.latest;
@@ -77,7 +77,8 @@ export class Steering {
       return { kind: 'refused', reason: 'pending' };
     }
     if (next === undefined) return { kind: 'refused', reason: 'invalid' };
-    // Why only joint ones: with the same voters, the same storages hold what they held before.
+    // Only joint configurations need the check: if the voters are unchanged, their storages still
+    // hold what they held before.
     const halves = isJoint(next) ? [next, left(next)] : [];
     if (!halves.every((half) => membership.holdsChangePoint(half, log))) {
       return { kind: 'refused', reason: 'storages-behind' };

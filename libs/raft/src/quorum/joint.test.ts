@@ -14,7 +14,7 @@ function isMajority(voters: readonly NodeId[], holds: (node: NodeId) => boolean)
   return voters.filter(holds).length > voters.length / 2;
 }
 
-/** Each half counted by itself. A half without voters does not count. */
+/** Counts each half of a joint configuration separately. A half without voters is ignored. */
 function isQuorum(
   [voters, outgoing]: readonly (readonly NodeId[])[],
   holds: (node: NodeId) => boolean,

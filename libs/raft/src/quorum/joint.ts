@@ -1,13 +1,13 @@
 /**
- * The quorum of a configuration (thesis 4.3): a majority of its voters and, while it is joint, also a majority of the
- * outgoing voters. Each majority is counted by itself, never over the union. A configuration without voters has no
- * quorum: it belongs to a replica that was not told of any yet.
+ * The quorum of a configuration (thesis 4.3): a majority of its voters and, while it is joint, also
+ * a majority of the outgoing voters. Each majority is counted by itself, never over the union. A
+ * configuration without voters has no quorum: it belongs to a replica that waits to be admitted.
  */
 import type { NodeId } from '@kvstore/std';
 import { MajorityQuorum, type VoteResult } from './majority.ts';
 
 export class JointQuorum {
-  /** Every voter of either half, once. */
+  /** The voters of both halves, without duplicates. */
   readonly voters: readonly NodeId[];
   readonly #incoming: MajorityQuorum | undefined;
   readonly #outgoing: MajorityQuorum | undefined;

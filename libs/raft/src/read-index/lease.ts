@@ -7,8 +7,8 @@
  *
  * Invariants
  *   1. It is measured on the leader's monotonic clock, from the time of sending or an earlier one.
- *   2. It is given up before the leader asks another replica to take over. It stays so for the rest of this leadership,
- *      because that message may still be in progress.
+ *   2. It is given up before the leader asks another replica to take over. It stays so for the rest
+ *      of this leadership, because that message may still be in flight.
  */
 import type { LogIndex } from '@kvstore/std';
 
@@ -21,9 +21,9 @@ interface SentRound {
   readonly atMs: number;
 }
 
-/** From when to when a lease lasts, on the clock of `RaftNode.tick`. */
+/** The start and expiry of a lease, on the clock of `RaftNode.tick`. */
 export interface LeaseTime {
-  /** When the heartbeats left that a majority has answered, or earlier. */
+  /** A time at or before the sending of the heartbeats that a majority has answered. */
   readonly sentAtMs: number;
   readonly durationMs: number;
 }
@@ -40,19 +40,20 @@ export class Lease {
   #isGivenUp = false;
 
   /**
-   * Why one tick less: a follower counts whole ticks, and the first one may come right after it heard the leader.
+   * Why one tick less: a follower counts whole ticks, and the first one may come right after the
+   * leader's heartbeat.
    */
   constructor(electionTicks: number, tickMs: number) {
     this.#durationMs = LEASE_SHARE * (electionTicks - 1) * tickMs;
   }
 
-  /** The heartbeats `number` leave at `atMs` or later. */
+  /** Records that heartbeat round `number` is sent at `atMs` or later. */
   sent(number: number, atMs: number): void {
     this.#sent.push({ number, atMs });
     if (this.#sent.length > ROUNDS_MAX) this.#sent.shift();
   }
 
-  /** A majority has answered the heartbeats `number` or later ones. */
+  /** Records that a majority has answered heartbeat round `number` or a later one. */
   confirm(number: number): void {
     let confirmed = 0;
     while (confirmed < this.#sent.length && (this.#sent[confirmed] as SentRound).number <= number) {
@@ -68,7 +69,10 @@ export class Lease {
     this.#isGivenUp = true;
   }
 
-  /** Undefined before the first answers of a majority, and when it was given up. It may be over. */
+  /**
+   * The lease, which may have expired. Undefined until a majority has answered, and after the lease
+   * was given up.
+   */
   get time(): LeaseTime | undefined {
     return this.#isGivenUp ? undefined : this.#time;
   }

@@ -16,13 +16,13 @@
 import { assert, type LogIndex } from '@kvstore/std';
 import type { ReadGrant } from '../ready.ts';
 
-/** Waiting reads at a time, those of the current round included. */
+/** The maximum number of pending reads, including those of the current round. */
 export const WAITING_READS_MAX = 4096;
 
 interface Round {
   readonly index: LogIndex;
   readonly contexts: readonly number[];
-  /** Number of the first heartbeats that left after the round started. */
+  /** The number of the first heartbeat round sent after this read round started. */
   readonly heartbeats: number;
 }
 
@@ -46,14 +46,20 @@ export class ReadRounds {
     return this.#round === undefined && this.#waiting.length > 0;
   }
 
-  /** Starts a round for all waiting reads. `heartbeats` is the number of the heartbeats that leave now. */
+  /**
+   * Starts a round for all waiting reads. `heartbeats` is the number of the heartbeat round that is
+   * sent now.
+   */
   start(heartbeats: number, index: LogIndex): void {
     assert(this.canStart, 'a read round starts without reads, or during another');
     this.#round = { index, contexts: this.#waiting, heartbeats };
     this.#waiting = [];
   }
 
-  /** A majority has answered the heartbeats `confirmed` or later ones. */
+  /**
+   * Returns the reads to grant, now that a majority has answered heartbeat round `confirmed` or a
+   * later one.
+   */
   confirm(confirmed: number): readonly ReadGrant[] {
     const round = this.#round;
     if (round === undefined || confirmed < round.heartbeats) return [];

@@ -32,7 +32,7 @@ export class Inflights {
     return this.#appends.length;
   }
 
-  /** Whether another append with entries may leave. */
+  /** Whether another append with entries may be sent. */
   get hasRoom(): boolean {
     if (this.#appends.length === 0) return true;
     const { appendBytesMax, inflightBytesMax, inflightAppendsMax } = this.#limits;
@@ -45,7 +45,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Everything up to `match` is acknowledged. */
+  /** Removes the appends that are acknowledged up to `match`. */
   release(match: LogIndex): void {
     let acknowledged = 0;
     for (const { last, bytes } of this.#appends) {

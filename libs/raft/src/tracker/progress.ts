@@ -54,7 +54,7 @@ export class Progress {
     return this.#confirmedRound;
   }
 
-  /** Tick of the leader at which this follower was last heard. */
+  /** The leader's tick at which this follower last responded. */
   get contactTick(): number {
     return this.#contactTick;
   }
@@ -63,12 +63,12 @@ export class Progress {
     this.#contactTick = tick;
   }
 
-  /** Whether the entries up to `index` have reached the follower, or are on their way. */
+  /** Whether the entries up to `index` have reached the follower, or are in flight. */
   hasSent(index: LogIndex): boolean {
     return this.#mode === 'replicate' && index < this.#nextIndex;
   }
 
-  /** Whether another append with entries may leave. */
+  /** Whether another append with entries may be sent. */
   get hasRoom(): boolean {
     return this.#inflights.hasRoom;
   }
@@ -81,7 +81,7 @@ export class Progress {
     return this.#nextIndex <= last && this.hasRoom;
   }
 
-  /** An append left that begins after `previous`. */
+  /** Records that an append was sent whose entries follow `previous`. */
   sent(previous: LogPosition, entries: readonly Entry[]): void {
     assert(previous.index + 1 === this.#nextIndex, 'an append does not begin at next');
     this.#owesAppend = false;
@@ -95,13 +95,17 @@ export class Progress {
     this.#nextIndex = logIndex(last.index + 1);
   }
 
-  /** Everything up to `match` is durable on the follower. Returns whether that is more than before. */
+  /**
+   * Records that everything up to `match` is durable on the follower. Returns whether that is more
+   * than before.
+   */
   acknowledged(match: LogIndex): boolean {
     if (match < this.#matchIndex) return false;
     const hasAdvanced = match > this.#matchIndex;
     this.#matchIndex = match;
     this.#inflights.release(match);
-    // In probe, a match below the probed place is from an earlier append, or only a part became durable.
+    // In probe, a match below the probed index is from an earlier append, or only a part became
+    // durable.
     if (this.#mode === 'probe' && match + 1 >= this.#nextIndex) this.#becomeReplicate();
     else if (match >= this.#nextIndex) this.#moveNext(logIndex(match + 1));
     return hasAdvanced;
@@ -130,7 +134,7 @@ export class Progress {
     this.#owesAppend = true;
   }
 
-  /** The base was sent. It is answered like a probe there. */
+  /** Records that the base was sent. The follower answers it like a probe at that index. */
   sentBase(base: LogIndex): void {
     this.#becomeProbe(logIndex(base + 1));
     this.#owesAppend = false;

@@ -32,11 +32,12 @@ export class Replication {
     for (const progress of this.#tracker.followers) this.#replicateTo(progress);
   }
 
-  /** Entries from disk for a follower. Ignored if it no longer waits for them. */
+  /** Receives entries loaded from disk for a follower. Ignored if the follower no longer waits for them. */
   onLoaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
     const progress = this.#tracker.of(to);
     if (progress === undefined || !progress.finishLoading(logIndex(previous.index + 1))) return;
-    // An earlier leadership may have requested them, and the log may have been overwritten since.
+    // An earlier leadership may have requested these entries, and the log may have been overwritten
+    // since.
     if (!this.#isOurs(previous) || !entries.every((entry) => this.#isOurs(entry))) return;
     this.#sendAppend(progress, previous, fitting(entries, this.#state.config.appendBytesMax));
   }

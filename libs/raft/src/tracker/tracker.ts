@@ -23,7 +23,7 @@ export class Tracker {
     return this.#followers.get(node);
   }
 
-  /** New members are probed from `next` on, and count as heard at `tick`. */
+  /** New members are probed from `next` on, and count as active at `tick`. */
   follow(configuration: Configuration, next: LogIndex, tick: number): void {
     const replicas = replicasOf(configuration);
     for (const node of this.#followers.keys()) {

@@ -1,7 +1,7 @@
 /** The wall clocks that gateways and the backup service report. They are compared with a majority's, and never move log time. */
 import type { ProcessClock } from '@kvstore/contract';
 
-/** A process reports every ten seconds, so one that is silent for this long has ended. */
+/** A process reports every ten seconds, so one that is silent for this long has exited. */
 const FORGOTTEN_MS = 30_000;
 const CLIENTS_MAX = 1_024;
 

@@ -6,18 +6,18 @@ import type { ClockNotice } from '../sequencer-report.ts';
 const HOUR = 3_600_000;
 const self = nodeId('node-1');
 
-/** A leader whose clocks and elections are the test's, ticking ten times a second. */
+/** A leader whose clocks and elections the test controls, ticking ten times a second. */
 class Leader implements Clock {
   monotonic = 0;
   wall = 100 * HOUR;
-  /** The latest time that a majority's wall clocks have reached; the own one with a single voter. */
+  /** The latest time that a majority's wall clocks have reached; a single voter uses its own clock. */
   majority: (() => number) | undefined;
-  /** Answers to questions that the others have not answered yet. */
+  /** The callbacks of pending clock requests to the other voters. */
   readonly questions: ((isHeard: boolean) => void)[] = [];
   readonly notices: ClockNotice[] = [];
   elections = 0;
   canStand = true;
-  /** By all of the others, not by a majority alone. */
+  /** Whether all other voters have sent their time, not only a majority. */
   hasClocksSince = true;
   readonly clusterClock = new ClusterClock(this, () => this.majority?.() ?? this.wall);
   readonly watch = new ClockMonitor({
@@ -53,7 +53,7 @@ class Leader implements Clock {
     this.watch.lead();
   }
 
-  /** `rate` of the wall clock. */
+  /** Advances time by `ms`. `rate` is the relative speed of the wall clock. */
   run(ms: number, rate = 1): void {
     for (let passed = 0; passed < ms; passed += 100) {
       this.monotonic += 100;

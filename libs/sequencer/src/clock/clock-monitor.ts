@@ -20,10 +20,7 @@ import { JUMP_MS, ClockSkewMonitor, REPORT_EVERY_MS } from './clock-skew.ts';
 
 const ELECTIONS_MAX = 5;
 const ELECTION_EVERY_MS = 60_000;
-/**
- * Reply timeout. The request is retried while this node leads, which without a majority is not for
- * long.
- */
+/** Reply timeout. The request is retried while this node leads. Without a majority, it soon steps down. */
 const ASK_MS_MAX = 500;
 /**
  * After this long without a check, or a wall clock jump of this size, a write checks the clocks
@@ -35,7 +32,7 @@ export interface MonitoredClocks {
   readonly raft: Pick<RaftNode, 'standAgain'>;
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
-  /** How far the wall clock of each member is ahead of a majority's. */
+  /** How far the wall clock of each member is ahead of the majority's time. */
   wallsAheadMs(): ReadonlyMap<NodeId, number>;
   /** Whether every other voter has sent its wall clock since `sinceMs`. */
   hasClocksSince(sinceMs: number): boolean;
@@ -50,12 +47,16 @@ export class ClockMonitor {
   readonly #of: MonitoredClocks;
   /** Set while the other voters are being asked for their time. */
   #question: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
-  /** Monotonic time of the last check, and how far the wall clock was ahead of it then. -∞: a check is due. */
+  /**
+   * Monotonic time of the last check, and the wall clock's offset from it at that moment. -∞ means
+   * that a check is due.
+   */
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #offsetMs = 0;
   /**
-   * How far the local wall clock is ahead of log time, as far as the other voters have already been
-   * asked about it. Negative for a clock that was set back: its next jump may still be everyone's.
+   * The offset of the local wall clock from log time that has already been checked with the other
+   * voters. Negative if the clock was set back, because its next jump may still be one that all
+   * clocks make.
    */
   #knownAheadMs = 0;
   #elections = ELECTIONS_MAX;
@@ -76,8 +77,9 @@ export class ClockMonitor {
   }
 
   /**
-   * Leadership began, and log time has just stepped to the time of a majority's votes. The clocks are checked again all the
-   * same, because all machines may have slept since.
+   * Called when this node becomes leader, just after log time has stepped to the time in the
+   * majority's votes. The clocks are still checked again, because all machines may have slept since
+   * the vote.
    */
   lead(): void {
     this.#skew.reset();
@@ -86,7 +88,7 @@ export class ClockMonitor {
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Once per tick of a leader. */
+  /** Called on each tick while this node leads. */
   tick(): void {
     this.#skew.check(this.aheadMs, this.#of.clock.monotonicMs());
     if (!this.#awaitsAnswers()) this.#check();
@@ -103,7 +105,7 @@ export class ClockMonitor {
     return all.filter(({ aheadMs }) => Math.abs(aheadMs) > JUMP_MS);
   }
 
-  /** Notes the clock of a gateway or of the backup service, and tells it log time. */
+  /** Records the clock of a gateway or of the backup service, and returns the log time. */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
     this.#clients.hear(client, time.logTimeMs - time.aheadMs, this.#of.clock.monotonicMs());
@@ -154,8 +156,9 @@ export class ClockMonitor {
   }
 
   /**
-   * Why a majority is not enough, unless it is ahead: of three clocks it may consist of this leader's and one that was set
-   * back, as in a machine without a battery. Then only the third clock shows which of them is right.
+   * Answers from a majority suffice only if its time is ahead. With three clocks, the majority may
+   * consist of this leader's and one that was set back, as in a machine without a battery. Then
+   * only the third clock shows which of them is right.
    */
   #awaitsAnswers(): boolean {
     if (this.#question === undefined) return false;

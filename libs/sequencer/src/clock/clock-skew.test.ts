@@ -8,7 +8,7 @@ const [one, two, three] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [
   ReturnType<typeof nodeId>,
 ];
 
-/** A leader that looks once a second at what it is told. */
+/** A leader that checks the members' reported clocks once a second. */
 class Looks {
   readonly reported: string[] = [];
   readonly clocks = new ClockSkewMonitor((node, aheadMs) =>

@@ -8,11 +8,14 @@
 /** A smaller difference is corrected by slewing log time, by at most 10 %. */
 export const JUMP_MS = 60_000;
 export const REPORT_EVERY_MS = 600_000;
-/** Machines that slept wake up at different moments, and their messages arrive later still. */
+/**
+ * The delay before a skew is reported. Suspended machines wake up at different moments, and their
+ * messages arrive later still.
+ */
 const GRACE_MS = 10_000;
 
 interface Skew {
-  /** Since when the clock is off; undefined when it is not. */
+  /** When the skew began. Undefined if the clock is not skewed. */
   readonly sinceMs: number | undefined;
   readonly reportedAtMs: number;
 }
@@ -27,12 +30,15 @@ export class ClockSkewMonitor {
     this.#onSkew = onSkew;
   }
 
-  /** Leadership began. */
+  /** Called when this node becomes leader. */
   reset(): void {
     this.#known = new Map();
   }
 
-  /** Once per tick of a leader. `aheads`: how far the clock of each heard member is ahead of a majority's. */
+  /**
+   * Called on each tick while this node leads. `aheads` holds how far each known clock is ahead of
+   * the majority's time, in ms.
+   */
   check(aheads: ReadonlyMap<string, number>, nowMs: number): void {
     for (const [node, { reportedAtMs }] of this.#known) {
       if (!aheads.has(node) && nowMs - reportedAtMs >= REPORT_EVERY_MS) this.#known.delete(node);

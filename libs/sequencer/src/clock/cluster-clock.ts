@@ -7,10 +7,10 @@
  * Invariants
  *   1. Stamps never go back, also across leaders: a new leader starts at or above the last stamp in its log.
  *   2. While one leader leads, log time runs on its monotonic clock and is slewed by at most 10 %
- *      towards the reference. So
- *      a wall clock that jumps has no sudden effect.
+ *      towards the reference. So a wall clock that jumps has no sudden effect.
  *   3. Between two reads of the clock, log time moves by at most 33 s, however long the process stalled.
- *   4. It steps only when a leader is elected, once and only forward. `clock-monitor.ts` calls elections for that.
+ *   4. Log time steps only when a leader is elected, once and only forward. `clock-monitor.ts`
+ *      calls elections for that.
  */
 import { type Clock, logTimeMs, type LogTimeMs } from '@kvstore/std';
 
@@ -41,13 +41,16 @@ export class ClusterClock {
     if (stamp > this.#lastStamp) this.#lastStamp = stamp;
   }
 
-  /** Called when this node becomes leader, before it stamps anything. Only here log time steps. */
+  /**
+   * Called when this node becomes leader, before it stamps anything. This is the only place where
+   * log time jumps.
+   */
   lead(): void {
     this.#readAtMs = this.#clock.monotonicMs();
     this.#nowMs = Math.max(this.#lastStamp, this.#referenceMs() ?? 0);
   }
 
-  /** Log time now, without a stamp. */
+  /** Returns the current log time without recording it as a stamp. */
   now(): LogTimeMs {
     const readAt = this.#clock.monotonicMs();
     const elapsed = Math.min(readAt - this.#readAtMs, GAP_MS_MAX);
@@ -59,7 +62,10 @@ export class ClusterClock {
     return logTimeMs(Math.max(this.#lastStamp, Math.floor(this.#nowMs)));
   }
 
-  /** How far the reference was ahead of log time at the last read; negative: behind. 0 while it is unknown. */
+  /**
+   * How far the reference was ahead of log time at the last read. Negative if it was behind, 0 if
+   * unknown.
+   */
   get aheadMs(): number {
     return this.#aheadMs;
   }

@@ -1,10 +1,10 @@
-/** The interface of a leader for the archiver of the committed log. See `Sequencer.archive`. */
+/** The interface that a leader offers to the archiver of the committed log. See `Sequencer.archive`. */
 import type { LogEntry } from '@kvstore/contract';
 import type { LogIndex, Term } from '@kvstore/std';
 
 export interface ArchiveState {
   readonly term: Term;
-  /** The newest epoch whose entry is committed. 0: none has begun. */
+  /** The newest epoch whose entry is committed, or 0 if none has begun. */
   readonly epoch: number;
   readonly commitIndex: LogIndex;
   /** The first entry that the log still holds. */
@@ -16,15 +16,21 @@ export interface ArchiveSource {
   readonly state: ArchiveState | undefined;
   /** Committed entries from `from` on; at least one when the log holds one, at most about `maxBytes`. */
   read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[]>;
-  /** Index from which on about the newest `bytes` of the log remain; its first entry if the log is shorter. */
+  /**
+   * Returns the index at which roughly the last `bytes` of the log begin, or the first index if the
+   * log is shorter.
+   */
   beginningOf(bytes: number): LogIndex;
   /**
-   * Proposes the entry that begins the next epoch. No effect when one is under way or this node does not lead. `state`
-   * shows when it is in force.
+   * Proposes the entry that begins the next epoch. Does nothing if such an entry is pending or this
+   * node does not lead. `state` shows when the epoch takes effect.
    */
   beginEpoch(): void;
   /** Calls back once, at the next commit of this node as leader. A new callback replaces the last one. */
   onNews(callback: () => void): void;
-  /** The stream of the epoch in force needs `from` next. The log keeps it, within its limits. */
+  /**
+   * Reports that the stream of the current epoch needs entry `from` next. The log retains that
+   * entry, within its size limits.
+   */
   archived(from: LogIndex): void;
 }

@@ -1,7 +1,8 @@
 /**
- * The first entry that backup services still need. Each reports it to every member every few
- * seconds. After an hour of silence it is *absent*: it may come back, or backups may have been turned off.
- * The same holds after an upgrade from 0.2.0, which did not store whether there is a service.
+ * Tracks the first log entry that backup services still need. Each service reports its position to
+ * every member every few seconds. After an hour of silence a service is *absent*: it may come back,
+ * or backups may have been turned off. The same holds after an upgrade from 0.2.0, which did not
+ * store whether there is a service.
  *
  * Invariants
  *   1. A restart does not end a hold. Only its existence is stored, so the whole log is needed until a
@@ -12,23 +13,23 @@ import { logIndex, type LogIndex } from '@kvstore/std';
 
 /** Stores whether a backup service holds the log of this member. */
 export interface BackupHoldStore {
-  /** At the start of the process. Undefined if nothing was stored, as by 0.2.0. */
+  /** The stored value at process start. Undefined if nothing was stored, as with version 0.2.0. */
   readonly wasHeld: boolean | undefined;
-  /** Does nothing if that is stored already, or while another call is under way. Rejects with `DiskError`. */
+  /** Does nothing if the value is unchanged or another save is in progress. Rejects with `DiskError`. */
   save(isHeld: boolean): Promise<void>;
 }
 
 const SILENT_MS = 3_600_000;
-/** Above this, only the most recently heard services count. */
+/** Above this limit, only the services that reported most recently are tracked. */
 const SERVICES_MAX = 16;
 
 export class BackupNeeds {
-  /** Least recently heard first. */
+  /** The last report of each service, oldest first. */
   readonly #heard = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
   #everythingUntilMs = -Infinity;
   #isExpected = false;
 
-  /** There may be a service, or none. */
+  /** Starts in the absent state, in which it is unknown whether a backup service exists. */
   beginAbsent(): void {
     this.#isExpected = true;
   }
@@ -37,20 +38,23 @@ export class BackupNeeds {
     return this.#isExpected && this.lowest(nowMs) === undefined;
   }
 
-  /** Nothing is needed until a service reports again. */
+  /** Releases the hold on the log until a service reports again. */
   release(): void {
     this.#isExpected = false;
     this.#everythingUntilMs = -Infinity;
     this.#heard.clear();
   }
 
-  /** There is a service whose position is unknown. */
+  /** Holds the whole log, for a service whose position is unknown. */
   holdEverything(nowMs: number): void {
     this.#isExpected = true;
     this.#everythingUntilMs = nowMs + SILENT_MS;
   }
 
-  /** `needs` is 0 if the service cannot read its position from its destination. The last known one then counts. */
+  /**
+   * `needs` is 0 if the service cannot read its position from its destination. Its last known
+   * position is then used.
+   */
   hear(service: string, needs: LogIndex, nowMs: number): void {
     this.#isExpected = true;
     const known = needs > 0 ? needs : this.#heard.get(service)?.needs;
@@ -65,7 +69,10 @@ export class BackupNeeds {
     if (this.#heard.size > SERVICES_MAX) this.#heard.delete(oldest);
   }
 
-  /** Undefined while there is no backup service, or it is absent. */
+  /**
+   * Returns the first entry that any backup service needs, or undefined if there is no service or
+   * it is absent.
+   */
   lowest(nowMs: number): LogIndex | 'everything' | undefined {
     if (nowMs <= this.#everythingUntilMs) return 'everything';
     for (const [service, { atMs }] of this.#heard) {

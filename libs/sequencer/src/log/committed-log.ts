@@ -20,13 +20,13 @@ export class CommittedLog {
 
   /** As many entries from `from` on as fit one frame; at least one when there is one. */
   async read(from: LogIndex, maxBytes: number): Promise<Omit<PullReply, 'clusterTag'>> {
-    // Why also durable: while a conflicting suffix waits to be replaced on disk, the log still holds the old entries, and
-    // the new ones may be committed already.
+    // Entries must be durable as well as committed: while a conflicting suffix waits to be replaced
+    // on disk, the log still holds the old entries, and the new ones may be committed already.
     const status = this.#raft.status();
     const commitIndex = logIndex(Math.min(status.commitIndex, status.durableIndex));
     const firstIndex = logIndex(status.baseIndex + 1);
     if (from > commitIndex) return { commitIndex, firstIndex, entries: [] };
-    // Why memory first: nearly all pulls ask for entries that have just been committed.
+    // Try memory first: nearly all pulls ask for entries that have just been committed.
     const recent = this.#raft.entriesFrom(from, maxBytes);
     const stored = recent.length > 0 ? recent : await this.#log.read(from, maxBytes);
     const entries = withinFrame(stored.filter(({ index }) => index <= commitIndex));

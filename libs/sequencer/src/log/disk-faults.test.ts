@@ -1,4 +1,4 @@
-/** What becomes of a group when the disk of one of its replicas fails, stands still or has lost something. */
+/** Tests a group in which one replica's disk fails, stalls or loses data. */
 import { DiskError, logIndex, type NodeId } from '@kvstore/std';
 import { eventually, MemoryLogStore } from '@kvstore/testing';
 import { Group, n1, n2, n3, nodes } from '../sequencer-group.test-support.ts';
@@ -77,7 +77,7 @@ test('a replica whose log was damaged gets back what it lost, and votes only the
   expect(group.notices).toContainEqual({ kind: 'log-repaired' });
   expect(sequencer.status().term).toBeGreaterThan(before);
 
-  // It counts again: with it, two are enough.
+  // The repaired replica counts again, so two nodes still form a majority.
   await group.crash(n1);
   await eventually('two go on', () => group.leader !== undefined);
   await group.commitTo(40);

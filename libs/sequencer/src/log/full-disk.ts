@@ -38,7 +38,7 @@ export class FullDisk {
     return this.#state;
   }
 
-  /** Once per tick, before that of the core. */
+  /** Called on each tick, before the core's tick. */
   tick(): void {
     const { node, log, probe, clock } = this.#options;
     const nowMs = clock.monotonicMs();

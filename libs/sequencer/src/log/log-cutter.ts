@@ -1,11 +1,11 @@
 /**
- * Cuts the log at its beginning.
+ * Compacts the log by cutting off its oldest entries.
  *
  * Invariants
  *   1. Nothing is cut off above the cut point that a leader has published, nor above what is committed or durable here.
- *   2. Entries stay that a lagging follower, a storage, the receiver of a snapshot, the archiver or
- *      a backup service still
- *      needs, until more than `logLagBytesMax` is kept for them. Then they are overtaken, which is reported.
+ *   2. The log retains the entries that a lagging follower, a storage, the receiver of a snapshot,
+ *      the archiver or a backup service still needs, up to `logLagBytesMax`. Beyond that the reader
+ *      is overtaken, which is reported.
  *   3. The core is cut first, then the base is made durable, then files are deleted. Every replica
  *      decides for itself, with what it knows. The leader knows its followers and the archiver,
  *      whose position it publishes in its marks. All replicas know the storages from their beacons.
@@ -66,7 +66,7 @@ export class LogCutter {
     else if (wasHeld === undefined) this.#backups.beginAbsent();
   }
 
-  /** The first entry that the archive of the log needs, as far as is known here. 0: there is no archive. */
+  /** The first entry that the archive needs, as far as this node knows. 0 if there is no archive. */
   get archiveFrom(): LogIndex {
     return this.#archiveFrom;
   }
@@ -75,13 +75,13 @@ export class LogCutter {
     this.#archiveFrom = from;
   }
 
-  /** A backup service has archived everything below `from`. */
+  /** Records that a backup service has archived all entries before `from`. */
   backedUp(service: string, from: LogIndex, nowMs: number): void {
     this.#backups.hear(service, from, nowMs);
     this.#saveBackupHold(nowMs);
   }
 
-  /** Whether a backup service, also an absent one, may still need an entry up to `index`. */
+  /** Whether a backup service, even an absent one, may still need an entry up to `index`. */
   awaitsBackup(index: LogIndex, nowMs: number): boolean {
     const needs = this.#backups.lowest(nowMs);
     if (needs === undefined) return this.#backups.isAbsent(nowMs);
@@ -92,7 +92,10 @@ export class LogCutter {
     this.#backups.release();
   }
 
-  /** Entries up to `index` go as soon as 1, 2 and 5 allow it. Returns a reader that still needs one of them. */
+  /**
+   * Cuts the entries up to `index` as soon as invariants 1, 2 and 5 allow. Returns a reader that
+   * still needs one of them.
+   */
   cutWithoutReserve(index: LogIndex, nowMs: number): LogReader | undefined {
     this.#withoutReserveTo = index;
     return this.#readers(nowMs).find(({ needs }) => needs <= index);
@@ -100,8 +103,9 @@ export class LogCutter {
 
   /** Records the values from a leader's mark, which may be this node's own. */
   marked(cutPoint: LogIndex, archiveFrom: LogIndex): void {
-    // Why the highest: a cut point stays valid for ever. Voters change only if a majority of the new voters' storages
-    // holds every cut point that earlier leaders may have published (`changePoint` of the core).
+    // Keep the highest: a cut point stays valid for ever. Voters change only if a majority of the
+    // new voters' storages holds every cut point that earlier leaders may have published
+    // (`changePoint` of the core).
     if (cutPoint > this.#cutPoint) this.#cutPoint = cutPoint;
     this.#archiveFrom = archiveFrom;
   }
@@ -141,7 +145,7 @@ export class LogCutter {
     if (raft.status().baseIndex > this.#absentAfter) this.#backups.release();
   }
 
-  /** Each tick calls it, so a save that a full disk has refused is retried. */
+  /** Called on each tick, so a save that failed on a full disk is retried. */
   #saveBackupHold(nowMs: number): void {
     if (this.#backups.isAbsent(nowMs)) return;
     const { backupHold, onError } = this.#options;
@@ -237,8 +241,8 @@ export class LogCutter {
 }
 
 /**
- * Where to cut. The reserve stays, and all entries that a reader needs. If that would keep more than `logLagBytesMax`, only
- * that much stays.
+ * Returns the index at which to cut. Keeps the reserve and all entries that a reader needs, up to
+ * `logLagBytesMax`.
  */
 export function cutIndex(
   log: Pick<LogStore, 'cutPlace'>,

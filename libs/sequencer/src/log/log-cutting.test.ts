@@ -1,6 +1,6 @@
 /**
- * Three sequencers over the memory bus, with beacons in the place of storages: where their logs are
- * cut, what holds them, and how one that was left behind takes the base of the leader's.
+ * Three sequencers over the memory bus, with beacons instead of real storages: where their logs are
+ * cut, what holds them, and how a lagging replica installs the leader's base.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import { eventually, type MemoryHardState, type MemoryLogStore } from '@kvstore/testing';
@@ -79,7 +79,7 @@ test('nothing is cut that a majority of storages lacks, however large the log is
   group.tell(n2, 4);
   group.tell(n3, 2);
   await group.expectFirstIndex(5);
-  // Each of these takes a turn of the cutters.
+  // Each of these commits gives the log cutters a chance to run.
   await group.commitTo(60);
   expect(group.firstIndexes()).toEqual([5, 5, 5]);
 });
@@ -203,7 +203,7 @@ test('a follower behind the base replaces its log with the base, and continues f
   const [log, hardStates] = await group.crash(n3);
   await eventually('somebody leads', () => group.leader !== undefined);
   await group.commitTo(40);
-  // Its storage is ahead of its log: it was served by the others.
+  // The follower's storage is ahead of its log, because the other nodes have served it.
   for (const node of nodes) group.tell(node, 40);
   await group.commitTo(45);
   await eventually('the others have cut', () => group.firstIndexes().every((at) => at > 30));
@@ -215,7 +215,7 @@ test('a follower behind the base replaces its log with the base, and continues f
   expect(group.notices).toContainEqual({ kind: 'base-installed', index: expect.any(Number) });
   expect(sequencer.status().logFirstIndex).toBeGreaterThan(30);
 
-  // What was put in place is durable, and good enough to lead with.
+  // The installed base is durable, and is enough for the node to lead.
   const image = await group.crash(n3);
   expect(image[0].recovered.base?.position.index).toBeGreaterThanOrEqual(30);
   await group.start(n3, ...image);

@@ -40,7 +40,10 @@ export class LogRoom {
     return nowMs - this.#awaitedFromMs < AWAITED_MS_MAX;
   }
 
-  /** Why `bytes` of proposals cannot be appended; undefined when they certainly can. */
+  /**
+   * Returns the reason why `bytes` of proposals cannot be appended, or undefined if they are
+   * certain to fit.
+   */
   refusal(bytes: number): RefusalReason | undefined {
     if (this.#log.sizeBytes >= this.#logBytesMax) return RefusalReason.overloaded;
     if (this.#log.roomBytes >= bytes + RESERVED_BYTES) return undefined;

@@ -6,7 +6,7 @@ import type { Chain, LogIndex, LogPosition, Term } from '@kvstore/std';
 import type { Entry, HardState, LogBase, LogEnd, TermSpan } from '@kvstore/raft';
 
 export interface RecoveredLog {
-  /** The base in front of the first entry. Undefined for a log that was never cut. */
+  /** The base that precedes the first entry. Undefined for a log that was never cut. */
   readonly base: LogBase | undefined;
   /** The last entry; the base's position for an empty log. */
   readonly last: LogPosition;
@@ -26,7 +26,7 @@ export interface LogStore {
   readonly roomBytes: number;
   /** Bytes of all log files on disk. */
   readonly sizeBytes: number;
-  /** Why the file system gives no more space, while that lasts. The store keeps trying. */
+  /** The error with which the file system currently refuses more space, if any. The store keeps retrying. */
   readonly spaceError: string | undefined;
   /** Called for each write that had to be durable, with the seconds that the disk took. For metrics; not every store calls it. */
   onSynced?: (seconds: number) => void;
@@ -48,20 +48,21 @@ export interface LogStore {
     index: LogIndex,
   ): Promise<{ readonly term: Entry['term']; readonly chain: Chain } | undefined>;
   /**
-   * The highest index, at or below `limit`, at which a cut gives space back and leaves at least `keptBytes` of files;
-   * undefined when there is none. It stays valid unless entries at or below it are truncated, which the core never does
-   * below its commit index.
+   * The highest index, at or below `limit`, at which a cut frees disk space and leaves at least
+   * `keptBytes` of files; undefined when there is none. It stays valid unless entries at or below
+   * it are truncated, which the core never does below its commit index.
    */
   cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
-   * Cuts the log at its beginning. Makes `base`, at an index from `cutPlace`, durable, then deletes the files that hold
-   * nothing above it. Resolves when both are done. A crash leaves the old base or the new one. No effect when the base is
-   * not above the present one. Appends and reads go on meanwhile. Rejects as `append` does.
+   * Cuts the log at its beginning. Makes `base`, at an index from `cutPlace`, durable, then deletes
+   * the files that hold nothing above it. Resolves when both are done. A crash leaves the old base
+   * or the new one. No effect when the base is not above the present one. Appends and reads may run
+   * concurrently. Rejects as `append` does.
    */
   cut(base: LogBase): Promise<void>;
   /**
-   * Replaces the whole log by `base`. Resolves when that is durable. The caller makes sure that no append is under way or
-   * called before. A crash leaves the old log or the base alone.
+   * Replaces the whole log by `base`. Resolves when that is durable. The caller makes sure that no
+   * append is in flight or queued. A crash leaves the old log or the base alone.
    */
   install(base: LogBase): Promise<void>;
   /** Waits for pending appends and closes the files. */
@@ -74,16 +75,18 @@ export interface HardStateStore {
   /** See `RestoredState.repairTerm`; 0 when the log never lost anything. */
   readonly repairTerm: Term;
   /**
-   * The log turned out to be damaged, or to be an older copy. Enters the term after its own and after `above`, without a vote, and
-   * makes it the repair term; `recovered` and `repairTerm` change with it. Called before anything is cut off the log, and
-   * before `save`. Resolves when durable.
+   * Begins the repair of a log that is damaged or an older copy. Advances to the first term above
+   * both the current term and `above`, without a vote, and makes it the repair term; `recovered`
+   * and `repairTerm` change with it. Called before anything is cut off the log, and before `save`.
+   * Resolves when durable.
    */
   beginRepair(above?: Term): Promise<void>;
   /** See `RestoredState.tornTail`. */
   readonly tornTail: LogEnd | undefined;
   /**
-   * A torn tail that may reach up to `index` is about to be cut off the log. Records that with the present term, and
-   * enters the next one without a vote; `recovered` and `tornTail` change with it. Called before `save`. Resolves when durable.
+   * Records, with the current term, that a torn tail which may reach up to `index` is about to be
+   * truncated. Advances to the next term without a vote; `recovered` and `tornTail` change with it.
+   * Called before `save`. Resolves when durable.
    */
   recordTornTail(index: LogIndex): Promise<void>;
   save(state: HardState): Promise<void>;

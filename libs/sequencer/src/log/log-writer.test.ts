@@ -5,7 +5,7 @@ import { LogWriter } from './log-writer.ts';
 
 const self = nodeId('node-1');
 
-/** A core that only counts what it is told; the writer asks it for nothing but its durable index. */
+/** A core that only records its notifications; the writer asks it for nothing but its durable index. */
 function coreThatListens(told: string[]): RaftNode {
   const core = new RaftNode(
     {
@@ -102,7 +102,7 @@ describe('the log writer', () => {
       coreThatListens(told),
       { log, hardStates },
       {
-        // The core hands out more as soon as it hears of the save: it must come last.
+        // The core hands out more as soon as it is notified of the save. That write must come last.
         onDurable: () => {
           const next = more.pop();
           if (next !== undefined) write(writer, next);

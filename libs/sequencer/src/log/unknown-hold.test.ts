@@ -6,7 +6,7 @@ import type { SequencerConfig } from '../sequencer-options.ts';
 import { steadyTime } from '../sequencer.test-support.ts';
 
 const MINUTE = 60_000;
-/** In steady time, which load does not shorten. */
+/** Measured in steady time, so that a busy machine does not shorten the wait. */
 const MANY_CUT_PERIODS_MS = 200;
 
 let group: Group;
@@ -35,7 +35,7 @@ async function started(config: Partial<SequencerConfig> = {}): Promise<void> {
 async function expectWholeLog(): Promise<void> {
   await steadyTime.pass(MANY_CUT_PERIODS_MS);
   expect(group.firstIndexes()).toEqual([1, 1, 1]);
-  // So a restart does not end the wait.
+  // Nothing is saved, so that a restart does not end the wait.
   expect(saved).toBeUndefined();
 }
 

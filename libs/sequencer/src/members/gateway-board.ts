@@ -10,7 +10,7 @@ import {
   type StatusRequest,
 } from '@kvstore/contract';
 
-/** Above it the oldest are dropped. */
+/** Above this limit, the oldest entries are dropped. */
 const CLAIMS_MAX = 1_024;
 
 export class GatewayBoard {

@@ -1,4 +1,4 @@
-/** The state of each member's disk: that of this node, and what the others say in their heartbeat responses. */
+/** Tracks the disk state of each member. Other members report theirs in heartbeat responses. */
 import { type DiskFault, isDirectoryFault } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
@@ -16,7 +16,7 @@ export class MemberDisks {
     this.#members = members;
   }
 
-  /** A member whose disk is not in order leads only if no other one can. */
+  /** A member with a full or faulty disk leads only if no other member can. */
   set(node: NodeId, state: DiskState): void {
     this.#raft.setReluctant(node, state !== 'ok');
     if (state === 'ok' || state === 'disk-full') this.#faults.delete(node);
@@ -28,8 +28,8 @@ export class MemberDisks {
   }
 
   /**
-   * For a leader: no majority can be formed without a log whose directory is gone. Such a log still
-   * acknowledges entries, so that a leader can be elected and the data exported. But it keeps nothing.
+   * Whether this leader has no majority without a log whose directory is gone. Such a log persists
+   * nothing, but still acknowledges entries, so that a leader can be elected and the data exported.
    */
   get needsLostDirectory(): boolean {
     if (this.#faults.size === 0) return false;

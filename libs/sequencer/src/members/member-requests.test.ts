@@ -8,7 +8,7 @@ import { Members } from './members.ts';
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map((name) => nodeId(name)) as [NodeId, NodeId, NodeId];
 const ADVANCES_MAX = 100;
 
-/** A leader of three voters, as the core would say it: it hands its leadership over to `to`. */
+/** A fake leader of three voters, which is transferring leadership to `to`. */
 function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers']) {
   const at = { index: logIndex(0), configuration: configurationOf([n1, n2, n3]) };
   const members = new Members(at);
@@ -39,7 +39,8 @@ function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers
     hello: () => Promise.resolve(undefined),
     advance: () => {
       advances += 1;
-      // Why here: a loop of microtasks would never let a test fail.
+      // Throws here, because an endless loop of microtasks would hang the test instead of failing
+      // it.
       if (advances > ADVANCES_MAX) throw new Error('requests wake each other for ever');
       requests.wake();
     },

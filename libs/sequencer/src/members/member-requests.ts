@@ -2,16 +2,16 @@
  * Membership requests, answered by the leader.
  *
  * A request names the state that is desired. It is checked again after every event, until that
- * state is reached and committed, is impossible, or it times out. If another change is under way,
- * the request waits for it.
+ * state is reached and committed, is impossible, or the request times out. If another change is
+ * under way, the request waits for it.
  *
  * Invariants
  *   1. A request is answered from a configuration only after this node was confirmed as leader by a round that began
  *      after the request came.
  *   2. A change is answered with success only when the configuration in force is committed, simple and as requested.
  *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled".
- *   4. A member is added only with the name of the disk that answers under its id and was never used, and
- *      only after that node has checked the master key.
+ *   4. A member is added only with the disk id that its node reports, only if that disk was never
+ *      used, and only after that node has checked the master key.
  *   5. No change leaves a configuration whose majority does not answer (`member-steps.ts`).
  */
 import {
@@ -45,13 +45,13 @@ export interface MemberSequencer {
   readonly members: Members;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** When priorities act. */
+  /** The delay before leadership moves to a member of higher priority. */
   readonly config: YieldTime;
   /** Whether this node leads, confirmed by a round that begins now. False also when there is no answer in time. */
   confirm(timeoutMs: number): Promise<boolean>;
   /** False for a member whose disk has a fault, or whose log makes no progress. */
   readonly canStore: (node: NodeId) => boolean;
-  /** The answer of the consensus process of a node. */
+  /** Sends a hello request to the consensus process of `node`, and returns its reply. */
   hello(node: NodeId): Promise<MemberHello | undefined>;
   /** Processes the core's pending effects. */
   advance(): void;
@@ -68,7 +68,7 @@ export class MemberRequests {
   #wakers: (() => void)[] = [];
   #open = 0;
   #stopped = false;
-  /** Requests whose change waits for storages to hold more durably. */
+  /** The number of requests that are waiting for storages to flush. */
   #awaitingStorages = 0;
 
   constructor(sequencer: MemberSequencer) {
@@ -81,7 +81,7 @@ export class MemberRequests {
     this.wake();
   }
 
-  /** Something happened: every waiting request checks again. */
+  /** Makes every waiting request check its condition again. */
   wake(): void {
     const wakers = this.#wakers;
     if (wakers.length === 0) return;
@@ -122,7 +122,8 @@ export class MemberRequests {
     for (;;) {
       const step = this.#step(request, disk);
       if (step.kind === 'so') return this.#list();
-      // Why after the success above: a removed leader no longer leads once its removal is committed.
+      // This check must follow the success check above: a removed leader no longer leads once its
+      // removal is committed.
       if (!this.#leads) return begun ? { kind: 'unsettled' } : this.#notLeader;
       if (isFailure(step) && !begun) return step;
       if (this.#of.clock.monotonicMs() >= deadlineMs) {
@@ -163,7 +164,7 @@ export class MemberRequests {
     this.#awaitingStorages -= 1;
   }
 
-  /** Decided by the settled configuration, so that changes run one after another. */
+  /** Chooses the next step from the settled configuration, so that changes run one after another. */
   #step(request: ChangeRequest, disk: string | undefined): Step {
     const settled = this.#of.members.settled;
     if (settled === undefined) return { kind: 'wait' };
@@ -173,7 +174,7 @@ export class MemberRequests {
     return stepTo(request, settled.configuration, { ...status, progress }, disk);
   }
 
-  /** Undefined when the change was appended. */
+  /** Returns undefined if the change was appended. */
   #propose(change: Change): MemberReply | 'later' | 'storages-behind' | undefined {
     const proposed = this.#of.raft.changeMembers([change]);
     if (proposed.kind === 'appended') return undefined;
@@ -181,7 +182,10 @@ export class MemberRequests {
     return refusalOf(proposed.reason, change.node, this.#of.raft.status());
   }
 
-  /** The name of the disk behind the id, or why the node cannot be added. Undefined: it is still starting. */
+  /**
+   * Returns the node's disk id, the reason why the node cannot be added, or undefined if it is
+   * still starting.
+   */
   async #meet(node: NodeId): Promise<string | Failure | undefined> {
     const hello = await this.#of.hello(node);
     if (hello === undefined) {
@@ -224,7 +228,8 @@ export class MemberRequests {
         if (refused !== undefined) return refused;
         begun = raft.transferLeadership(to) === 'started';
         if (begun) {
-          // Why only after a start: `advance` wakes all waiting requests, and they would wake each other for ever.
+          // Advance only after starting a transfer: `advance` wakes all waiting requests, and they
+          // would wake each other for ever.
           this.#of.advance();
           continue;
         }

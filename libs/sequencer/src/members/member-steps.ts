@@ -106,7 +106,7 @@ function lackOfMajority(
   );
 }
 
-/** Undefined when `to` may take over. */
+/** Returns undefined if `to` may become leader. */
 export function refusalToTransfer(
   to: NodeId,
   { progress, configuration, leader }: RaftStatus,
@@ -124,7 +124,8 @@ export function refusalToTransfer(
   if (!canStore) {
     return failure('CONDITION_FAILED', `${to} cannot write its log: see its health in the status.`);
   }
-  // Why not when both are: then it would stay there.
+  // The transfer is allowed if the leader's disk is full too, because leadership then stays with
+  // the target.
   const leads = progress.find(({ node }) => node === leader);
   if (!target.isReluctant || leads?.isReluctant === true) return undefined;
   return failure('CONDITION_FAILED', `The disk of ${to} is full: it would refuse writes.`);
@@ -146,7 +147,7 @@ export function storagesBehind({ changePoint }: RaftStatus): Failure {
   );
 }
 
-/** 'later': the cause is transient. */
+/** Returns 'later' if the cause is transient. */
 export function refusalOf(
   reason: ChangeRefusal,
   node: NodeId,

@@ -25,7 +25,7 @@ export class Members {
     this.#quorum = quorumOf(inForce.configuration);
   }
 
-  /** Another configuration came into force, or more of the log is committed. */
+  /** Called when a new configuration takes effect or the commit index advances. */
   follow(inForce: ConfigurationAt | undefined, commitIndex: LogIndex): void {
     if (inForce !== undefined) {
       this.#inForce = inForce;

@@ -1,4 +1,4 @@
-/** A priority says when it acts, or why it does not. */
+/** Tests the notices that say when a leader priority takes effect, or why it does not. */
 import type { MemberEntry, MemberRequest } from '@kvstore/contract';
 import { configurationOf, type MemberStatus, type RaftStatus } from '@kvstore/raft';
 import { logIndex, type NodeId, term } from '@kvstore/std';

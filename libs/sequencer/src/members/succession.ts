@@ -20,7 +20,7 @@ interface Candidate {
   readonly leftTicks: number;
 }
 
-/** For members with a higher priority than the leader's. Empty on followers. */
+/** Returns a prediction for each member with a higher priority than the leader. Empty on followers. */
 export function prospects(
   { leader, progress, configuration: at }: RaftStatus,
   { yieldTicks, tickMs }: YieldTime,

@@ -1,4 +1,4 @@
-/** Each member tells once what it sees of the group: leaders, members, and a majority that is lost. */
+/** Each member reports each event in the group once: a new leader, a membership change, a lost majority. */
 import { MemoryBus } from '@kvstore/bus';
 import { eventually } from '@kvstore/testing';
 import { Group, n1, n2, n3, nodes } from '../sequencer-group.test-support.ts';

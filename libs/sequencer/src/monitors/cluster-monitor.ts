@@ -2,8 +2,8 @@
  * Reports the state of the group as this member sees it: the leader, the members, and the loss of a
  * majority. Each change is reported once.
  *
- * The majority counts as lost when no leader was known for `GRACE_MS` and too few members were
- * heard. A replica without a leader campaigns several times a second, and every live member
+ * The majority counts as lost when no leader was known for `GRACE_MS` and too few members
+ * responded. A replica without a leader campaigns several times a second, and every live member
  * answers.
  */
 import { type Configuration, priorityOf, replicasOf, type SoftState } from '@kvstore/raft';
@@ -13,7 +13,7 @@ import type { MemberChange, SequencerNotice } from '../sequencer-report.ts';
 
 /** Longer than an election takes, even in a resting cluster. */
 export const GRACE_MS = 3_000;
-/** A member that was not heard for so long counts as silent. */
+/** A member counts as silent after this long without a message. */
 const SILENT_MS = 2_000;
 
 export interface ClusterMonitorOptions {
@@ -43,12 +43,12 @@ export class ClusterMonitor {
     this.#members = options.members.inForce;
   }
 
-  /** This member has no leader and hears no majority. */
+  /** Whether this member has no leader and cannot reach a majority. */
   get isMajorityLost(): boolean {
     return this.#lost !== undefined;
   }
 
-  /** A Raft message from `node` arrived. */
+  /** Records that a Raft message was received from `node`. */
   heard(node: NodeId, nowMs: number): void {
     if (this.#of.members.all.includes(node)) this.#heardAtMs.set(node, nowMs);
   }
@@ -58,7 +58,7 @@ export class ClusterMonitor {
     return this.#heardAtMs.get(node);
   }
 
-  /** The role, the term or the leader has changed. */
+  /** Called when the role, the term or the leader changes. */
   follow({ leader, term }: SoftState, nowMs: number): void {
     this.#isLed = leader !== undefined;
     if (leader === undefined) return;
@@ -72,7 +72,7 @@ export class ClusterMonitor {
     this.#of.onNotice?.({ kind: 'leader-changed', leader, before, term });
   }
 
-  /** Another configuration may be committed. */
+  /** Called when a new configuration may have been committed. */
   followMembers(): void {
     const { settled } = this.#of.members;
     if (settled === undefined || settled.configuration === this.#members) return;
@@ -88,7 +88,6 @@ export class ClusterMonitor {
     if (changes.length > 0) this.#of.onNotice?.({ kind: 'members-changed', changes, voters });
   }
 
-  /** Once per tick. */
   tick(nowMs: number): void {
     if (this.#isLed || this.#lost !== undefined) return;
     this.#leaderlessSinceMs ??= nowMs;

@@ -18,7 +18,7 @@ export class CommitMonitor {
     this.#timeoutTicks = timeoutTicks;
   }
 
-  /** Once per tick of a leader. `lastIndex` above `commitIndex` means that entries wait. */
+  /** Called on each tick while this node leads. Entries are pending if `lastIndex` is above `commitIndex`. */
   tick(
     commitIndex: LogIndex,
     lastIndex: LogIndex,
@@ -33,7 +33,7 @@ export class CommitMonitor {
     return 'resign';
   }
 
-  /** Leadership began or ended. */
+  /** Called when leadership begins or ends. */
   reset(): void {
     this.#still = 0;
   }

@@ -1,6 +1,6 @@
 /**
  * Detects a leader whose own disk is stalled. The others can form a majority without it, so commits
- * go on at first. But entries that are not durable here fill its memory until every proposal is
+ * continue at first. But entries that are not durable here fill its memory until every proposal is
  * refused, and if a second disk fails, nothing commits (hashicorp/raft#503, tarantool#9606).
  *
  * Policy only: after `timeoutTicks` without progress it returns 'resign'.
@@ -16,7 +16,10 @@ export class DiskMonitor {
     this.#timeoutTicks = timeoutTicks;
   }
 
-  /** Once per tick of a leader: 'resign' when its disk has had work to do for too long without progress. */
+  /**
+   * Called on each tick while this node leads. Returns 'resign' if pending disk writes have made no
+   * progress for too long.
+   */
   tick(durableIndex: LogIndex, lastIndex: LogIndex): 'wait' | 'resign' {
     const stands = durableIndex === this.#durableIndex && lastIndex > durableIndex;
     this.#durableIndex = durableIndex;
@@ -26,7 +29,7 @@ export class DiskMonitor {
     return 'resign';
   }
 
-  /** Leadership began or ended. */
+  /** Called when leadership begins or ends. */
   reset(): void {
     this.#still = 0;
   }

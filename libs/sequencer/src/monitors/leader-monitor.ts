@@ -32,32 +32,35 @@ export class LeaderMonitor {
     this.#disk = new DiskMonitor(timeoutTicks);
   }
 
-  /** This node has no connection for entries. Always false for a single voter, which needs none. */
+  /**
+   * Whether the data lane, which carries entries, is disconnected. Always false for a single voter,
+   * which needs none.
+   */
   get isCutOff(): boolean {
     return this.#hasOtherVoters && this.#options.lanes.data.status !== 'connected';
   }
 
-  /** Leadership began. */
+  /** Called when this node becomes leader. */
   reset(): void {
     this.#commits.reset();
     this.#disk.reset();
   }
 
-  /** Once per tick of a leader. */
+  /** Called on each tick while this node leads. */
   tick(): void {
     const isHeld = this.#isHeldByFullDisks;
     if (isHeld) this.#commits.reset();
     else this.#checkCommits();
-    // Why `spaceError`: a disk still counts as full for a while after space is freed, and may stall
-    // meanwhile.
+    // Check `spaceError` too: a disk still counts as full for a while after space is freed, and may
+    // stall meanwhile.
     if (isHeld && this.#options.log.spaceError !== undefined) this.#disk.reset();
     // A single voter cannot hand leadership to another one.
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
 
   /**
-   * So many disks are full that no leader could commit. Another one would change nothing, and leadership would go round
-   * until there is space.
+   * Whether full disks would prevent any leader from committing. Stepping down would only rotate
+   * leadership until space is freed.
    */
   get #isHeldByFullDisks(): boolean {
     const { progress } = this.#raft.status();

@@ -3,7 +3,7 @@ import { ProgressMonitor } from './progress-monitor.ts';
 
 const node = nodeId('node-2');
 
-/** Looks at a log 20 times. Returns each notice with the number of its look. */
+/** Checks a log 20 times. Returns each notice with the number of the check that caused it. */
 function noticesOf(indexAt: (look: number) => number, commitIndex: number, everyMs = 1_000) {
   const notices: string[] = [];
   let look = 0;

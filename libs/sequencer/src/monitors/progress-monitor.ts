@@ -1,10 +1,12 @@
 /**
  * Reports the logs and storages that answer the leader but make no progress. It needs nothing new
- * from a member, so it also covers those of earlier versions.
+ * from a member, so it also covers members on earlier versions.
  *
  * Invariants
- *   1. A part is stuck only if it has lacked committed entries at every look and has not advanced. A slow one is not.
- *   2. It counts looks, at most one a second. So a stall of this process does not count.
+ *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not
+ *      advanced. A slow one is not.
+ *   2. The monitor counts checks, at most one a second, instead of elapsed time. So a stall of this
+ *      process does not count.
  *   3. Each standstill is reported once, and so is the progress that ends it.
  */
 import type { NodeId } from '@kvstore/std';
@@ -18,7 +20,7 @@ export interface PartPosition {
 }
 
 export interface ProgressMonitorOptions {
-  /** The parts that answer. */
+  /** The positions of the logs and storages that respond. */
   positions(): Iterable<PartPosition>;
   onNotice(notice: SequencerNotice): void;
 }
@@ -28,15 +30,18 @@ interface Standstill {
   readonly looks: number;
 }
 
-/** A little less than the tick of a resting leader. */
+/** The minimum interval between checks: a little less than the tick of a resting leader. */
 const LOOK_MS = 950;
-/** A storage may pause for a flush or a heavy entry. */
+/**
+ * Checks without progress before a part counts as stuck. A storage gets more, because it may pause
+ * for a flush or a heavy entry.
+ */
 const LOOKS_MAX: Readonly<Record<MemberPart, number>> = { consensus: 5, storage: 15 };
 
 export class ProgressMonitor {
   readonly #of: ProgressMonitorOptions;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
-  /** By part and node. */
+  /** The lagging logs and storages, keyed by part and node. */
   #behind: ReadonlyMap<string, Standstill> = new Map();
 
   constructor(options: ProgressMonitorOptions) {
@@ -47,12 +52,12 @@ export class ProgressMonitor {
     return (this.#behind.get(`${part} ${node}`)?.looks ?? 0) >= LOOKS_MAX[part];
   }
 
-  /** Leadership began or ended. */
+  /** Called when leadership begins or ends. */
   reset(): void {
     this.#behind = new Map();
   }
 
-  /** Once per tick of a leader. */
+  /** Called on each tick while this node leads. */
   tick(nowMs: number, commitIndex: number): void {
     if (nowMs - this.#lookedAtMs < LOOK_MS) return;
     this.#lookedAtMs = nowMs;

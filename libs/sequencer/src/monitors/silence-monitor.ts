@@ -1,6 +1,6 @@
 /**
- * Reports the member processes that the leader no longer hears while a majority remains: nothing
- * fails yet, but fault tolerance is reduced.
+ * Reports the member processes that have stopped responding to the leader while a majority remains:
+ * nothing fails yet, but fault tolerance is reduced.
  *
  * Invariants
  *   1. Each silence is reported once, and so is its end.
@@ -24,7 +24,7 @@ export interface SilentPart {
   readonly part: MemberPart;
 }
 
-/** A resting leader ticks once a second. */
+/** A longer gap between ticks means that this process stalled. A resting leader ticks once a second. */
 const TICK_MS_MAX = 2_000;
 const TIMEOUTS_MS: Readonly<Record<MemberPart, number>> = {
   consensus: GRACE_MS,
@@ -37,32 +37,30 @@ interface Silence extends SilentPart {
 
 export class SilenceMonitor {
   readonly #of: SilenceMonitorOptions;
-  /**
-   * Earlier silence does not count: leadership began here, or this process resumed after a stall.
-   */
+  /** When this node became leader or last resumed after a stall. Silence before that time does not count. */
   #sinceMs = 0;
   #tickedAtMs = Number.NEGATIVE_INFINITY;
-  /** When each member was first seen here: a new one has not been silent before. */
+  /** When each member was first seen. A new member's silence counts only from then. */
   #memberSinceMs: ReadonlyMap<NodeId, number> = new Map();
-  /** By part and node. */
+  /** Keyed by part and node. */
   #silent: ReadonlyMap<string, Silence> = new Map();
 
   constructor(options: SilenceMonitorOptions) {
     this.#of = options;
   }
 
-  /** The reported ones, in member order. */
+  /** The processes reported as silent, in member order. */
   get silent(): readonly SilentPart[] {
     return [...this.#silent.values()];
   }
 
-  /** Leadership began or ended. */
+  /** Called when leadership begins or ends. */
   reset(): void {
     this.#silent = new Map();
     this.#tickedAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Once per tick of a leader. */
+  /** Called on each tick while this node leads. */
   tick(nowMs: number): void {
     if (nowMs - this.#tickedAtMs > TICK_MS_MAX) this.#sinceMs = nowMs;
     this.#tickedAtMs = nowMs;

@@ -20,7 +20,7 @@ interface Seen {
 interface Reported {
   readonly what: string;
   readonly atMs: number;
-  /** Minimum time until the next report. */
+  /** The number of earlier reports, which determines the backoff before the next one. */
   readonly earlierReports: number;
 }
 
@@ -36,14 +36,14 @@ export class SuccessionMonitor {
     this.#onNotice = onNotice;
   }
 
-  /** Leadership began. */
+  /** Called when this node becomes leader. */
   reset(): void {
     this.#configuration = undefined;
     this.#seen.clear();
     this.#reported.clear();
   }
 
-  /** Once per tick of a leader, after that of the core. */
+  /** Called on each tick while this node leads, after the core's tick. */
   tick(status: RaftStatus, nowMs: number): void {
     const { configuration } = status.configuration;
     if (configuration !== this.#configuration) this.reset();

@@ -12,7 +12,7 @@ interface Proposed {
 export class CommitTimer {
   onCommitted: ((seconds: number) => void) | undefined;
   readonly #clock: Clock;
-  /** Not both durable here and committed, in the order of the log. */
+  /** Entries that are not yet both locally durable and committed, in log order. */
   readonly #open = new Map<LogIndex, Proposed>();
   readonly #recent = new RecentTimes<CommitTimes>();
 
@@ -20,13 +20,13 @@ export class CommitTimer {
     this.#clock = clock;
   }
 
-  /** `arrivedMs`: when the first of its batches came. */
+  /** `arrivedMs` is when the entry's first batch was received. */
   proposed(index: LogIndex, arrivedMs: number): void {
     const atMs = this.#clock.monotonicMs();
     this.#open.set(index, { waitMs: atMs - arrivedMs, atMs });
   }
 
-  /** This node has everything up to `durableIndex` on disk. */
+  /** Called when all entries up to `durableIndex` are on the local disk. */
   durable(durableIndex: LogIndex): void {
     for (const [index, entry] of this.#open) {
       if (index > durableIndex) return;
@@ -43,7 +43,7 @@ export class CommitTimer {
     this.#keep(index, entry);
   }
 
-  /** Leadership was lost: other entries may be committed at these indexes. */
+  /** Called when leadership is lost, because other entries may then be committed at these indexes. */
   abandon(): void {
     this.#open.clear();
   }

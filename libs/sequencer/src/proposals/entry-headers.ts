@@ -20,7 +20,7 @@ export class EntryHeaders {
     return this.#committedEpoch;
   }
 
-  /** The log has an uncommitted entry that begins a later epoch. */
+  /** Whether the log has an uncommitted entry that begins a later epoch. */
   get isEpochComing(): boolean {
     return this.#lastEpoch > this.#committedEpoch;
   }
@@ -31,7 +31,7 @@ export class EntryHeaders {
     if (epoch > this.#lastEpoch) this.#lastEpoch = epoch;
   }
 
-  /** Header at the base of the log, which is committed. */
+  /** Records the header at the base of the log, which is always committed. */
   based({ stamp, epoch }: EntryHeader): void {
     this.#clock.observe(stamp);
     this.#lastEpoch = Math.max(this.#lastEpoch, epoch);

@@ -1,6 +1,6 @@
 /**
- * Proposals on their way through the leader. Batches of one event-loop turn wait in a queue. Once
- * cut into entries they are pending, until their index commits or this node stops leading. In the
+ * The leader's in-flight proposals. Batches of one event-loop turn wait in a queue. Once grouped
+ * into entries they are pending, until their index commits or this node stops leading. In the
  * latter case their outcome is unknown here.
  *
  * Invariants
@@ -47,7 +47,7 @@ export class Proposals {
     return this.#queue.length === 1;
   }
 
-  /** Empties the queue and returns it cut into entries, each a run of whole batches. */
+  /** Empties the queue and returns its batches grouped into entries. A batch is never split. */
   drain(): readonly (readonly Proposal[])[] {
     const entries: (readonly Proposal[])[] = [];
     let rest: readonly Proposal[] = this.#queue;
@@ -74,7 +74,7 @@ export class Proposals {
     return proposals.map((proposal) => proposal.route);
   }
 
-  /** Leadership was lost. The next leader decides what becomes of pending entries. */
+  /** Called when leadership is lost. The next leader decides what becomes of pending entries. */
   abandon(): void {
     for (const proposals of this.#pending.values()) answerAll(proposals, { kind: 'unknown' });
     this.#pending.clear();

@@ -1,6 +1,7 @@
 /**
- * Proposes what a leader puts into the log: the batches of gateways, clock entries, and entries that begin an epoch of the
- * archived log. Batches of one event-loop turn share an entry, or few, by the cut rules. Commands stay opaque.
+ * Proposes what a leader puts into the log: the batches of gateways, clock entries, and entries
+ * that begin an epoch of the archived log. Batches of one event-loop turn are grouped into one or a
+ * few entries, according to the cut rules. Commands stay opaque.
  *
  * Invariants
  *   1. An entry is proposed only when the log certainly has room for it. So a full disk leads to a refusal, never to an
@@ -33,7 +34,10 @@ import type { Storages } from '../storages/storages.ts';
 /** Interval of checks while writes wait for room in the log or for the clocks of other members. */
 const HOLD_POLL_MS = 10;
 const CLOCK_ENTRY_PERIOD_MS = 500;
-/** Minimum between two clock entries while more has expired than one entry removes. Reads and writes get through between them. */
+/**
+ * The minimum interval between clock entries while there is a backlog of expirations. The pause
+ * lets reads and writes through.
+ */
 const EXPIRY_PAUSE_MS = 20;
 
 export interface ProposingSequencer {
@@ -78,7 +82,7 @@ export class Proposer {
     });
   }
 
-  /** Takes a batch into the entry of this turn. */
+  /** Queues a batch for the entry of this event-loop turn. */
   take(propose: Propose, respond: (reply: ProposeReply) => void): void {
     const { counters, clock, timers } = this.#of;
     const answer = (reply: ProposeReply): void => {
@@ -101,19 +105,22 @@ export class Proposer {
     return this.#proposals.committed(index);
   }
 
-  /** Leadership began. A clock entry of an earlier leadership may never have been committed. */
+  /**
+   * Called when this node becomes leader. A clock entry of an earlier leadership may never have
+   * been committed.
+   */
   lead(): void {
     this.#lastClockEntry = logIndex(0);
   }
 
-  /** Leadership was lost, or the node stops. Pending proposals are answered with 'unknown'. */
+  /** Called when leadership is lost or the node stops. Pending proposals are answered with 'unknown'. */
   abandon(): void {
     this.#nextClockEntry.cancel();
     this.#of.commitTimer.abandon();
     this.#proposals.abandon();
   }
 
-  /** Nothing is appended any more. */
+  /** Stops appending entries, and refuses the queued batches. */
   stop(): void {
     this.#stopped = true;
     this.#nextClockEntry.cancel();
@@ -135,10 +142,7 @@ export class Proposer {
     this.#lastClockEntryAtMs = nowMs;
   }
 
-  /**
-   * Called when a leader receives a beacon: if something has expired, it does not wait for the next
-   * tick.
-   */
+  /** Called when the leader receives a beacon, so that expirations need not wait for the next tick. */
   heardStorage(): void {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();
@@ -153,7 +157,7 @@ export class Proposer {
     return storages.expiry(then, this.#lastClockEntry, clock.monotonicMs()) === 'idle';
   }
 
-  /** Called on a leader that has committed in its term. No effect while an epoch is under way already. */
+  /** Called on a leader that has committed in its term. Does nothing if a new epoch is already pending. */
   beginEpoch(): void {
     const { headers } = this.#of;
     if (headers.isEpochComing) return;
@@ -161,7 +165,7 @@ export class Proposer {
     this.#of.advance();
   }
 
-  /** An entry without batches. Undefined when it was not appended. */
+  /** Proposes an entry without batches. Returns undefined if it was not appended. */
   #proposeBare(header: () => EntryHeader): LogIndex | undefined {
     if (!this.#room.takesBareEntry) return undefined;
     const proposed = this.#of.raft.propose(encodeEntryBody(header(), []));

@@ -32,9 +32,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * The core is about to tick. All heartbeats until the next tick leave later than now. Why
-   * recorded here: the wall clock shows whether the machine was suspended between the heartbeats
-   * and their answers.
+   * Called just before the core ticks, so before the tick's heartbeats are sent. The wall clock is
+   * recorded here to detect a machine that is suspended between the heartbeats and their responses.
    */
   ticks(tickedAtMs: number): void {
     this.#ticks.push({ tickedAtMs, ...this.#board.now() });

@@ -1,4 +1,7 @@
-/** Three sequencers at one virtual time: what is on the lease board of each while anything leaves it. */
+/**
+ * Runs three sequencers on one virtual clock, and checks each one's lease board at the moment it
+ * sends a message.
+ */
 import { MemoryBus } from '@kvstore/bus';
 import {
   type Bus,
@@ -29,13 +32,13 @@ const frames = new FrameCodec({
 interface Left {
   readonly from: NodeId;
   readonly what: string;
-  /** The commit index that it tells of. */
+  /** The commit index that the message announces. */
   readonly index: number;
-  /** What could be read there at that moment. */
+  /** The index on the sender's lease board at that moment. */
   readonly readable: number | undefined;
 }
 
-/** What a frame of a sequencer is, and up to where it says that the log is committed. */
+/** Returns the kind of a sequencer's frame, and the commit index that it announces. */
 function toldBy(payload: Uint8Array): Pick<Left, 'what' | 'index'> {
   switch (claimedKind(payload)) {
     case FrameKind.live: {
@@ -89,7 +92,7 @@ class Group {
     );
   }
 
-  /** Notes what leaves, published or as an answer, when it does. */
+  /** A bus that records each publish and reply at the moment it is sent. */
   #watched(from: NodeId): Bus {
     const { bus } = this;
     const note = (payload: Payload): void => {
@@ -178,7 +181,7 @@ describe('the lease board of a leader', () => {
     expect(group.left.filter(({ what }) => what === 'timeout-now')).toMatchObject([
       { from: leader, readable: undefined },
     ]);
-    // No time has passed: it was not over by itself.
+    // No time has passed, so the lease was withdrawn and did not simply expire.
     expect(group.boards.get(leader)!.read()).toBeUndefined();
     while ((await group.holder()) !== next) await group.pass(50);
     await answered;

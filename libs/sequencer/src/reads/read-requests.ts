@@ -17,7 +17,10 @@ export class ReadRequests {
     this.#raft = raft;
   }
 
-  /** False when the request was answered at once: this replica does not lead, or too many requests wait. */
+  /**
+   * Returns false if the request was answered at once: this replica does not lead, or too many
+   * requests wait.
+   */
   add(leader: NodeId | undefined, answer: ReadAnswer): boolean {
     const context = this.#next++;
     this.#waiting.set(context, answer);

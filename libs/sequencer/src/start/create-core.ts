@@ -13,7 +13,7 @@ import type { RecoveredLog } from '../log/log-store.ts';
 import type { SequencerConfig, SequencerOptions } from '../sequencer-options.ts';
 import { TICK_EARLY_MS } from '../ticker.ts';
 
-/** The last one in the log, committed or not. */
+/** Returns the last configuration in the log, committed or not. */
 export function lastConfigurationOf(
   { base, configurations }: RecoveredLog,
   founders: readonly NodeId[],

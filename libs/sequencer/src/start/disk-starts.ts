@@ -7,7 +7,8 @@
  * durably. A disk that does not know a start which another member remembers is an older copy.
  *
  * Invariants
- *   1. A start that took part was announced to at least half of the other voters.
+ *   1. A start in which the disk took part in Raft was announced to at least half of the other
+ *      voters.
  *   2. One mark identifies one start that took part. A start that did not get that far is announced
  *      under the same mark next time.
  *   3. A long-running process renews its mark periodically, so a copy made while it ran is detected too.
@@ -15,18 +16,24 @@
 import type { DiskStart, OwnStart, StartMark } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 
-/** Stored beside the log. Calls are executed in order, and resolve when they are durable. */
+/**
+ * Persists the start marks alongside the log. Calls are executed in order, and resolve when they
+ * are durable.
+ */
 export interface StartStore {
   /** What this disk announces about the current start. */
   readonly own: OwnStart;
-  /** Something else has shown that the log lacks what this replica has acknowledged. */
+  /** Whether other evidence has shown that the log lacks entries that this replica has acknowledged. */
   readonly isDoubted: boolean;
   /** The last start that a member has announced. */
   of(node: NodeId): StartMark | undefined;
   remember(node: NodeId, mark: StartMark): Promise<void>;
-  /** The older copy is about to be repaired: its mark comes after this one. */
+  /** Gives this disk a mark later than `after`. Called before an older copy is repaired. */
   renew(after: StartMark): Promise<void>;
-  /** This start is about to take part: the next one has another mark, and no doubt is left. */
+  /**
+   * Records that this start is about to take part in Raft. The next start gets a new mark, and
+   * `isDoubted` is cleared.
+   */
   tookPart(): Promise<void>;
   /** Renews the mark of a running member. */
   next(): Promise<void>;
@@ -34,7 +41,10 @@ export interface StartStore {
   close(): Promise<void>;
 }
 
-/** Answers a member that is about to take part. Returns the start that its disk has forgotten; it is remembered if there is none. */
+/**
+ * Answers a member that is about to take part. If its disk has forgotten a start, returns that
+ * start. Otherwise records the announced start.
+ */
 export async function answerStart(
   starts: StartStore,
   start: DiskStart,
@@ -49,7 +59,7 @@ export async function answerStart(
 
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
-  // A disk of an earlier version took part without a mark, in starts below this one.
+  // Under an earlier version, the disk took part without a mark, in starts before this one.
   if (after === undefined) return known.at >= mark.at;
   return !isSame(known, after) && known.at >= after.at;
 }

@@ -4,13 +4,13 @@
  */
 import type { Sender } from '@kvstore/contract';
 
-/** More than members and removed members together. */
+/** Exceeds the number of current and removed members combined. */
 const NAMES_MAX = 512;
 
 export class FormerStarts {
   readonly #newest = new Map<string, number>();
 
-  /** Whether a later start of this sender was heard already. If not, this one is remembered. */
+  /** Whether a later start of this sender is already known. If not, records this start. */
   isFormer({ name, incarnation }: Sender): boolean {
     const newest = this.#newest.get(name);
     if (newest !== undefined && incarnation < newest) return true;

@@ -7,16 +7,17 @@
  *
  *   - Every other initial member says that its disk is empty too. They found the cluster together, and each keeps the
  *     list of the founders' disks for ever. Other known nodes are asked as well: a cluster can outlive all of its founders' disks.
- *   - A member that has begun already names this very disk among the founders: it was asked while it was empty, and
- *     comes later.
+ *   - A member of a founded cluster lists this disk among the founders: the disk answered while it
+ *     was empty, and is joining late.
  *   - This very disk was admitted under its id by an entry that a member knows to be committed. An id is added once and
  *     never again after its removal, so no other disk ever used it.
  *
  * Any other disk waits, for answers that are missing or to be added as a member.
  *
- * A disk that has taken part comes back without asking, because whatever it is told needs a majority of its own cluster.
- * There is one exception (`decideReturn`). If its cluster was founded by other nodes than those configured, it may have
- * been started alone by mistake, and would be its own majority.
+ * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
+ * majority of its own cluster. There is one exception (`decideReturn`). If its cluster was founded
+ * by other nodes than those configured, it may have been started alone by mistake, and would be its
+ * own majority.
  */
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -25,20 +26,21 @@ export type Founders = Readonly<Record<NodeId, string>>;
 
 export type Founding =
   | { readonly kind: 'found'; readonly founders: Founders }
-  /** Admitted by the log of a cluster that other disks have founded. */
+  /** This disk was admitted by the log of a cluster that other disks have founded. */
   | { readonly kind: 'admitted'; readonly founders: Founders }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
   /** All nodes are empty, and `kvstore init` is not running. */
   | { readonly kind: 'needs-init' }
-  /** The cluster exists and has no member of this name. It can be added. */
+  /** The cluster exists and has no member of this name. The node can be added. */
   | { readonly kind: 'not-a-member'; readonly reporter: NodeId }
   /** The cluster knows another disk under this name, or has removed it. The name cannot be used again. */
   | { readonly kind: 'name-is-taken'; readonly reporter: NodeId; readonly isRemoved?: true };
 
 /**
- * Only the nodes of `initial` found a cluster, only once all of `required`, which includes them, have
- * answered, and only if they `mayFound`. A disk that a begun member names as a founder needs no permission.
+ * Only the nodes in `initial` can found a cluster. They do so if `mayFound` is set and all nodes in
+ * `required`, a superset of `initial`, have answered. A disk that an existing member lists as a
+ * founder does not need `mayFound`.
  */
 export function decideFounding(
   self: NodeId,
@@ -61,7 +63,7 @@ export function decideFounding(
   return { kind: 'found', founders };
 }
 
-/** Empty when that node has not begun either. */
+/** The result is empty if `reporter` has not joined a cluster either. */
 function decideByMember(
   self: NodeId,
   disk: string,
@@ -80,7 +82,10 @@ export type Return =
   | { readonly kind: 'ours' }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
-  /** Nodes that answered belong to another cluster, `reporter` is one of them, and none belongs to this one. */
+  /**
+   * Some nodes that answered, including `reporter`, belong to another cluster, and none belongs to
+   * this one.
+   */
   | { readonly kind: 'foreign'; readonly reporter: NodeId };
 
 /**
@@ -97,7 +102,8 @@ export function decideReturn(
   const others = initial.filter((node) => node !== self);
   const isAsConfigured =
     Object.keys(founders).length === others.length + 1 && others.every((node) => node in founders);
-  // A disk that was admitted by the log is configured with the members of that time, not with the founders.
+  // A disk that was admitted by the log is configured with the members at the time of its
+  // admission, not with the founders.
   if (isAsConfigured || founders[self] !== disk) return { kind: 'ours' };
   const begun = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
   if (begun.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };

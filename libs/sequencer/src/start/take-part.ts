@@ -1,7 +1,6 @@
 /**
- * What a member does before its replica votes or acknowledges anything in a new start: it announces
- * the start to the others, and learns from them whether its disk is an older copy
- * (`disk-starts.ts`).
+ * The startup handshake. Before its replica votes or acknowledges anything, a member announces the
+ * start to the others, and learns from them whether its disk is an older copy (`disk-starts.ts`).
  *
  * An older copy is repaired as a damaged log is (`libs/raft/DESIGN.md`). Its repair term has to be
  * above every term in which the newer copy promised something. That copy did so together with a
@@ -29,7 +28,7 @@ import type { HardStateStore } from '../log/log-store.ts';
 export interface TakePartOptions {
   readonly node: NodeId;
   readonly clusterId: string;
-  /** The last one in this log. */
+  /** The last configuration in this log. */
   readonly configuration: Configuration;
   /** Further nodes to ask. */
   readonly nodes: readonly NodeId[];
@@ -49,9 +48,12 @@ export type StartNotice =
   | { readonly kind: 'foreign-member'; readonly node: NodeId }
   /** Fewer than half of the other voters have answered, for some seconds. */
   | { readonly kind: 'start-waits'; readonly missing: readonly NodeId[] }
-  /** `reporter` remembers a later start of this disk. Undefined: this log lacks what a leader knows to be in it. */
+  /**
+   * `reporter` remembers a later start of this disk. If `reporter` is undefined, this log lacks
+   * entries that a leader knows it had.
+   */
   | { readonly kind: 'older-copy'; readonly reporter: NodeId | undefined }
-  /** These have to answer before the older copy can be repaired. */
+  /** The `missing` members have to answer before the older copy can be repaired. */
   | { readonly kind: 'older-copy-waits'; readonly missing: readonly NodeId[] };
 
 const ANSWER_MS = 500;
@@ -108,7 +110,7 @@ export async function takePart(options: TakePartOptions): Promise<void> {
 }
 
 interface Answer {
-  /** Undefined: the member runs an earlier version. */
+  /** Undefined if the member runs an earlier version. */
   readonly term: number | undefined;
   readonly forgotten: StartMark | undefined;
 }
@@ -165,7 +167,7 @@ class MemberStart {
       if (forgotten !== undefined) await starts.renew(forgotten);
     }
     this.#isRepaired = true;
-    // They have not remembered this start yet.
+    // Ask all members again, because they have not recorded this start yet.
     this.#answers.clear();
   }
 
@@ -190,7 +192,7 @@ class MemberStart {
     for (const node of removed) this.#removed.add(node);
     this.meet(Object.keys({ ...founders, ...admitted }) as NodeId[]);
     if (start === undefined) return;
-    // So that a member which was away while another one started knows of it, too.
+    // Record the other member's start too, in case this node was down when it was announced.
     await answerStart(starts, { ...start, node: member, clusterId, isRepaired: false });
   }
 

@@ -1,15 +1,16 @@
 /**
- * A leader's committed entries on their way to the storages of other nodes (ADRs 27 and 34).
+ * Delivers a leader's committed entries to the storages of other nodes (ADRs 27 and 34).
  *
  * A follower has each entry from Raft already, so it gets only a commit notice, and feeds its storage from its own log
  * (`storage-feed.ts`). While some follower cannot do that, the entries themselves are published on _live_.
  *
- * The entries of some milliseconds go together: every message wakes two threads at a follower, which takes longer than
- * applying one entry. The pause is short while a storage has readers (`Readers` of `replica`), and longer otherwise.
+ * Entries are batched for a few milliseconds: every message wakes two threads at a follower, which
+ * takes longer than applying one entry. The pause is short while a storage has readers (`Readers`
+ * of `replica`), and longer otherwise.
  *
  * Invariants
- *   1. An entry waits only while nothing at that follower waits for it. That is a gateway which gets its outcome there, or
- *      which asked how far it has to read.
+ *   1. An entry is delayed only while no gateway waits for it. A gateway waits if it gets its
+ *      outcome from that follower, or has requested a read index.
  *   2. A notice goes only to a follower that has said that it feeds its storage, and that was sent the entries.
  */
 import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
@@ -45,7 +46,7 @@ export class LiveLane {
   readonly #due: Alarm;
   /** The followers that feed their storages. */
   readonly #feeders = new Set<NodeId>();
-  /** Consecutive entries of one leadership. */
+  /** Buffered entries. They are consecutive and were committed during one leadership. */
   #held: Held[] = [];
   #heldBytes = 0;
   /** How many of the held entries a follower was notified of ahead of the others. */
@@ -79,19 +80,19 @@ export class LiveLane {
     else this.#feeders.delete(follower);
   }
 
-  /** A process has requested a read index. */
+  /** Called when a process requests a read index. */
   asked(process: string): void {
     if (process !== this.#options.gateway) this.flush();
   }
 
-  /** The storage of `node` has reported readers. */
+  /** Called when the storage of `node` reports readers. */
   hasReaders(node: string): void {
     if (node === this.#options.node) return;
     this.#readUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
     this.flush();
   }
 
-  /** The term or the role has changed. */
+  /** Called when the term or the role changes. */
   reset(): void {
     this.#feeders.clear();
     this.flush();
@@ -103,7 +104,7 @@ export class LiveLane {
     const { node, clock, members, broadcast } = this.#options;
     const followers = members().filter((member) => member !== node);
     const isFed = (each: NodeId): boolean => each === node || this.#canFeed(each, last.entry);
-    // Why the homes, too: a gateway may still use the storage of a member that was just removed.
+    // Check the homes too: a gateway may still use the storage of a member that was just removed.
     if (followers.every(isFed) && last.routes.every(({ home }) => isFed(home))) {
       for (const follower of followers) this.#notify(follower);
     } else {

@@ -1,7 +1,7 @@
 import { logIndex } from '@kvstore/std';
 import { MarkPace } from './mark-pace.ts';
 
-/** Heartbeats with a mark, out of `count` while the commit index stands at `index`. */
+/** Runs `count` heartbeats with the commit index at `index`, and returns those that carried a mark. */
 function marked(pace: MarkPace, index: number, count: number): number[] {
   const heartbeats: number[] = [];
   for (let heartbeat = 1; heartbeat <= count; heartbeat++) {

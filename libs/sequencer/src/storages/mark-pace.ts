@@ -4,9 +4,9 @@
  */
 import { type LogIndex, logIndex } from '@kvstore/std';
 
-/** Marks that repeat a commit index before they become rare. */
+/** How many marks repeat an unchanged commit index before the rate drops. */
 const REPEATED = 3;
-/** 300 ms between marks that carry no news. */
+/** 300 ms between marks while the commit index is unchanged. */
 const IDLE_HEARTBEATS = 3;
 
 export class MarkPace {
@@ -14,7 +14,7 @@ export class MarkPace {
   /** Heartbeats since `#marked` was first published. */
   #heartbeats = 0;
 
-  /** Once per heartbeat of a leader: whether a mark goes out with it. */
+  /** Whether to send a mark with this heartbeat. Call it once per heartbeat. */
   isDue(commitIndex: LogIndex): boolean {
     if (commitIndex !== this.#marked) return true;
     this.#heartbeats += 1;
@@ -26,7 +26,7 @@ export class MarkPace {
     this.#marked = commitIndex;
   }
 
-  /** Leadership began. Marks of an earlier leadership do not count. */
+  /** Called when this node becomes leader. Marks of an earlier leadership do not count. */
   reset(): void {
     this.#marked = logIndex(0);
   }

@@ -1,4 +1,7 @@
-/** Three sequencers at one virtual time: what reaches the storage of each, and by which way. */
+/**
+ * Runs three sequencers on one virtual clock, and checks which entries reach each storage, and by
+ * which route.
+ */
 import { MemoryBus } from '@kvstore/bus';
 import {
   type Bus,

@@ -1,6 +1,6 @@
 /**
- * A follower's side of a commit notice: passes the entries that it names from the own log to the storage of this process.
- * They need not be durable here, because a majority has them on disk.
+ * A follower's side of a commit notice: passes the entries that it names from the local log to the
+ * storage of this process. They need not be durable here, because a majority has them on disk.
  *
  * Invariant: an entry is passed only when the core has committed it. A notice that does not match this log has no effect,
  * like a lost one: the storage pulls what it misses.
@@ -17,7 +17,7 @@ export interface StorageFeedOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** Beyond so many reads of a slow disk, the storage is left to pull. */
+/** Maximum number of concurrent disk reads. Beyond it, the storage has to pull the entries. */
 const LOADS_MAX = 16;
 
 export class StorageFeed {
@@ -46,7 +46,10 @@ export class StorageFeed {
     return notice.lastIndex + 1;
   }
 
-  /** An append or a heartbeat has brought the commit index first, and large entries have left memory since. */
+  /**
+   * Reads the entries from disk. This is needed if an append or heartbeat delivered the commit
+   * index before the notice, and large entries have since been evicted from memory.
+   */
   async #load(notice: CommitNotice, from: number): Promise<void> {
     const { log, onError } = this.#options;
     this.#loads += 1;

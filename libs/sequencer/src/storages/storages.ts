@@ -1,7 +1,8 @@
 /**
- * What the storages of the members said in their last beacons. The leader learns from it when the next clock entry is due,
- * and whether storages lag so far that proposals must wait. It also keeps the wall clock of each node, which both its
- * processes send, and computes the time of a majority. What storages hold on disk goes to the core, which knows the quorums.
+ * Tracks the last beacon of each member's storage. The beacons tell the leader when the next clock
+ * entry is due, and whether storages lag so far that proposals must wait. This class also keeps the
+ * wall clock of each node, which both its processes send, and computes the time of a majority. The
+ * durable indexes of the storages go to the core, which knows the quorums.
  */
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { logIndex, type LogIndex, type LogTimeMs, type NodeId } from '@kvstore/std';
@@ -17,7 +18,7 @@ const HOLD_MS_MAX = 10 * 60_000;
 
 interface Hold {
   readonly needs: LogIndex;
-  /** Since when it has needed the log from there. */
+  /** When the storage first reported that it needs this index. */
   readonly sinceMs: number;
   readonly atMs: number;
 }
@@ -81,14 +82,16 @@ export class Storages {
       return;
     }
     const held = this.#holds.get(node);
-    // Why only a higher index restarts the time: one that goes back and forth would hold the log for ever.
+    // Only a higher index restarts the timer. Otherwise an index that goes back and forth would
+    // hold the log for ever.
     const sinceMs = held === undefined || needs > held.needs ? nowMs : held.sinceMs;
     this.#holds.set(node, { needs, sinceMs, atMs: nowMs });
   }
 
   /**
-   * For each member's storage, the first entry that it still has to read; undefined for one that was not heard. Storages
-   * that do not serve are left out: they take a snapshot, and `holds` lists them.
+   * For each member's storage, the first entry that it still has to read; undefined if it has sent
+   * no beacon. Storages that do not serve are left out: they take a snapshot, and `holds` lists
+   * them.
    */
   *needs(): Generator<readonly [NodeId, LogIndex | undefined]> {
     for (const member of this.#members.all) {
@@ -99,9 +102,10 @@ export class Storages {
   }
 
   /**
-   * Applied index of the median voting storage: a majority has applied at least this much. A storage that does not serve
-   * counts as 0, because its data may belong to another cluster or is about to be replaced. If that is a majority, writes
-   * would get no outcomes. Undefined until enough storages were heard.
+   * Applied index of the median voting storage: a majority has applied at least this much. A
+   * storage that does not serve counts as 0, because its data may belong to another cluster or is
+   * about to be replaced. If a majority does not serve, writes would get no outcomes. Undefined
+   * until enough storages have sent a beacon.
    */
   medianApplied(): LogIndex | undefined {
     const reached = this.#members.reachedByMajority((voter) => {
@@ -121,7 +125,7 @@ export class Storages {
     );
   }
 
-  /** How far the wall clock of each heard member is ahead of that time. */
+  /** How far each known wall clock of a member is ahead of `majorityWallMs`. */
   wallsAheadMs(own: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
     const reached = this.majorityWallMs(own, ownWallMs, nowMs);
     if (reached === undefined) return new Map();
@@ -148,8 +152,9 @@ export class Storages {
   }
 
   /**
-   * Whether a clock entry is needed at log time `now`. 'due': a storage that has applied the last one says that something
-   * expires by now. 'unheard': no storage has been heard lately.
+   * Whether a clock entry is needed at log time `now`. Returns 'due' if a storage that has applied
+   * the last clock entry reports an expiry at or before `now`, and 'unheard' if no storage has sent
+   * a beacon recently.
    */
   expiry(now: LogTimeMs, lastClockEntry: LogIndex, nowMs: number): 'due' | 'unheard' | 'idle' {
     let heard = false;

@@ -1,7 +1,9 @@
 /**
- * Configurations in bytes: u8 format · five lists of ids (voters, outgoing, learners, joining, removed), each
- * u16 × u8+id · u16 priorities × (u8+id · u32) · u16 disks × (u8+id · u8+name). Format 1 has no disks. In entries the header
- * that every entry has comes first. Decoding throws `DecodeError`, also for a configuration that is not valid.
+ * The binary encoding of a configuration: u8 format · five lists of ids (voters, outgoing,
+ * learners, joining, removed), each
+ * u16 × u8+id · u16 priorities × (u8+id · u32) · u16 disks × (u8+id · u8+name). Format 1 has no
+ * disks. In a log entry, the common entry header comes first. Decoding throws `DecodeError`, also
+ * for a configuration that is not valid.
  */
 import { decodeConfigurationBody, encodeConfigurationBody } from '@kvstore/contract';
 import type { EntryHeader } from '@kvstore/contract';

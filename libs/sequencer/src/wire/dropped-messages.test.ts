@@ -1,4 +1,7 @@
-/** Raft messages that must not count any more: of removed members, and of a former start of their sender. */
+/**
+ * Raft messages that must be ignored: those from removed members, and those from an earlier start
+ * of their sender.
+ */
 import { MemoryBus } from '@kvstore/bus';
 import {
   ConsensusOperation,
@@ -67,7 +70,10 @@ async function send(incarnation: number, told: Told): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Of a storage where nothing falls due: else the leader has entries to write. */
+/**
+ * Sends the beacon of a storage with nothing due to expire. Otherwise the leader would have entries
+ * to write.
+ */
 function beacon(): void {
   const sender = { role: SenderRole.storage, name: self, incarnation: 1 };
   const { commitIndex } = sequencer.status();
@@ -122,7 +128,10 @@ test('messages from a removed member are dropped and counted, whatever its incar
   expect(counts()).toMatchObject({ removed: removed + 2, strangers });
 });
 
-/** It may not know the leader. Then it would wake all but the leader, and they would elect another one. */
+/**
+ * A removed member may not know the leader. It would then wake all the followers, and they would
+ * elect another leader.
+ */
 test('a removed member that stands for election does not wake a resting group', async () => {
   beacon();
   await eventually('the leader rests', () => sequencer.isResting);

@@ -1,6 +1,8 @@
 /**
- * The base of a cut log in bytes, on disk as on the wire: u64 index · u64 term · u64 chain · u16+configuration ·
- * u16+note. The note is the header of the entry that was there (u64 stamp · u32 epoch). The next leader continues from
+ * The binary encoding of a compacted log's base, on disk and on the wire: u64 index · u64 term ·
+ * u64 chain · u16+configuration ·
+ * u16+note. The note is the header of the entry at the base index (u64 stamp · u32 epoch). The next
+ * leader continues from
  * it. Decoding throws `DecodeError`.
  */
 import type { EntryHeader } from '@kvstore/contract';

@@ -1,7 +1,8 @@
 /**
- * Sends a leader's appends and heartbeats at once only to the followers that a quorum needs: those that answered first
- * lately. The others get several appends in one message, and a heartbeat only if the quorum's answers are late (hedged
- * requests: Dean and Barroso, "The Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
+ * Sends a leader's appends and heartbeats at once only to the followers that a quorum needs: those
+ * that recently answered fastest. The others get several appends in one message, and a heartbeat
+ * only if the quorum's answers are late (hedged requests: Dean and Barroso, "The Tail at Scale").
+ * Each message wakes a follower, and each append costs it an fsync.
  *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
@@ -10,7 +11,7 @@
  *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed, waits for at most
  *      `HOLD_RESPONSES` usual response times. That is the most that a follower which stops answering costs: then another
  *      one answers first, and takes its place.
- *   3. Nothing waits for a learner, or while the configuration is joint.
+ *   3. No message is delayed if it is for a learner, or while the configuration is joint.
  */
 import type { Configuration, Message } from '@kvstore/raft';
 import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -18,7 +19,7 @@ import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvs
 type Append = Extract<Message, { kind: 'append-request' }>;
 
 const HOLD_RESPONSES = 8;
-/** Timers are not more exact. */
+/** Timers are not accurate below this delay. */
 const HOLD_MS_MIN = 2;
 const HOLD_MS_MAX = 20;
 const HELD_BYTES_MAX = 64 * 1024;
@@ -42,7 +43,10 @@ export class QuorumFirst {
   /** When an append last showed that all entries before its own were committed. */
   #committedAtMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
-  /** Why two: a follower with a slow disk answers heartbeats quickly. */
+  /**
+   * Appends and heartbeats are ranked separately, because a follower with a slow disk still answers
+   * heartbeats quickly.
+   */
   #byAppends = new Ranking([], 0);
   #byHeartbeats = new Ranking([], 0);
 
@@ -84,12 +88,15 @@ export class QuorumFirst {
     }
   }
 
-  /** The next append to `follower` leaves at once: a write waits for its outcome there. */
+  /**
+   * Lets the next append to `follower` go out without delay, because a write is waiting for its
+   * outcome from that node.
+   */
   expedite(follower: NodeId): void {
     this.#sentAtMs.delete(follower);
   }
 
-  /** Sends the append that waits for `follower`, if it has an entry up to `index`. */
+  /** Sends the append buffered for `follower`, if it contains an entry at or below `index`. */
   flushTo(follower: NodeId, index: LogIndex): void {
     const held = this.#appends.get(follower);
     if (held === undefined || held.previousIndex >= index) return;
@@ -97,7 +104,7 @@ export class QuorumFirst {
     this.#transmit(held);
   }
 
-  /** Sends all that waits. The heartbeats of a tick must reach every follower. */
+  /** Sends all buffered messages. The heartbeats of a tick must reach every follower. */
   flush(): void {
     this.#release(this.#appends);
     this.#release(this.#heartbeats);
@@ -138,7 +145,7 @@ export class QuorumFirst {
     this.#transmit(append);
   }
 
-  /** When the entries for a spare follower have to leave. */
+  /** The deadline for sending the buffered entries to a follower that the quorum does not need. */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
     const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#byAppends.holdMs;
@@ -177,12 +184,12 @@ class Ranking {
     return Math.min(Math.max(HOLD_RESPONSES * this.#responseMs, HOLD_MS_MIN), HOLD_MS_MAX);
   }
 
-  /** What a quorum has reached. */
+  /** The index or round that a quorum has reached. */
   get reached(): number {
     return this.#order[this.#needed - 1]?.reached ?? 0;
   }
 
-  /** No follower is spare before a quorum has answered. */
+  /** Whether the quorum does not need this follower. Always false until a quorum has answered. */
   isSpare(node: NodeId): boolean {
     return this.reached > 0 && this.#placeOf(node) >= this.#needed;
   }
@@ -197,7 +204,7 @@ class Ranking {
     const follower = order[place];
     if (follower === undefined || value <= follower.reached) return;
     follower.reached = value;
-    // The sort is stable, so of two followers that have reached the same, the earlier one stays ahead.
+    // The sort is stable, so on a tie the follower that answered first stays ahead.
     if (place > 0) order.sort((a, b) => b.reached - a.reached);
     if (this.#timed === undefined || this.reached < this.#timed.value) return;
     const tookMs = Math.min(nowMs - this.#timed.atMs, HOLD_MS_MAX);

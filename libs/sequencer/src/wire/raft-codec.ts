@@ -1,6 +1,6 @@
 /**
  * Raft messages on the wire: u64 cluster tag · u64 wall clock · u8 format · u16 rest ms · u8 kind ·
- * u8+from · u8+to · u64 term · fields. Entries are encoded as everywhere.
+ * u8+from · u8+to · u64 term · fields. Entries use the common entry encoding.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
  * The wall clocks that come with its votes tell a new leader the time before its first stamp. A
@@ -25,7 +25,10 @@ import { decodeNode } from './configuration-codec.ts';
 import { decodeLogBase, encodeLogBase } from './log-base-codec.ts';
 import { REST_MS } from '../ticker.ts';
 
-/** 2: heartbeats are numbered, votes may be forced, bases and timeouts are sent. 3: leaders rest. */
+/**
+ * Format 2 added numbered heartbeats, forced votes, and base and timeout messages. Format 3 added
+ * resting leaders.
+ */
 const FORMAT = 3;
 
 /** Index, term, kind, chain and length of an entry. */
@@ -50,7 +53,10 @@ export interface Envelope {
   readonly clusterTag: number;
   /** Wall clock of the sender when it sent this. */
   readonly wallMs: number;
-  /** In heartbeats of a resting leader: for so long it will be silent, unless something happens. 0: it does not rest. See `wire.ts` for answers to them. */
+  /**
+   * How long the leader that sent this heartbeat will be silent unless work arrives. 0 if it is not
+   * resting. See `wire.ts` for the meaning in responses.
+   */
   readonly restMs: number;
 }
 
@@ -109,7 +115,10 @@ export function encodeMessage(
   }
 }
 
-/** Why: a buffer that grows by doubling copies every body of a large append several times. */
+/**
+ * Sizes the buffer in advance, because a buffer that grows by doubling copies every body of a large
+ * append several times.
+ */
 function capacityOf(message: Message): number {
   let bytes = HEAD_BYTES;
   if (message.kind !== 'append-request') return bytes;
@@ -149,7 +158,10 @@ interface Address {
   readonly term: Term;
 }
 
-/** Why frequent messages have no spread: V8 builds such objects property by property, in its runtime. */
+/**
+ * Frequent messages avoid object spread, because V8 builds such objects property by property, in
+ * its runtime.
+ */
 function decodeFields(reader: ByteReader, kind: number, address: Address): Message {
   const { from, to, term } = address;
   switch (kind) {

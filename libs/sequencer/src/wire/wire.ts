@@ -1,8 +1,8 @@
 /**
  * The frames of one replica on the bus: opens and decodes incoming ones, and seals outgoing ones under its term.
  *
- * Invariant: a message from a cluster with another founding, or a Raft message from an earlier start of its sender, is
- * dropped and counted.
+ * Invariant: a message from a separately founded cluster, or a Raft message from an earlier start
+ * of its sender, is dropped and counted.
  */
 import {
   type Beacon,
@@ -49,7 +49,7 @@ import { FormerStarts } from '../start/former-starts.ts';
 import { decodeMessage, encodeMessage, type Envelope } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
 
-/** Receives decoded messages. Each reply is given once, at once or later. */
+/** Receives decoded messages. Each `reply` callback is called once, synchronously or later. */
 export interface WireListener {
   propose(propose: Propose, reply: (reply: ProposeReply) => void): void;
   readIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
@@ -59,7 +59,7 @@ export interface WireListener {
   mark(mark: Mark): void;
   raft(message: Message, envelope: Heard): void;
   committed(notice: CommitNotice, leaderTerm: Term): void;
-  /** A Raft message of a process with this name came from a cluster with another founding. */
+  /** Called when a Raft message from the process `name` belongs to a separately founded cluster. */
   foreign(name: string): void;
 }
 
@@ -72,8 +72,9 @@ export interface Heard extends Omit<Envelope, 'clusterTag'> {
 
 const HELLO_MS = 500;
 /**
- * Replaces the rest duration in heartbeat responses while the follower's disk is not in order. Why there:
- * `66b2b92` parses that field and ignores it in responses. Releases before 0.4.0 know only `disk-full`.
+ * Codes sent in the `restMs` field of heartbeat responses while the follower's disk is full or
+ * faulty. The field is reused because build `66b2b92` parses it but ignores it in responses.
+ * Releases before 0.4.0 know only `disk-full`.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -85,7 +86,10 @@ const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
 const DISK_STATES = new Map(
   Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),
 );
-/** Replaces it in responses to heartbeats and appends while the follower takes commit notices. Earlier releases ignore it. */
+/**
+ * Sent in the `restMs` field of heartbeat and append responses while the follower accepts commit
+ * notices. Earlier releases ignore it.
+ */
 const FEEDS_STORAGE = 2;
 
 type WireOptions = Pick<
@@ -130,7 +134,8 @@ export class Wire {
     const own = (operation: ConsensusOperation): string =>
       this.#subjects.consensus(node, operation);
     const raft = (message: BusMessage): void => {
-      // Why on the subject of appends: a notice must not overtake the entries that it names.
+      // Commit notices share the subject of appends, because a notice must not overtake the entries
+      // that it names.
       if (claimedKind(message.payload) === FrameKind.commitNotice)
         this.#onNotice(message, listener);
       else this.#onRaft(message, listener);
@@ -149,8 +154,9 @@ export class Wire {
   }
 
   /**
-   * Entries and their answers go on their own lane, so that they never delay votes and heartbeats. `restMs` is sent with
-   * heartbeats: for so long the receiver will hear nothing more. Answers to heartbeats carry `disk`.
+   * Entries and their answers go on their own lane, so that they never delay votes and heartbeats.
+   * `restMs` is sent with heartbeats, and says how long the leader will be silent. Answers to
+   * heartbeats carry `disk`.
    */
   send(message: Message, restMs: number, disk: DiskState): void {
     const bulk =
@@ -192,7 +198,7 @@ export class Wire {
     this.#publish('control', this.#subjects.mark, FrameKind.mark, body);
   }
 
-  /** The answer of the consensus process of a node; undefined when none comes in time. */
+  /** Sends a hello request to the consensus process of `node`. Returns undefined on timeout. */
   async hello(node: NodeId): Promise<MemberHello | undefined> {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);

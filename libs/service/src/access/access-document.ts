@@ -31,9 +31,9 @@ export interface User extends UserLimits {
   readonly username: string;
   readonly roles: readonly string[];
   readonly auth_method: AuthMethod;
-  /** Narrows what its roles allow to keys that begin with it. */
+  /** Restricts the user's roles to keys with this prefix. */
   readonly namespace_prefix?: string;
-  /** Narrows what its roles allow to these namespaces. */
+  /** Restricts the user's roles to these namespaces. */
   readonly namespaces?: readonly string[];
   /** The result of `hashPassword`. The API never returns it. */
   readonly password_hash?: string;
@@ -61,7 +61,7 @@ const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
 const BY_PASSWORD: readonly AuthMethod[] = ['password', 'ldap'];
 export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
-/** Why the document cannot be used. Undefined if it can. */
+/** Returns the reason why the document is invalid, or undefined if it is valid. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
   const invalid = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
   if (invalid !== undefined) return `${quoted(invalid.namespace)} cannot be a namespace.`;
@@ -142,7 +142,7 @@ export function encodeDocument(document: AccessDocument): Uint8Array {
   return Buffer.from(JSON.stringify(document));
 }
 
-/** Undefined: this build cannot read it. */
+/** Returns undefined if this build cannot read the document. */
 export function decodeDocument(bytes: Uint8Array): AccessDocument | undefined {
   try {
     const document = JSON.parse(Buffer.from(bytes).toString('utf8')) as AccessDocument;

@@ -45,7 +45,7 @@ export class Access implements AccessView {
   #reading: Promise<void> | undefined;
   #stopped = false;
 
-  /** `initial` is written to a store that has no rules, and is in force until it has some. */
+  /** `initial` is written to a store that has no rules, and is in force until the store has rules. */
   constructor(log: EventLog, initial?: AccessDocument, thread?: GatewayThread) {
     this.#log = log;
     this.#threads = thread?.channel<number>('access rules', (revision) => this.reach(revision));
@@ -61,7 +61,7 @@ export class Access implements AccessView {
     return this.#rules.revision;
   }
 
-  /** Reads the rules through this client, whose `AccessView` it is. */
+  /** Sets the client through which the rules are read. This object is that client's `AccessView`. */
   readBy(client: RulesClient): void {
     this.#client = client;
     if (this.#initial !== undefined)
@@ -119,7 +119,10 @@ export class Access implements AccessView {
     }
   }
 
-  /** Gives the store its first rules. If it has some, the configuration is not used any more. */
+  /**
+   * Writes the initial rules to the store. If the store already has rules, the configured ones are
+   * ignored.
+   */
   async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {
       kind: 'set-access',

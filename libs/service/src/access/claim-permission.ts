@@ -9,7 +9,7 @@
 import { type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 import { parsePermission, type Permission, type Verb } from './permission.ts';
 
-/** The most ranges that one permission gives to one person. */
+/** The maximum number of key ranges that one permission may expand to for one user. */
 export const RANGES_MAX = 100;
 
 const ESCAPE_OR_CLAIM = /(\$\$\{|\$\{[^{}]*\}?)/;
@@ -97,7 +97,10 @@ export function expand(
   });
 }
 
-/** A small Buffer would keep its whole pool alive for as long as its person is logged in. */
+/**
+ * Copies the range, because a small Buffer would keep its whole pool alive for as long as the user
+ * is logged in.
+ */
 function unpooled({ from, to }: KeyRange): KeyRange {
   return { from: new Uint8Array(from), to: to && new Uint8Array(to) };
 }

@@ -1,5 +1,5 @@
 /**
- * The claims of a login, and which of their values may stand in a key.
+ * The claims of a login, and which of their values may be used in a key.
  *
  * Invariants
  *   1. Logins of different sources never have the same `sub`.
@@ -10,7 +10,10 @@ import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
 
 export const NO_CLAIMS: Claims = () => ({ value: undefined });
 
-/** Why not a colon: it often separates the parts of a key, and a value must not contain a separator. */
+/**
+ * The delimiter is `~` because a colon often separates the parts of a key, and a value must not
+ * contain a separator.
+ */
 const OTHER_SOURCE = /^(certificate|ldap|password)~/;
 
 /** A login without a JWT has one claim, as in `sub: "ldap~ann"`. */
@@ -19,7 +22,7 @@ export function claimsOfName(source: 'certificate' | 'ldap' | 'password', name: 
   return (claim) => ({ value: claim === 'sub' ? sub : undefined });
 }
 
-/** Refuses a `sub` that could be that of another source, or of several people. */
+/** Refuses a `sub` that could collide with one from another login source, or identify several people. */
 export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
   return (name) => {
     const claim = claims(name);
@@ -54,7 +57,7 @@ export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValu
 function faultOf(value: unknown, separators: readonly string[]): string | undefined {
   if (value === undefined) return 'is missing';
   if (value === '') return 'is empty';
-  // JSON.parse rounds larger integers, so that two people could get the same one.
+  // JSON.parse rounds larger integers, so that two people could get the same value.
   const text = typeof value === 'number' && Number.isSafeInteger(value) ? String(value) : value;
   if (typeof text !== 'string') return 'is neither a string nor an integer below 2^53';
   if (!isUsername(text)) return `does not have ${USERNAME_FORM}`;

@@ -16,13 +16,13 @@ export const WILDCARD = '*';
 
 export interface RoleBinding {
   readonly roles: readonly string[];
-  /** The namespaces in which these roles apply. Undefined: all. */
+  /** The namespaces in which these roles apply. Undefined means all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
 }
 
 type Mapping = RoleBinding & UserLimits;
 
-/** By group. Empty: the mapping is off. */
+/** The mappings, keyed by group. An empty map disables group mapping. */
 export type GroupRoles = ReadonlyMap<string, Mapping>;
 
 /** A caller with roles from the configuration, whether the store has these roles or not. */
@@ -30,7 +30,10 @@ export interface MappedUser extends Pick<User, 'username'>, UserLimits {
   readonly auth_method: GroupSource | 'none';
   /** The name in the directory or the JWT. `username` is the principal. */
   readonly sourceName: string;
-  /** The roles that apply in all namespaces. In the stored owner of a sink, 0.3.0 reads only these. */
+  /**
+   * The roles that apply in all namespaces. Version 0.3.0 reads only these roles from the stored
+   * owner of a sink.
+   */
   readonly roles: readonly string[];
   /** The roles that apply in some namespaces. */
   readonly bindings?: readonly RoleBinding[];
@@ -109,7 +112,10 @@ function appliesEverywhere({ namespaces }: Mapping): boolean {
   return namespaces?.includes(WILDCARD) ?? true;
 }
 
-/** A mapping without a limit does not lift that of another one. */
+/**
+ * Returns the highest value of each limit. A mapping that sets no limit does not remove another
+ * mapping's limit.
+ */
 function highestLimits(mappings: readonly Mapping[]): UserLimits {
   return Object.fromEntries(
     LIMITS.flatMap((name) => {

@@ -1,9 +1,10 @@
 /**
- * The cluster as one caller may use it. Every protocol and operation reaches the store through this.
+ * A cluster client that enforces one caller's permissions. Every protocol and operation reaches the
+ * store through it.
  *
  * The rules may change between an authorization and its effect. So a command carries the revision
- * of the rules that allowed it. The store rejects it if that is outdated, and it is then authorized
- * again. A read is authorized again if the rules changed while it ran.
+ * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
+ * is then authorized again. A read is authorized again if the rules changed while it ran.
  *
  * Invariant: every write and every read is allowed by the rules in force when it takes effect.
  */
@@ -75,7 +76,7 @@ export interface Standing {
   readonly permissions: readonly string[];
   readonly everything_allowed: boolean;
   readonly namespace_prefix: string | undefined;
-  /** Empty: all namespaces. */
+  /** Empty means all namespaces. */
   readonly namespaces: readonly string[];
   readonly sub: string | undefined;
   readonly guest: boolean;
@@ -84,10 +85,13 @@ export interface Standing {
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
 
-/** After this time without a leader, the known rules decide. */
+/** The timeout for confirming the rules with a leader. After it, the cached rules decide. */
 const CONFIRM_MS = 1_000;
 const RETRY_AFTER_MS = 1_000;
-/** Limits the attempts of a write. People change the rules, so that happens rarely. */
+/**
+ * Maximum attempts of a write while the rules keep changing. Rules are changed manually, so retries
+ * are rare.
+ */
 const ATTEMPTS_MAX = 10;
 
 export class GuardedClient implements KvClient {
@@ -145,7 +149,7 @@ export class GuardedClient implements KvClient {
     return this.#client.upgradePending;
   }
 
-  /** Counts a request, whatever it needs of the cluster. */
+  /** Counts one request against the caller's rate limit, however many cluster calls it needs. */
   refusalOfRequest(): Failure | undefined {
     const user = this.#authorizedUser;
     return user && this.#limits.request(user);
@@ -323,7 +327,7 @@ export class GuardedClient implements KvClient {
       },
     });
     const refusal = rateLimited ?? this.#refusal(needsOfWatch, request);
-    // Deferred, so that the caller has the watch before it is told of its end.
+    // Deferred, so that the caller has the watch before being notified that it has ended.
     if (refusal !== undefined) queueMicrotask(() => end(refusal));
     return {
       get delivered() {
@@ -371,7 +375,7 @@ export class GuardedClient implements KvClient {
     return isFailure(report) ? report : this.#visibleReport(report);
   }
 
-  /** Of the keys that this gateway has sampled, those that the caller may list. */
+  /** Returns the keys that this gateway has sampled, filtered to those that the caller may list. */
   async sampledKeys(): Promise<SampledKeys | Failure> {
     const report = await this.#report(needsOfStatus, undefined, () =>
       this.#keyMonitor.reportOfAllThreads(),
@@ -436,8 +440,8 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Confirms the rules first. For requests that reach no storage, whose answer would reveal newer
-   * rules.
+   * Confirms the rules, then authorizes. Used for requests that reach no storage, and so get no
+   * answer that would reveal newer rules.
    */
   async #authorizeByCurrentRules<Asked>(
     needsOf: NeedsOf<Asked>,
@@ -471,7 +475,7 @@ export class GuardedClient implements KvClient {
     return request.principal === principal ? request : { ...request, principal };
   }
 
-  /** Undefined: the caller may do everything. */
+  /** Undefined if the caller is unrestricted. */
   get #user(): KnownUser | Failure | undefined {
     const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
@@ -482,7 +486,7 @@ export class GuardedClient implements KvClient {
     return user ?? unknownCaller(this.#caller);
   }
 
-  /** The user of a request that has been authorized. Undefined: the caller may do everything. */
+  /** The user of a request that has been authorized. Undefined if the caller is unrestricted. */
   get #authorizedUser(): KnownUser | undefined {
     const user = this.#user;
     return user === undefined || isFailure(user) ? undefined : user;
@@ -531,7 +535,7 @@ function hadOutdatedRules(result: WriteResult): boolean {
   return result.outcome.code === RejectCode.accessChanged;
 }
 
-/** The refusal by a quota has the totals of the namespace, which count the keys of other people. */
+/** Removes the namespace totals from a quota rejection, because they include other users' keys. */
 function withoutUsage(result: WriteResult): WriteResult {
   if (isFailure(result) || result.outcome.kind !== 'rejected') return result;
   if (result.outcome.code !== RejectCode.quotaExceeded) return result;

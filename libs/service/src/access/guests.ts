@@ -3,7 +3,7 @@
  *
  * All guests have one principal, and the store cannot tell them apart. So they get nothing that
  * belongs to a principal: no leases (`own-leases.ts`), and no idempotency keys that another guest
- * could meet. The id of an upload never leaves the request that has begun it.
+ * could collide with. The id of an upload never leaves the request that has begun it.
  */
 import { hash } from 'node:crypto';
 import type { Config } from '@kvstore/config';
@@ -23,7 +23,7 @@ import type { MappedUser } from './group-roles.ts';
 
 export type GuestConfig = Partial<Pick<Config, Extract<keyof Config, `guest${string}`>>>;
 
-/** Why the parentheses: a store may have a user `guest`. */
+/** The parentheses avoid a clash with a real user named `guest`. */
 const PRINCIPAL = '(guest)';
 const IDEMPOTENCY_KEY_LENGTH_MIN = 20;
 
@@ -56,7 +56,7 @@ function needs(option: string): StartError {
   );
 }
 
-/** Refuses a key that two guests could choose by chance. An empty key is none. */
+/** Refuses a key that two guests could choose by chance. An empty string means that no key was sent. */
 export function refusalOfGuestKey(key: string): Failure | undefined {
   const length = key.length - idempotencyLife(key).parameter.length;
   if (key === '' || length >= IDEMPOTENCY_KEY_LENGTH_MIN) return undefined;
@@ -66,11 +66,15 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
   );
 }
 
-/** Binds the idempotency key to its command, so that a guest who knows the key cannot occupy it with another one. */
+/**
+ * Binds the idempotency key to its command, so that a guest who knows the key cannot claim it for a
+ * different command.
+ */
 export function withGuestKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
   const { idempotencyKey: key } = request;
-  // Why the digest of the state machine: it leaves out what differs in a retry, such as the id of an upload.
+  // Use the state machine's digest, which leaves out what differs in a retry, such as the id of an
+  // upload.
   const writer = new ByteWriter(commandBytesMax(request));
   encodeCommand(writer, request);
   const command = decodeCommand(writer.finish());

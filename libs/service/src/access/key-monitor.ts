@@ -1,7 +1,7 @@
 /** The port through which a feature observes the keys that callers use. */
 import type { WriteRequest } from '@kvstore/state-machine';
 
-/** It is called once for each permitted request, and must copy the bytes that it keeps. */
+/** The monitor is called once for each permitted request, and must copy the bytes that it keeps. */
 export interface KeyMonitor {
   read(namespace: string, key: Uint8Array): void;
   write(request: WriteRequest): void;
@@ -18,7 +18,7 @@ export interface KeyAccesses {
 export interface SampledKeys {
   /** The time that the figures cover. */
   readonly seconds: number;
-  /** The hottest first. */
+  /** The sampled keys, hottest first. */
   readonly keys: readonly KeyAccesses[];
 }
 

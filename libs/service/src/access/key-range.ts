@@ -1,6 +1,6 @@
 import { prefixEnd } from '@kvstore/std';
 
-/** Ranges of keys in the order of their bytes. `to` is excluded. Undefined: up to the last key. */
+/** A range of keys in byte order. `to` is exclusive, and undefined means no upper bound. */
 export interface KeyRange {
   readonly from: Uint8Array;
   readonly to: Uint8Array | undefined;

@@ -1,8 +1,4 @@
-/**
- * A caller with what its roles allow, once its claims are inserted.
- *
- * Invariant: a role grants keys only in the namespaces of the binding that names it.
- */
+/** A caller and the permissions of its roles, with its claim values substituted. */
 import type { Claims } from '@kvstore/identity';
 import type { Role, User, UserLimits } from './access-document.ts';
 import {
@@ -19,31 +15,31 @@ import { ALL_KEYS, common, type KeyRange, keysWithPrefix } from './key-range.ts'
 import { parsePermission, type Permission } from './permission.ts';
 
 interface Grant extends Permission {
-  /** Undefined: all namespaces. */
+  /** Undefined means all namespaces. */
   readonly namespaces: readonly string[] | undefined;
 }
 
 export interface KnownUser extends UserLimits {
   readonly username: string;
-  /** The roles that exist. */
+  /** The user's roles, excluding any that do not exist. */
   readonly roles: readonly string[];
   readonly namespace_prefix?: string;
-  /** The namespaces in which some role applies. Undefined: all. */
+  /** The namespaces in which some role applies. Undefined means all namespaces. */
   readonly namespaces: readonly string[] | undefined;
   readonly isGuest: boolean;
-  /** The usable values of the claims that its roles name. Undefined: they name none. */
+  /** The usable values of the claims that the user's roles refer to. Undefined if they refer to none. */
   readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
-  /** The permissions of all its roles. */
+  /** The permissions of all the user's roles. */
   readonly allowed: readonly string[];
   readonly grants: readonly Grant[];
-  /** Why permissions of its roles grant nothing. */
+  /** Explanations for permissions that grant this user nothing. */
   readonly warnings: readonly string[];
 }
 
 interface ParsedRole {
   readonly literal: readonly LiteralPermission[];
   readonly withClaims: readonly ClaimPermission[];
-  /** Set if a literal permission looks as if it named a claim, as one that 0.3.0 has stored may. */
+  /** Set if a literal permission looks like a claim reference, which can happen in roles stored by 0.3.0. */
   readonly warning: string | undefined;
 }
 

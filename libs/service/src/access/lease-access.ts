@@ -1,9 +1,10 @@
 /**
- * Who may revoke a lease or keep it alive. Either decides when its keys are deleted and its locks
- * are free, including those that other users have attached.
+ * Decides who may revoke a lease or keep it alive. Both operations control when its keys are
+ * deleted and its locks are released, including those that other users have attached.
  *
  *   - Its owner and administrators may.
- *   - Another user must be allowed to write all of its keys, and it must have at least one.
+ *   - Another user must be allowed to write all of its keys, and the lease must have at least one
+ *     key.
  *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by
  *     one that may write all of its keys.
  *
@@ -34,7 +35,7 @@ export async function refusalOfLeaseChange(
   const mayWrite = (keys: KeyRange | 'some'): boolean => allows(user, { ...write, keys });
   const isAdministrator = allows(user, { service: 'cluster', verb: 'access' });
   const isKeepAlive = kind === 'lease-keep-alive';
-  // Why: no lease could change the answer, so it is not read.
+  // Skip reading the lease, because it cannot change the answer.
   if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
@@ -45,7 +46,8 @@ export async function refusalOfLeaseChange(
     const hasOwner = owner !== undefined;
     if (hasOwner && (owner === user.username || isAdministrator)) return undefined;
     if (!mayWrite('some')) return permissionDenied(user, { ...write, keys: 'some' });
-    // Why a missing lease passes: the store answers a repeated revocation by its idempotency key.
+    // A missing lease passes, because the store answers a repeated revocation by its idempotency
+    // key.
     if (found === undefined) return undefined;
     if (!hasOwner && isKeepAlive) return undefined;
     if (hasOwner && found.count === 0) {
@@ -63,7 +65,10 @@ export async function refusalOfLeaseChange(
   return undefined;
 }
 
-/** A lease from before the store had users has no owner: its program logs in as some user now. */
+/**
+ * A lease granted before the store had users counts as having no owner, because its client now logs
+ * in under a user name.
+ */
 function ownerOf({ owner }: FoundLease): string | undefined {
   return owner === ANONYMOUS.principal ? undefined : owner;
 }

@@ -2,8 +2,10 @@
  * The rate limits of users and namespaces at this gateway. After an idle period, a burst of one
  * second's allowance is admitted.
  *
- * Invariant: only the first step of a request is refused. A retry would stop at the same later step.
- * Invariant: the meters of idle users are dropped, so their number follows the active ones.
+ * Invariant: only the first step of a request is refused. If a later step were refused, a retry
+ * would fail at the same step.
+ * Invariant: the meters of idle users are dropped, so the number of meters tracks the number of
+ * active users.
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
@@ -36,7 +38,7 @@ export class Limits {
     });
   }
 
-  /** One request of any kind. */
+  /** Charges one request of any kind to the user's rate limit. */
   request(user: KnownUser): Failure | undefined {
     return this.#charge(user, 'requests_per_second', 1);
   }
@@ -46,12 +48,12 @@ export class Limits {
     return isFollowUp ? undefined : this.#charge(limit, 'requests_per_second', 1);
   }
 
-  /** A large value may exceed the limit. Later writes are refused until it is paid off. */
+  /** A large value may exceed the limit. Later writes are refused until the excess is paid off. */
   write(user: KnownUser | undefined, request: WriteRequest & RequestStep): Failure | undefined {
     const limit = this.#access.rules.limitOf(request.namespace);
     if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
-    // Administrative commands carry a namespace too. They are exempt, so that its clients cannot
-    // prevent a change of its limit.
+    // Administrative commands carry a namespace too. They are exempt, so that the namespace's
+    // clients cannot prevent a change of its limit.
     if (needsOfWrite(request)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);

@@ -23,7 +23,7 @@ export interface Logins {
   /** For each method that does not work, the option that it needs. */
   readonly missing: Readonly<Partial<Record<AuthMethod, string>>>;
   readonly groupRoles: Readonly<Record<GroupSource, GroupRoles>>;
-  /** The user of requests without credentials. Undefined: there are no guests. */
+  /** The user of requests without credentials. Undefined if guests are disabled. */
   readonly guest?: MappedUser | undefined;
 }
 

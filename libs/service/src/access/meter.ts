@@ -1,4 +1,4 @@
-/** The part of its limits that one user or namespace has used. */
+/** Tracks how much of its limits one user or namespace has used. */
 export type Rate = 'requests_per_second' | 'bytes_per_second';
 
 export interface Meter {
@@ -8,7 +8,7 @@ export interface Meter {
   addWatch(max: number): boolean;
   removeWatch(): void;
   clear(): void;
-  /** Whether this object can be dropped without a loss. */
+  /** Whether this meter can be dropped without losing state. */
   isIdle(nowMs: number): boolean;
 }
 
@@ -18,13 +18,13 @@ export const METER_CELLS = 6;
 const WATCHES = 0;
 const PAID_OFF_AT_MS = 1;
 /**
- * Usage that is not paid off yet, with the time of its last change in the next cell. A debt is a
- * count and not a time, because the limit may change.
+ * The cell offset of each debt, which is usage not yet paid off. The following cell holds the time
+ * of its last change. A debt is a count, not a duration, because the limit may change.
  */
 const DEBTS = { requests_per_second: 2, bytes_per_second: 4 } as const;
 const SECOND_MS = 1_000;
 
-/** A meter in `METER_CELLS` numbers from `offset` on, which may be a part of shared memory. */
+/** A meter stored in `METER_CELLS` array elements starting at `offset`. The array may be in shared memory. */
 export class CellMeter implements Meter {
   readonly #cells: Float64Array;
   readonly #offset: number;

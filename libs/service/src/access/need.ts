@@ -24,13 +24,13 @@ export type Need =
   | {
       readonly service: 'kvstore';
       readonly verb: KeyVerb;
-      /** Undefined: all namespaces. */
+      /** Undefined means all namespaces. */
       readonly namespace: string | undefined;
-      /** All of these, or `some`: any one key of the namespace. */
+      /** The range that the permission must cover, or `some` if any one key of the namespace suffices. */
       readonly keys: KeyRange | 'some';
-      /** For a refusal: the index whose keys these are. */
+      /** The name of the index that covers these keys, for the error message. */
       readonly index?: string;
-      /** All keys of that index. The caller needs the verb for at least one of them. */
+      /** All keys of `index`. The caller needs the verb for at least one of them. */
       readonly indexKeys?: KeyRange;
     }
   | { readonly service: Exclude<Service, 'kvstore'>; readonly verb: Verb };
@@ -59,7 +59,8 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'set-ttl':
     case 'delete':
       return [keyNeed('write', namespace, onlyKey(request.key))];
-    // Its refusals, such as those of a schema, describe the stored value.
+    // A patch also needs `read`, because its errors, such as schema violations, describe the stored
+    // value.
     case 'patch':
       return [
         keyNeed('write', namespace, onlyKey(request.key)),
@@ -75,16 +76,16 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
       ];
     case 'nested-transaction':
       return ofNested(namespace, request);
-    // It depends on the lease (`lease-access.ts`): an owner needs no permission.
+    // The permission depends on the lease (`lease-access.ts`): an owner needs no permission.
     case 'lease-revoke':
       return NOTHING;
-    // Its keys have been or will be written by commands of their own.
+    // The keys involved are written, and so authorized, by separate commands.
     case 'lease-grant':
     case 'lease-keep-alive':
     case 'upload-chunk':
     case 'upload-discard':
       return [keyNeed('write', namespace, 'some')];
-    // It can end the lease of any user.
+    // An import can end any user's lease.
     case 'lease-import':
       return [CLUSTER_WRITE, keyNeed('write', namespace, ALL_KEYS)];
     case 'mark-compacted':
@@ -139,13 +140,13 @@ function ofNested(namespace: string, root: Branch): readonly Need[] {
   return needs;
 }
 
-/** As for a get, one key need not be listed to be read. */
+/** Reading a single key does not need `list`, just as in a get. */
 function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
   if (end === undefined) {
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
     return needed.map((verb) => keyNeed(verb, namespace, onlyKey(key)));
   }
-  // A range without keys shows and changes nothing.
+  // An empty range reveals and changes nothing.
   const keys = common(ALL_KEYS, { from: key, to: end.length === 0 ? undefined : end }) ?? 'some';
   return verbs.map((verb) => keyNeed(verb, namespace, keys));
 }
@@ -154,10 +155,10 @@ export function needsOfQuery(query: Query): readonly Need[] {
   switch (query.kind) {
     case 'range':
       return ofRange(query);
-    // Only the answer names its prefix: see `needsOfIndex`.
+    // The prefix of the index is known only from the answer: see `needsOfIndex`.
     case 'index':
       return ofIndexedKeys(query, 'some');
-    // Only the hub of watches sends these. Each live query is authorized by `needsOfWatch`.
+    // Only the watch hub sends these queries. Each live query is authorized by `needsOfWatch`.
     case 'index-changes':
     case 'index-terms':
       return ofChanges(undefined, ALL_KEYS);
@@ -180,7 +181,8 @@ export function needsOfQuery(query: Query): readonly Need[] {
     // Chunks can be found only through an entry, whose read was authorized.
     case 'chunk':
       return NOTHING;
-    // Every read of a compacted revision reveals this too.
+    // No permission is needed, because any read of a compacted revision reveals the same
+    // information.
     case 'compaction':
       return NOTHING;
     case 'retention':
@@ -207,7 +209,7 @@ function ofDefinitions(kind: string | undefined): readonly Need[] {
 function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {
   const to = end?.length === 0 ? undefined : end;
   const keys = common(keysWithPrefix(prefix), { from, to });
-  // A range without keys shows nothing.
+  // An empty range reveals nothing.
   if (keys === undefined) return [keyNeed('list', namespace, 'some')];
   const list = keyNeed('list', namespace, keys);
   return give === 'entries' ? [list, keyNeed('read', namespace, keys)] : [list];
@@ -245,7 +247,7 @@ function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need
 
 export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly Need[] {
   const { namespace, from, to } = boundsOf(range);
-  // A watch of no key only keeps a lease alive.
+  // A watch with an empty key only keeps a lease alive.
   if (range.kind === 'key' && range.key.length === 0) return [keyNeed('write', namespace, 'some')];
   if (range.kind === 'key') return [keyNeed('read', namespace, { from, to })];
   return ofChanges(namespace, { from, to });

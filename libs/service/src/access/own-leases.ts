@@ -1,9 +1,11 @@
 /**
- * Keeps the leases of strangers apart: people whose roles name claims share a namespace without
- * trusting each other, and the id of a lease can be guessed. To such a person, the lease of another
- * owner does not exist. Guests have no leases. `lease-access.ts` has the rules for all other users.
+ * Isolates the leases of users from each other: people whose roles name claims share a namespace
+ * without trusting each other, and the id of a lease can be guessed. To such a person, the lease of
+ * another owner does not exist. Guests have no leases. `lease-access.ts` has the rules for all
+ * other users.
  *
- * Invariant: the checks of one caller end in the order in which they began, as pipelined writes need.
+ * Invariant: the checks of one caller complete in the order in which they began, which pipelined
+ * writes require.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
@@ -15,7 +17,10 @@ import { isIsolated } from './rules.ts';
 
 type LeaseId = LeaseQuery['lease'];
 
-/** The check needs only the owner, so its page of keys begins after them. */
+/**
+ * The check needs only the lease's owner, so it requests a page that starts after all of the
+ * lease's keys.
+ */
 const AFTER_KEYS = Buffer.from('\u{10ffff}');
 const NOT_FOR_GUESTS = failure(
   'PERMISSION_DENIED',
@@ -63,7 +68,8 @@ export class OwnLeases {
     const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
     if (isFailure(answer)) return answer;
     const { lease: found } = answer.result;
-    // Why a put passes without its lease: it may be a retry, which the store answers by its idempotency key.
+    // A put passes if its lease does not exist, because it may be a retry, which the store answers
+    // by its idempotency key.
     const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
     return passes ? undefined : leaseNotFound(answer.revision);
   }

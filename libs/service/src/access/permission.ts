@@ -1,5 +1,5 @@
 /**
- * What a role allows, as the specification writes it: `service:verb`, or `kvstore:verb:keys`.
+ * The permissions of a role, written as `service:verb`, or `kvstore:verb:keys`.
  *
  *   kvstore:read      values: get, history, watch        kvstore:list:app:*   keys that begin with app:
  *   kvstore:write     put, delete, leases, locks         kvstore:read:config  this key alone

@@ -47,7 +47,10 @@ function keysText(keys: KeyRange | 'some', index: string | undefined): string {
   return ` for the keys of the index ${index}${range}`;
 }
 
-/** Shows the ranges in the namespace of the need, or else those in another one. */
+/**
+ * Describes the ranges that the user may access in the requested namespace or, if there are none,
+ * in another namespace.
+ */
 function allowedText(user: KnownUser, need: KeyNeed): string {
   const { verb } = need;
   const named = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));

@@ -13,7 +13,7 @@ export interface RestoreAccessParts {
   readonly client: Pick<KvClient, 'backups'>;
   readonly access: Access;
   readonly authenticator: Authenticator;
-  /** TLS lets no client in without a certificate. */
+  /** Whether TLS rejects clients without a certificate. */
   readonly requiresClientCertificate?: boolean | undefined;
 }
 
@@ -26,7 +26,7 @@ export class RestoreAccess {
     this.#parts = parts;
   }
 
-  /** Clients need credentials even in a store without users. */
+  /** Whether clients need credentials even in a store without users. */
   get isProtected(): boolean {
     return this.#parts.authenticator.isProtected || this.#parts.requiresClientCertificate === true;
   }
@@ -46,7 +46,7 @@ export class RestoreAccess {
     const { access, authenticator } = this.#parts;
     const { logins, hasToken = false } = authenticator;
     if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
-    // This gateway may not have heard of the restored users yet.
+    // This gateway may not have loaded the restored users yet.
     if (!access.rules.hasUsers) await access.confirm(CONFIRM_MS);
     const { document } = access.rules;
     const lockout = document.users.length === 0 ? undefined : lockoutOf(document, logins);

@@ -1,7 +1,7 @@
 /**
- * A restore that is started without credentials may bring users back, and so lock out its caller. That caller gets a
- * ticket, which shows the state of this one restore and nothing else. The backup service keeps its hash, so it is valid at
- * every gateway and after a restart.
+ * A restore that is started without credentials may bring users back, and so lock out its caller.
+ * That caller gets a ticket, which shows the state of this one restore and nothing else. The backup
+ * service stores the ticket's hash, so the ticket is valid at every gateway and after a restart.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';

@@ -19,20 +19,23 @@ import { type KnownUser, RoleTable } from './known-user.ts';
 import type { KeyNeed, Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
 
-/** An authenticated caller, as far as the rules need it. */
+/** The fields of an authenticated caller that the rules need. */
 interface Login {
   readonly principal: string;
   readonly mapped?: MappedUser | undefined;
   readonly claims?: Claims | undefined;
 }
 
-/** The cache of resolved logins is emptied after so many grants, because a claim can give many. */
+/**
+ * The cache of resolved logins is cleared when it holds this many grants. Grants are counted
+ * because one claim can expand to many.
+ */
 const CACHED_GRANTS_MAX = 100_000;
 
 export class Rules {
-  /** The revision of the stored rules. 0: the store has none. */
+  /** The revision of the stored rules, or 0 if the store has none. */
   readonly revision: number;
-  /** As it is stored, or empty if this build cannot read it. */
+  /** The stored document, or an empty one if this build cannot read it. */
   readonly document: AccessDocument;
   readonly isUnreadable: boolean;
   readonly roles: RoleTable;
@@ -142,7 +145,10 @@ export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
   return rangesOf(user, need).every((range) => common(range, indexKeys) === undefined);
 }
 
-/** Whether the user shares its namespaces with strangers: it is a guest, or has rights by claims and is no administrator. */
+/**
+ * Whether the user shares its namespaces with untrusted users: it is a guest, or has claim-based
+ * permissions and is not an administrator.
+ */
 export function isIsolated(user: KnownUser): boolean {
   if (user.claimValues === undefined) return user.isGuest;
   return !allows(user, { service: 'cluster', verb: 'access' });

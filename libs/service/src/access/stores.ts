@@ -29,7 +29,7 @@ export class Stores {
   /** An entry lives as long as the authenticator keeps its caller. */
   readonly #byCaller = new WeakMap<Caller, Store>();
 
-  /** `kv` is the gateway's own. All callers share its limits on large values. */
+  /** `kv` is the gateway's own `KvApi` instance. All callers share its limits on large values. */
   constructor(
     client: KvClient,
     kv: KvApi,

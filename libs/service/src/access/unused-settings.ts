@@ -4,7 +4,10 @@ import type { AccessDocument, Role, User } from './access-document.ts';
 import { rolesOf } from './group-roles.ts';
 import type { Logins } from './logins.ts';
 
-/** Returns a warning for each option. Roles and users that only the store has are no difference. */
+/**
+ * Returns a warning for each option that has no effect. Roles and users that exist only in the
+ * store do not count as a difference.
+ */
 export function unusedSettings(
   stored: AccessDocument,
   configured: AccessDocument,

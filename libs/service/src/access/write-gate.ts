@@ -8,8 +8,8 @@ import type { WriteRequest } from '@kvstore/state-machine';
 export interface WriteGate {
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult>;
   /**
-   * Called with each result of `write`. Returns undefined if that result is final, which saves most writes a promise.
-   * `endMs` is a time of `performance.now()`.
+   * Called with each result of `write`. Returns undefined if that result is final, which saves most
+   * writes a promise. `endMs` is the deadline on the `performance.now()` clock.
    */
   retry?(
     request: WriteRequest,

@@ -23,7 +23,7 @@ export function writtenRole({ name, permissions, claim_permissions = [] }: Role)
   return { name, permissions: [...permissions.map(escapeClaims), ...claim_permissions] };
 }
 
-/** Names the valid permissions that may not mean what their author expects. */
+/** Returns warnings about valid permissions that may not mean what their author expects. */
 export function warningsOfRole({ permissions }: WrittenRole): string[] {
   return permissions.flatMap((text) => {
     const parsed = parseClaimPermission(text);

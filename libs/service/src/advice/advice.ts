@@ -1,4 +1,4 @@
-/** `Advice`: applies the rules to what the nodes report now. */
+/** The `Advice` operation: applies the advice rules to the current reports of the nodes. */
 import { isFailure } from '@kvstore/contract';
 import type { Handler } from '../operations/operation.ts';
 import { findings, unchecked } from './rules.ts';

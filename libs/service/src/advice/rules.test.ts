@@ -14,7 +14,7 @@ interface Changes {
   readonly key?: Pick<KeyAccesses, 'reads' | 'writes'>;
 }
 
-/** A busy node that needs no advice, but for `changes`. It has only the fields that rules read. */
+/** A busy node that needs no advice, apart from `changes`. It has only the fields that rules read. */
 function node({ memory, usage, storage, syncP99Us = 2_000 }: Changes = {}): NodeStatus {
   return {
     node: 'node-1',

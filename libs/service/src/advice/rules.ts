@@ -1,9 +1,10 @@
 /**
- * The rules of `kvstore advise`: what only an operator can change. Pure: figures in, findings out.
+ * The rules of `kvstore advise`, which find problems that only an operator can fix. Pure: figures
+ * in, findings out.
  *
  * Invariants
- *   1. A rule whose figures a node did not report finds nothing about that node.
- *   2. `value` is written as its option takes it, and differs from the present one.
+ *   1. A rule skips any node that did not report the figures that it needs.
+ *   2. `value` uses the syntax of its option, and differs from the current value.
  *   3. A node that lacks memory is not advised to use more of it.
  */
 import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
@@ -14,12 +15,12 @@ import type { SampledKeys } from '../access/key-monitor.ts';
 
 export interface Observed {
   readonly nodes: readonly NodeStatus[];
-  /** Only those that the caller may list. */
+  /** Only the keys that the caller may list. */
   readonly hotKeys: SampledKeys;
 }
 
 interface Advice {
-  /** Absent: it is about the whole cluster. */
+  /** Absent if the advice applies to the whole cluster. */
   readonly node?: string;
   readonly evidence: string;
   readonly option: string;
@@ -40,7 +41,7 @@ const HIT_PERCENT_GOOD = 90;
 const CACHE_FULL = 0.75;
 /** The largest `block_cache_size`. */
 const CACHE_BYTES_MAX = 64 * 1024 * MIB;
-/** Enough room for data above what a process needs to start. */
+/** The factor applied to the memory that a process needs to start, to leave room for data. */
 const HEADROOM = 1.5;
 const SLOW_SYNC_US = 100_000;
 /** Writes per minute. With fewer, the 99th percentile is a single outlier. */
@@ -49,14 +50,14 @@ const WRITES_MIN = 100;
 const REVISION_BYTES = 150;
 /** History is large if it reaches both this multiple of the live data and this part of the disk. */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
-/** The last minute has 55 to 60 seconds, so a thread that never rests may show 92 %. */
+/** The "last minute" window covers 55 to 60 seconds, so a fully busy thread may show only 92 %. */
 const SATURATED_PERCENT = 80;
 const HOT_READS_PER_SECOND = 500;
-/** A copy of a key is worth keeping if it is read so many times before it changes. */
+/** A key is worth caching if it is read at least this many times per write. */
 const READS_PER_WRITE = 100;
 const HOT_KEYS_MAX = 3;
 
-/** The most urgent first. */
+/** The rules, most urgent first. */
 const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
   'other-store': ofEachNode(otherStore),
   'second-store': secondStore,
@@ -117,7 +118,7 @@ function secondStore({ nodes }: Observed): readonly Advice[] {
     const members = nodes.map((each) => each.node);
     const others = members.filter((name) => !founders.includes(name));
     if (others.length === 0) return [];
-    // Founding takes every founder that the options name, also one that has been removed since.
+    // Founding requires every founder that the options name, even one that has since been removed.
     const named = founders.map((name) => (members.includes(name) ? name : `${name} (removed)`));
     return {
       node,

@@ -1,9 +1,9 @@
 /**
  * The memory that all answers of a gateway share, from their first read until the socket has taken them.
  *
- * An answer learns its size as it is read, so it waits for more memory while it holds some. To avoid a
- * deadlock, growing answers share only a third of the budget. One answer at a time has priority, and may
- * use the rest. The answer that has waited longest gets it next.
+ * An answer learns its size as it is read, so it waits for more memory while it holds some. To
+ * avoid a deadlock, growing answers share only a third of the budget. One answer at a time has
+ * priority, and may use the rest. The answer that has waited longest gets priority next.
  *
  * Each gateway thread of a node has an equal part of the third, and the priority passes between them.
  *
@@ -11,7 +11,7 @@
  *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget.
  *   2. The answer with priority waits only for answers that have stopped growing.
  *   3. A small answer never waits, unless its own connection is backed up.
- *   4. Every wait ends: with a grant, at its deadline, or when its client has gone.
+ *   4. Every wait ends: with a grant, at its deadline, or when its client disconnects.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -20,7 +20,7 @@ import type { AnswerLedger } from './answer-ledger.ts';
 
 /** The client of an answer. */
 export interface Recipient {
-  /** Whether the client has gone and cannot receive the answer. */
+  /** Whether the client has disconnected and cannot receive the answer. */
   hasLeft(): boolean;
   /** Whether earlier answers on its connection are still unsent. */
   isBackedUp?(): boolean;
@@ -44,7 +44,7 @@ interface Waiter {
 
 const MIB = 1024 ** 2;
 const BYTES_DEFAULT = 1024 * MIB;
-/** The buffer of an idle socket takes this much at once. */
+/** The size limit of a small answer. The buffer of an idle socket accepts this much immediately. */
 const SMALL_BYTES_MAX = 64 * 1024;
 /** An answer of this size takes no more memory than a request that waits. */
 const TINY_BYTES_MAX = 2 * 1024;
@@ -105,7 +105,7 @@ export class AnswerBudget {
     return this.#waiters.size > 0 || this.#ledger?.othersWait === true;
   }
 
-  /** How many reads of this size one answer may have in progress, from 1 to `max`. */
+  /** How many concurrent reads of this size one answer may run, from 1 to `max`. */
   readsAtOnce(readBytes: number, max: number): number {
     return Math.max(1, Math.min(max, Math.floor(this.answerBytesMax / 4 / readBytes)));
   }
@@ -120,7 +120,8 @@ export class AnswerBudget {
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
     if (!this.#fitsNode(heldBytes)) return false;
     if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
-    // Why again: the thread that had the priority may have grown just before it gave that up.
+    // Check again: the thread that had priority may have taken more memory just before releasing
+    // it.
     if (this.#priority === account && !this.#fitsNode(heldBytes)) return false;
     this.#count(account, total);
     return true;
@@ -135,7 +136,7 @@ export class AnswerBudget {
     return new Promise((resolve) => this.#waiters.add({ account, bytes, deadlineMs, resolve }));
   }
 
-  /** Sets what an answer holds, whether or not that fits. */
+  /** Sets the number of bytes that an answer holds, even if that exceeds the budget. */
   resize(account: Account, bytes: number): void {
     if (account.isClosed) return;
     const hasShrunk = account.isCounted && bytes < account.bytes;
@@ -171,7 +172,7 @@ export class AnswerBudget {
     return heldBytes + othersBytes <= this.#nodeBytesMax;
   }
 
-  /** Connections that are backed up leave half of the shared part to the others. */
+  /** Backed-up connections may use only half of the shared memory. */
   #fitsShared(account: Account, heldBytes: number): boolean {
     const sharedBytes = heldBytes - (this.#priority?.isCounted ? this.#priority.bytes : 0);
     const sharedBytesMax = this.#sharedBytesMax;
@@ -223,7 +224,8 @@ export class AnswerBudget {
     }
     this.#wake();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // A refusal of the priority would have scheduled a sweep, so no answer here asks for it any more.
+    // A refused priority claim schedules a sweep. If none is due, no answer on this thread still
+    // wants priority.
     if (!this.#isSweepDue) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

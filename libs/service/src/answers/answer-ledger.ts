@@ -9,13 +9,13 @@
 import type { GatewayThread } from '@kvstore/lifecycle';
 
 export class AnswerLedger {
-  /** With the main thread, whose sinks need memory too. */
+  /** The number of threads, including the main thread, whose sinks need memory too. */
   readonly threads: number;
   readonly #index: number;
-  /** Each of these has a cell for each thread, which only that thread writes. */
+  /** Each of the following arrays has a cell for each thread, which only that thread writes. */
   readonly #heldBytes: BigInt64Array;
   readonly #waiting: BigInt64Array;
-  /** The place in the queue for the priority. 0: none. */
+  /** Each thread's position in the queue for priority, or 0 if it is not queued. */
   readonly #tickets: BigInt64Array;
   readonly #lastTicket: BigInt64Array;
   readonly #priority: BigInt64Array;
@@ -36,7 +36,10 @@ export class AnswerLedger {
     return this.#ofOthers(this.#waiting).some((count) => count > 0);
   }
 
-  /** The sum for the other threads, each of which may take `leastBytes` at any time. */
+  /**
+   * The bytes held by the other threads. Each counts as at least `leastBytes`, which it may take at
+   * any time.
+   */
   othersBytes(leastBytes: number): number {
     return this.#ofOthers(this.#heldBytes).reduce(
       (sum, bytes) => sum + Math.max(bytes, leastBytes),

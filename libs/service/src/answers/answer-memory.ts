@@ -5,7 +5,10 @@
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Account, AnswerBudget, Recipient } from './answer-budget.ts';
 
-/** A read without effects. `isRepeat`: an earlier attempt has passed the rate limits. */
+/**
+ * A read without side effects. `isRepeat` is true if an earlier attempt has already passed the rate
+ * limits.
+ */
 type Read<Result> = (timeoutMs: number, isRepeat: boolean) => Promise<Result | Failure>;
 
 export class AnswerMemory {
@@ -38,8 +41,8 @@ export class AnswerMemory {
   }
 
   /**
-   * Runs a read and reserves its result, whose size is not known before. A result that does not fit is
-   * dropped, and read again when there is memory for it.
+   * Runs a read and reserves memory for its result, whose size is not known in advance. A result
+   * that does not fit is dropped, and read again when there is memory for it.
    */
   async read<Result extends object>(
     read: Read<Result>,
@@ -50,7 +53,7 @@ export class AnswerMemory {
     const result = await read(timeoutMs, false);
     if (isFailure(result)) return result;
     const bytes = bytesOf(result);
-    // Why no `await`: this function would keep the result alive while it waits.
+    // Do not `await` here: the suspended function would keep the dropped result in memory.
     return this.tryReserve(bytes)
       ? result
       : this.readAgain(bytes, read, bytesOf, endMs - performance.now());

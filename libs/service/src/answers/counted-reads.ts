@@ -1,4 +1,4 @@
-/** Reads whose results stay in the memory of their answer. */
+/** Reads whose results are counted against the memory of their answer. */
 import type { GetRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
 import type { Found } from '../kv/kv-api.ts';
@@ -7,7 +7,10 @@ import type { TimeLeft } from '../operations/time-left.ts';
 import { type OutgoingValue, sizeOf } from '../values/value-parts.ts';
 import { entryFootprint, footprint } from './footprint.ts';
 
-/** Reserves the reply of a handler that only reads. The handler runs again if its reply had to wait for memory. */
+/**
+ * Reserves memory for the reply of a read-only handler. The handler runs again if its reply had to
+ * wait for memory.
+ */
 export function withCountedReply<Name extends HandlerName>(handler: Handler<Name>): Handler<Name> {
   return (request, context) =>
     context.memory.read(
@@ -18,8 +21,8 @@ export function withCountedReply<Name extends HandlerName>(handler: Handler<Name
 }
 
 /**
- * Reserves an entry that was just read, or waits for memory and reads it again. Return the result without
- * `await`: a suspended function would keep `found` alive.
+ * Reserves memory for an entry that was just read, or waits for memory and reads it again. Return
+ * the result without `await`: a suspended function would keep `found` alive.
  */
 export function keepFound(
   found: Found,
@@ -69,7 +72,7 @@ export class EntryReads {
   }
 }
 
-/** A chunked value that is sent as it is read. The answer holds one chunk at a time. */
+/** Streams a chunked value. The answer holds one chunk at a time. */
 export async function valueInParts(
   { entry }: Found,
   { kv, memory, timeoutMs }: OperationContext,
@@ -79,7 +82,7 @@ export async function valueInParts(
   return refusal ?? kv.values.read(entry, timeoutMs);
 }
 
-/** A chunked value in one piece. */
+/** Reads a chunked value into a single buffer. */
 export async function valueInOnePiece(
   { entry }: Found,
   { kv, memory, timeoutMs }: OperationContext,

@@ -2,7 +2,7 @@
 import type { KvEntry } from '@kvstore/cluster-client';
 import type { RangeResult } from '@kvstore/state-machine';
 
-/** A decoded entry, without its key, value and tags. */
+/** The size of a decoded entry, without its key, value and tags. */
 export const ENTRY_BYTES = 256;
 const OBJECT_BYTES = 32;
 const FIELD_BYTES = 8;
@@ -17,7 +17,7 @@ export function rangeFootprint({ items, prefixes }: RangeResult): number {
   return items.length + footprint(prefixes);
 }
 
-/** For plain data: objects, arrays, bytes and scalars. */
+/** Estimates the size in bytes of plain data: objects, arrays, bytes and scalars. */
 export function footprint(data: unknown): number {
   if (typeof data === 'string' || data instanceof Uint8Array) return OBJECT_BYTES + data.length;
   if (typeof data !== 'object' || data === null) return FIELD_BYTES;

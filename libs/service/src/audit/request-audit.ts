@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. A request has one entry, with its result. An administrative change has another one before it runs.
- *   2. An entry has no credentials, no query of a URL, and of a request only what `subject.ts` selects.
+ *   2. An entry contains no credentials, no URL query string, and only the request fields that
+ *      `subject.ts` selects.
  */
 import { operationNames, operationOf } from '@kvstore/api';
 import type { AuditEvent, AuditRecorder } from '@kvstore/audit';
@@ -16,12 +17,11 @@ import type { AuditTraits } from '../operations/traits.ts';
 import type { WatchOutput } from '../watch/watch-output.ts';
 import { deniedKeysOf, KEYS_MAX, parametersOf, type Subject, subjectOf } from './subject.ts';
 
-/** Who has sent a request. */
 export interface Sender extends RequestFacts {
   readonly credentials: Credentials;
 }
 
-/** One operation of one protocol. */
+/** Audits one operation of one protocol. */
 export interface OperationAudit {
   begin(sender: Sender): AuditedRequest;
 }
@@ -29,7 +29,7 @@ export interface OperationAudit {
 interface Operation {
   readonly protocol: string;
   readonly name: string;
-  /** Undefined: it is recorded only if access is refused. */
+  /** Undefined if the operation is recorded only when access is refused. */
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
   readonly isChange: boolean;
@@ -40,7 +40,7 @@ interface Operation {
 interface Output {
   readonly revision?: number;
   readonly succeeded?: boolean;
-  /** etcd's API has the revision here. */
+  /** etcd's API returns the revision in this header. */
   readonly header?: { readonly revision?: number };
 }
 
@@ -103,7 +103,7 @@ export class RequestAudit {
     request.end(why);
   }
 
-  /** For a connection whose client certificate is missing or not accepted. */
+  /** Records a connection whose client certificate is missing or not accepted. */
   refusedHandshake(address: string | undefined, cause: string): void {
     const event = 'authentication_failure';
     if (!this.log.events.has(event)) return;
@@ -113,7 +113,7 @@ export class RequestAudit {
   }
 }
 
-/** The steps of a request are reported in the order of these methods. Any may be left out but `end`. */
+/** The steps of a request are reported in the order of these methods. Every step except `end` is optional. */
 class AuditedRequest {
   readonly #log: AuditRecorder;
   readonly #access: Access;
@@ -130,7 +130,7 @@ class AuditedRequest {
     this.#access = access;
     this.#operation = operation;
     this.#sender = sender;
-    // Why now: a socket that is closed has no address.
+    // Read the address now, because a closed socket has none.
     this.#address = clientAddressOf(sender);
   }
 
@@ -144,7 +144,7 @@ class AuditedRequest {
     else this.#isAuthenticationRefused = true;
   }
 
-  /** `client` knows the principal of credentials that are checked later. */
+  /** Keeps `client` instead of its principal, which changes if the credentials are verified later. */
   decoded(input: object, client: { readonly principal: string }): void {
     this.#input = input;
     this.#caller = client;
@@ -180,12 +180,12 @@ class AuditedRequest {
     }
   }
 
-  /** The end of a stream that was recorded when it opened. Only a loss of access is recorded. */
+  /** Called at the end of a stream that was recorded when it opened. Only a loss of access is recorded. */
   interrupted(why: Failure): void {
     if (this.#refusalEventOf(why.code) !== undefined) this.end(why);
   }
 
-  /** A watch is recorded when it opens or fails to, and again if it loses its access. */
+  /** A watch is recorded when it opens or fails to open, and again if it loses its access. */
   watching(output: WatchOutput): WatchOutput {
     return {
       connection: output.connection,
@@ -205,7 +205,7 @@ class AuditedRequest {
     };
   }
 
-  /** Undefined: access was not refused, or such refusals are not recorded. */
+  /** Returns undefined if access was not refused, or such refusals are not recorded. */
   #refusalEventOf(code: Failure['code'] | undefined): AuditEvent | undefined {
     if (code === undefined) return undefined;
     const isUnauthenticated = this.#isAuthenticationRefused || code === 'UNAUTHENTICATED';

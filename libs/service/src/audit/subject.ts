@@ -20,7 +20,7 @@ type Message = Readonly<Record<string, unknown>>;
 
 export const KEYS_MAX = 16;
 
-/** Fields with a key, or with a list of keys or of messages that have one. `name` is that of a lock. */
+/** Fields that hold a key, a list of keys, or a list of messages with a key. `name` is the name of a lock. */
 const KEY_FIELDS = [
   'key',
   'name',

@@ -21,7 +21,7 @@ export interface Caller {
   readonly kind: 'caller';
   /** Recorded in every command, and so in the log of the store. */
   readonly principal: string;
-  /** It may do everything, whatever the access rules say. */
+  /** Whether the caller may do everything, regardless of the access rules. */
   readonly isOwner?: boolean;
   /** The caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;
@@ -29,24 +29,30 @@ export interface Caller {
   readonly mapped?: MappedUser | undefined;
   /** The claims that permissions may name. The token of the store and guests have none. */
   readonly claims?: Claims | undefined;
-  /** Set if the store holds its password. It changes with that password, and does not reveal it. */
+  /**
+   * Set if the store holds the caller's password. The id changes with the password, and does not
+   * reveal it.
+   */
   readonly passwordId?: string | undefined;
-  /** Why its credentials are not valid any more. */
+  /** The reason why the caller's credentials are no longer valid. */
   readonly revoked?: Failure | undefined;
   /** Verifies the credentials later. Set if that was skipped because the store had no users. */
   readonly verify?: () => Promise<Caller | Failure>;
-  /** Keeps the caller in the cache of logins until the returned function is called, once. */
+  /**
+   * Keeps the caller in the cache of logins until the returned function is called. Call that
+   * function only once.
+   */
   readonly pin?: () => () => void;
 }
 
 export interface Authenticator {
   /** Whether requests without credentials may do everything. */
   readonly isOpen: boolean;
-  /** Its configuration makes it ask for credentials, even in a store without users. */
+  /** Whether the configuration requires credentials, even in a store without users. */
   readonly isProtected: boolean;
-  /** It accepts the token of `auth_token_file`, so a lockout is recoverable. */
+  /** Whether the token in `auth_token_file` is accepted, which makes a lockout recoverable. */
   readonly hasToken?: boolean;
-  /** The configured login methods. Undefined: all are assumed to work. */
+  /** The configured login methods. If undefined, all are assumed to work. */
   readonly logins?: Logins | undefined;
   /** Undefined if the configuration names no directory. */
   readonly ldapSessions?: LdapSessionStore | undefined;

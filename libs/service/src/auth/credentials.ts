@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 
 /** Only this process knows the prefix, so a client cannot pass off a header as a certificate. */
 const CERTIFICATE = `certificate ${randomUUID()} `;
-/** The same for a login that this process has read from a token of its cluster. */
+/** An equally secret prefix for a login that this process has read from a token of its cluster. */
 const LOGIN = `login ${randomUUID()} `;
 const LDAP_SESSION = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
@@ -16,14 +16,14 @@ const ADDRESS_SEPARATOR = '\0';
 export interface LdapSession {
   readonly id: string;
   readonly username: string;
-  /** The mapped groups at the login. A user of the store has none. */
+  /** The user's mapped groups at login time. A user of the store has none. */
   readonly groups: readonly string[] | undefined;
 }
 
 export interface PasswordLogin {
   readonly username: string;
   readonly password: string;
-  /** The address of `sentFrom`. */
+  /** The client address that `sentFrom` appended. */
   readonly sender?: string | undefined;
 }
 

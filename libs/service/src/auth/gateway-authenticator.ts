@@ -16,7 +16,7 @@ export interface GatewayAuthenticatorParts {
   readonly access: Access;
   readonly verifiers: Verifiers;
   readonly logins?: Logins | undefined;
-  /** Undefined: there is no `auth_token_file`. */
+  /** Undefined if `auth_token_file` is not set. */
   readonly tokens?: TokenAuthenticator | undefined;
 }
 

@@ -38,7 +38,7 @@ import type { Verifiers } from './verifiers.ts';
 
 const ENTRIES_MAX = 10_000;
 const REFUSALS_MAX = 1_000;
-/** A directory or an issuer is asked again after this time. */
+/** The LDAP directory or JWT issuer is consulted again after this time. */
 const FRESH_MS = 60_000;
 const REFUSAL_MS = 1_000;
 const CONFIRM_MS = 2_000;
@@ -137,11 +137,11 @@ export class Identities {
   readonly #access: Access;
   readonly #verifiers: Verifiers;
   readonly #groupRoles: Logins['groupRoles'];
-  /** By credentials. */
+  /** Keyed by credentials. */
   readonly #entries = new Map<string, Entry>();
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
-  /** By credentials, oldest first. Separate from `#entries` because of invariant 4. */
+  /** Keyed by credentials, oldest first. Separate from `#entries` because of invariant 4. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #pending = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
@@ -388,7 +388,7 @@ export class Identities {
   }
 
   /**
-   * Refreshes the rules before it calls a name unknown: the password of a user of the store must
+   * Refreshes the rules before treating a name as unknown: the password of a user of the store must
    * not be sent to the directory.
    */
   async #isUnknown(username: string): Promise<boolean> {

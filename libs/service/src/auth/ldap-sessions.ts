@@ -1,9 +1,10 @@
 /**
  * LDAP logins that a token can name without holding the password.
  *
- * The directory can only be asked with the password. So the gateway that took the login, the issuer, keeps
- * it in memory and asks every minute. Gateways cannot call each other, so they signal through leases without
- * keys, which take no revision: the issuer confirms each minute, and other gateways report that they see the token.
+ * Querying the directory requires the password. So the gateway that accepted the login (the issuer)
+ * keeps the password in memory and rechecks it every minute. Gateways cannot call each other, so
+ * they signal through leases without keys, which take no revision: the issuer confirms each minute,
+ * and other gateways report that they see the token.
  *
  * Invariants
  *   1. The password is sent to the directory and nowhere else.
@@ -42,7 +43,7 @@ const IDLE_MS = 62 * MINUTE_MS;
 /** A confirmation that has failed is tried again within its minute. */
 const TICK_MS = 15_000;
 const TIMEOUT_MS = 2_000;
-/** Beyond this, the session that was unused for longest ends. */
+/** Above this limit, the least recently used session is evicted. */
 const SESSIONS_MAX = 1_000;
 const REFUSED = failure('UNAUTHENTICATED', 'The directory no longer accepts this password.');
 
@@ -59,7 +60,10 @@ export class LdapSessions {
     this.#askDirectory = askDirectory;
   }
 
-  /** Takes a verified login. Equal logins share a session. While the store takes no writes, it is valid only here. */
+  /**
+   * Opens a session for a verified login. Identical logins share a session. While the store accepts
+   * no writes, the session is valid only at this gateway.
+   */
   async open(login: LdapCredentials): Promise<LdapSession | Failure> {
     const earlier = [...this.#issued.values()].find((each) => isSameLogin(each.login, login));
     const issued = earlier ?? { id: randomUUID(), login, usedAtMs: 0 };
@@ -87,9 +91,12 @@ export class LdapSessions {
     return false;
   }
 
-  /** Ends the idle sessions and confirms the others, one at a time to leave the directory to new logins. */
+  /**
+   * Ends the idle sessions and confirms the others, one at a time so that the directory stays
+   * responsive for new logins.
+   */
   async confirmAll(): Promise<void> {
-    // Why a copy: each use moves a session to the end of the map.
+    // Iterate over a copy, because each use moves a session to the end of the map.
     const all = [...this.#issued.values()];
     for (const issued of all) {
       if (!this.#issued.has(issued.id)) continue;

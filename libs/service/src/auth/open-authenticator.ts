@@ -1,4 +1,4 @@
-/** The authenticator that a configuration asks for. */
+/** Creates the authenticator from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { GatewayThread, Shutdown } from '@kvstore/lifecycle';
@@ -16,13 +16,13 @@ interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   readonly access: Access;
-  /** Without it there are no LDAP sessions. */
+  /** Required for LDAP sessions. */
   readonly client?: KvClient;
   readonly thread?: GatewayThread | undefined;
   readonly lookMs?: number;
 }
 
-/** Throws `StartError` if a token, an issuer or a directory is asked for and cannot be used. */
+/** Throws `StartError` if a token, an issuer or a directory is configured but cannot be used. */
 export async function openAuthenticator(
   config: Pick<Config, 'authTokenFile'> & VerifierConfig & LoginConfig,
   parts: Parts,

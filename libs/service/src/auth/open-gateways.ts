@@ -3,7 +3,8 @@
  * restart without `auth_token_file`. It reports them in the log, the status, `/readyz?verbose` and a
  * metric. It stops nothing: a token is added or removed one gateway at a time.
  *
- * Users are kept in the store and hold at every gateway, so a store with users has no open gateway.
+ * Users are kept in the store and apply at every gateway, so a store with users has no open
+ * gateway.
  */
 import type { Protection, ReportedProtection } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -69,7 +70,7 @@ export class OpenGateways {
     const reports = await exchange(own, Math.min(timeoutMs, ANSWER_MS));
     if (reports.length === 0) return this.#names;
     const open = openAmong(reports);
-    // Why: an idle gateway has not heard of the first user yet.
+    // Why: an idle gateway may not know yet that the first user was created.
     if (open.length > 0 && !access.rules.hasUsers) await access.refreshFromReplica();
     this.#record(access.rules.hasUsers ? [] : open);
     return this.#names;
@@ -93,7 +94,10 @@ export class OpenGateways {
   }
 }
 
-/** None if all are open: that store is not meant to be protected. */
+/**
+ * Returns the open gateways. The list is empty if all are open, because such a store is not meant
+ * to be protected.
+ */
 function openAmong(reports: readonly ReportedProtection[]): readonly string[] {
   const oldestFirst = reports.toSorted((a, b) => b.ageMs - a.ageMs);
   const latest = new Map(oldestFirst.map(({ gateway, isProtected }) => [gateway, isProtected]));

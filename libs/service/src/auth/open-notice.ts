@@ -10,7 +10,7 @@ import type { Authenticator } from './authenticator.ts';
 interface Parts {
   readonly authenticator: Pick<Authenticator, 'isOpen'>;
   readonly host: string;
-  /** The operator has stated that no other machine reaches `host`, so the log line is no warning. */
+  /** The operator has stated that no other machine reaches `host`, so the log line is not a warning. */
   readonly isIsolated: boolean;
   readonly log: EventLog;
   readonly health: HealthRegistry;

@@ -1,4 +1,4 @@
-/** The checks of credentials that a configuration asks for. */
+/** Creates the credential verifiers from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type * as Identity from '@kvstore/identity';
@@ -16,7 +16,7 @@ export type VerifierConfig = Pick<Config, 'jwtUserClaim'> &
 interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
-  /** Without it there are no LDAP sessions. */
+  /** Required for LDAP sessions. */
   readonly client?: KvClient;
   readonly lookMs?: number;
 }

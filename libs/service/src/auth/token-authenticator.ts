@@ -79,11 +79,12 @@ export class TokenAuthenticator implements Authenticator {
 }
 
 /**
- * The offset of the token in `Bearer TOKEN`, ignoring the case of the scheme. 0: another scheme.
+ * The offset of the token in `Bearer TOKEN`, ignoring the case of the scheme. Returns 0 for any
+ * other scheme.
  */
 function tokenStart(credentials: string): number {
   for (let i = 0; i < SCHEME.length; i++) {
-    // The bit turns letters into lower case, and leaves a space as it is.
+    // Setting bit 0x20 turns letters into lower case, and leaves a space as it is.
     if ((credentials.charCodeAt(i) | 0x20) !== SCHEME.charCodeAt(i)) return 0;
   }
   let start = SCHEME.length;

@@ -38,7 +38,7 @@ export interface Verifiers {
   ) => Promise<readonly string[] | false | Failure>;
   /** Undefined if the configuration names no directory. */
   readonly ldapSessions?: LdapSessionStore | undefined;
-  /** Undefined: the configuration names no issuer. */
+  /** Undefined if no JWT issuer is configured. */
   readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;
   /** Calls `listener` whenever the issuer's keys change. Tokens must then be verified again. */
   onOtherKeys?(listener: () => void): void;

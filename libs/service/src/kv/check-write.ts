@@ -105,7 +105,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
   }
 }
 
-/** The bound of a range of keys. Undefined: no bound. */
+/** Checks one bound of a key range. Undefined means unbounded. */
 function checkBound(bound: Uint8Array | undefined): Failure | undefined {
   if (bound === undefined || bound.length <= Limits.keyBytesMax) return undefined;
   const { length } = bound;

@@ -12,8 +12,8 @@ interface WatchedKey {
 export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombstone';
 
 /**
- * Waits for a change after revision `after` for which `matches` is true. 'late': there was none
- * within `timeoutMs`.
+ * Waits for a change after revision `after` for which `matches` is true. Returns 'late' if there is
+ * none within `timeoutMs`.
  */
 export function keyChange(
   client: KvClient,

@@ -99,7 +99,7 @@ export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
   readonly #steps: Steps = {
-    // The request that needs the upload was checked.
+    // The request that needs the upload has already been validated.
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
   };
@@ -136,8 +136,8 @@ export class KvApi {
   }
 
   /**
-   * As `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the command
-   * fits, and the time limit is then for each step.
+   * Like `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the
+   * command fits, and the time limit then applies to each step.
    */
   transact<Request extends TransactionRequest>(
     request: Request,
@@ -161,8 +161,8 @@ export class KvApi {
   }
 
   /**
-   * As `put`, for a value that comes in parts. The time limit is for each step of a large value, not
-   * for the client that sends it.
+   * Like `put`, but for a streamed value. The timeout applies to each step of a large value, not to
+   * the time that the client takes to send it.
    */
   async putParts(
     put: PutAttributes,

@@ -26,9 +26,9 @@ export type LockHolder = Pick<Found['entry'], 'lease' | 'createRevision'>;
 export interface LockStep {
   /** Whether this step has changed the lock. */
   readonly isDone: boolean;
-  /** Revision of the store at the decision. */
+  /** The revision of the store when the step was decided. */
   readonly revision: Revision;
-  /** The holder, if the step has changed nothing. Undefined: the lock is free. */
+  /** The holder, if the step has changed nothing. Undefined if the lock is free. */
   readonly holder: LockHolder | undefined;
 }
 

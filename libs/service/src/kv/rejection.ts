@@ -129,7 +129,7 @@ function withReason(code: Failure['code'], reason: string, { detail }: Rejected)
   return failure(code, `Nothing was changed: ${detail}.`, { extra: { reason } });
 }
 
-/** Tells the present state of the key, so that the client can decide without another read. */
+/** Reports the current state of the key, so that the client can decide without another read. */
 function conditionFailed(outcome: Rejected): Failure {
   const { actualModRevision, actualVersion, revision } = outcome;
   const state = keyState(actualVersion, actualModRevision);

@@ -1,5 +1,5 @@
 /**
- * The spans of what a traced request asks of the cluster.
+ * Builds the spans for the cluster calls of a traced request.
  *
  * The leader and the storage report durations, not times, so no two clocks are compared. Their
  * spans are placed within the span of the write, and the remaining time is divided evenly among the
@@ -60,7 +60,7 @@ export function addWrite(trace: Pick<Trace, 'add'>, timing: WriteTiming): void {
   const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
   const sentMs = sent.lastMs + knownMs <= answeredMs ? sent.lastMs : firstMs;
   const unexplainedMs = Math.max(0, answeredMs - sentMs - knownMs);
-  // The entry has waited since its first batch, which may be another one.
+  // The entry's wait is measured from its first batch, which may not be this write's batch.
   const waitMs = Math.min(commit?.waitMs ?? 0, unexplainedMs);
   const hopMs = (unexplainedMs - waitMs) / HOPS;
   if (commit !== undefined) {

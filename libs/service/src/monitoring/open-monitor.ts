@@ -5,7 +5,10 @@ import { type Span, SpanExport, Tracer } from '@kvstore/tracing';
 import { RequestLog } from './request-log.ts';
 import { RequestMonitor } from './request-monitor.ts';
 
-/** Call it before the gateway starts, so that the last spans are sent after it has stopped. */
+/**
+ * Must be called before the gateway starts, so that the last spans are sent after the gateway has
+ * stopped.
+ */
 export function openRequestMonitor(
   { config, otel, log, shutdown, thread }: ServiceStart,
   metrics: MetricRegistry,

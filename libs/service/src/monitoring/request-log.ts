@@ -53,7 +53,7 @@ const ORDINARY: ReadonlySet<RequestCode> = new Set([
   'LEASE_NOT_FOUND',
   'CONDITION_FAILED',
 ]);
-/** Limits the lines about slow and failed requests: during an outage, every request is one. */
+/** Limits the lines about slow and failed requests: during an outage, every request would be logged. */
 const LINES_PER_SECOND_MAX = 100;
 const TARGET_MAX = 256;
 

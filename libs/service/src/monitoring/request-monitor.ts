@@ -25,20 +25,20 @@ import type { Protocol, RequestFacts, RequestLog } from './request-log.ts';
 export const TRACE_RESPONSE = 'traceresponse';
 
 export interface RequestMonitorOptions {
-  /** Undefined: no request is traced. */
+  /** Undefined if tracing is disabled. */
   readonly tracer?: Tracer | undefined;
-  /** Undefined: no request is logged. */
+  /** Undefined if request logging is disabled. */
   readonly requestLog?: RequestLog | undefined;
   readonly thread?: GatewayThread | undefined;
 }
 
-/** One operation of one protocol. */
+/** Records the calls of one operation in one protocol. */
 export interface OperationMonitor {
   /** Records a finished call and ends its `trace`. `startedMs` is from `performance.now()`. */
   record(code: RequestCode, startedMs: number, facts: RequestFacts, trace?: Trace): void;
 }
 
-/** The console marks its requests by their ids. */
+/** The console identifies its requests by a prefix in the request id. */
 export function isFromConsole({ requestId }: RequestFacts): boolean {
   return requestId.startsWith('kvstore-console-');
 }
@@ -72,7 +72,8 @@ export class RequestMonitor {
   ): OperationMonitor {
     const isLongRunning = traits.isLongRunning === true || op === WAIT;
     const metrics = new OperationMetrics(this.#metrics, protocol, op);
-    // Why: gRPC makes the id of a request only when it is asked for.
+    // Only these protocols are checked, because gRPC generates a request id only when the id is
+    // read.
     const servesConsole = protocol === 'rest' || protocol === 'graphql';
     let recent: RecentRequests | undefined;
     return {

@@ -18,7 +18,7 @@ const PIECES = [
   '😀',
 ];
 const TAG_NAMES = ['b', 'a', '10', '2', '__proto__', 'é"'];
-/** Some differ in one byte only. */
+/** Some of these content types differ in one byte only. */
 const TYPES = ['a/b', 'a/c', 'text/plain', 'next/plain', 'text/plaid', 'text-plain'];
 const NUMBERS = [1, 9, 10, 127, 128, 999_999_999, 2 ** 31 - 1, 2 ** 31, 2 ** 53 - 1];
 const TIMES = [1, 999, 1_000, Date.UTC(2000, 1, 29), Date.UTC(2100, 2) - 1, Date.UTC(10_000, 0)];

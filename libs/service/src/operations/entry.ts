@@ -66,7 +66,7 @@ export function decodeKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('utf8');
 }
 
-/** As `decodeKey` for each key. Converts all of them at once, which takes a fraction of the time. */
+/** Like `decodeKey`, but converts all keys in one call, which is several times faster. */
 export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
   let length = 0;
   for (const key of keys) length += key.length;
@@ -80,7 +80,7 @@ export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
       joined[at++] = unit;
     }
   }
-  // Why: beyond ASCII, a text has fewer characters than bytes.
+  // Why: with non-ASCII keys, string offsets no longer match byte offsets.
   if (units >= 0x80) return keys.map(decodeKey);
   const text = joined.toString('latin1');
   let end = 0;

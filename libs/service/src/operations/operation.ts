@@ -42,7 +42,10 @@ export interface Call extends RequestFacts, Recipient {
   readonly memory?: AnswerMemory;
   /** Closes the memory when the socket has taken the answer. Without this method, `Codec.encode` waits for that. */
   holdUntilSent?(memory: AnswerMemory): void;
-  /** Adds a header field to the answer, if the protocol has a place for it. The value is a number, so it needs no escaping. */
+  /**
+   * Adds a header field to the answer, if the protocol supports headers. The value is a number, so
+   * it needs no escaping.
+   */
   setHeader?(name: `kv-${string}`, value: number): void;
 }
 
@@ -65,10 +68,13 @@ export interface WholeListing {
   readonly parts: (form: ValueForm) => AsyncIterable<Uint8Array>;
 }
 
-/** What belongs to the whole gateway, whoever the caller is. */
+/** The state of the gateway that all callers share. */
 export interface GatewayContext {
   readonly answers: AnswerBudget;
-  /** Without access checks. A handler first asks the client of its caller. */
+  /**
+   * A client without access checks. A handler must first authorize the request through its caller's
+   * client.
+   */
   readonly client: KvClient & FeedSource;
   /** Checks the permissions of a principal other than the caller. */
   readonly stores: Stores;
@@ -90,7 +96,7 @@ export interface OperationContext extends Store {
   readonly logins?: Logins | undefined;
   readonly restoreAccess: RestoreAccess;
   readonly features: readonly StatusSource[];
-  /** What the features keep for this gateway. */
+  /** The per-gateway state objects of the features. */
   readonly featureState: Instances;
   readonly gateway: GatewayContext;
   /** Time limit for the whole operation. Already checked. */
@@ -107,9 +113,12 @@ export type Handler<Name extends HandlerName> = (
 ) => Promise<OutputOf<Name> | Failure>;
 
 export interface StatusSource {
-  /** Returns its members of the reply to `Status` that follow from the answers of the nodes. */
+  /** Returns this source's fields of the `Status` reply that are derived from the nodes' answers. */
   status?(nodes: readonly NodeStatus[]): ReplyOf<'Status'>;
-  /** Reads its other members while the nodes are asked. It has to answer in time, also without a quorum. */
+  /**
+   * Reads this source's other fields while the nodes are being queried. Must answer within the
+   * timeout, even without a quorum.
+   */
   readStatus?(context: OperationContext): Promise<ReplyOf<'Status'>>;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Runs several queries within the time limit of one request. The first one reads with the requested
- * consistency. The others read the same state and need no round of the cluster. A failure is
- * thrown, because a part of an answer is useless.
+ * consistency. The others read the same state and need no consensus round. A failure is thrown,
+ * because a part of an answer is useless.
  */
 import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
@@ -32,7 +32,7 @@ export class QueryRun {
     this.#endMs = performance.now() + this.#timeoutMs;
   }
 
-  /** Whether an answer that can end now should do so. */
+  /** Whether the deadline is near, so that an answer should end early if it can. */
   get isLate(): boolean {
     return this.#endMs - performance.now() < (1 - LATE_AFTER) * this.#timeoutMs;
   }
@@ -51,7 +51,10 @@ export class QueryRun {
     return answer.result;
   }
 
-  /** As `ask`, for a result that stays in memory. The caller releases it, or leaves it to the answer. */
+  /**
+   * Like `ask`, but reserves memory for the result. The caller releases that memory, or lets it be
+   * released with the answer.
+   */
   async keep<Asked extends Query>(
     query: Asked,
     memory: AnswerMemory,
@@ -63,7 +66,7 @@ export class QueryRun {
   }
 }
 
-/** All answers from `query` to the end of its range. They show one state. */
+/** Yields all pages from `query` to the end of its range. All pages show the same state. */
 export async function* rangePages(run: QueryRun, query: RangeQuery): AsyncGenerator<RangeResult> {
   for (let next: RangeQuery | undefined = query; next !== undefined;) {
     const page: RangeResult = await run.ask(next);

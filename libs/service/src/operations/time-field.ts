@@ -4,7 +4,10 @@ import { refuseField } from './fields.ts';
 
 const EXAMPLES = '"2026-12-23T02:00:00Z", or "2026-12-23T02:00:00+01:00"';
 
-/** Milliseconds since 1970. Without a time zone, a time is refused: clocks of two machines may have different ones. */
+/**
+ * Parses a time into milliseconds since 1970. A time without a time zone is refused, because client
+ * and server may be in different zones.
+ */
 export function timeOf(text: string, field: string): number {
   const time = parseTime(text);
   if (time !== undefined) return time;

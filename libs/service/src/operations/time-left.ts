@@ -6,7 +6,7 @@ export class TimeLeft {
     this.#endMs = performance.now() + timeoutMs;
   }
 
-  /** In whole milliseconds. Less than 1 if the time is over. */
+  /** The remaining whole milliseconds. Less than 1 once the deadline has passed. */
   get ms(): number {
     return Math.floor(this.#endMs - performance.now());
   }

@@ -6,7 +6,10 @@ import type { HandlerName } from './operation.ts';
 export interface OperationTraits {
   /** Whether the input has a ticket in place of credentials. The handler must then check that ticket. */
   hasTicket?(input: object): boolean;
-  /** It waits for other clients, or scans any number of keys. So it is not logged as slow, nor counted in the overall latency. */
+  /**
+   * The operation waits for other clients, or scans any number of keys. So it is not logged as
+   * slow, nor counted in the overall latency.
+   */
   readonly isLongRunning?: boolean;
   /** The handler reserves its reply in `OperationContext.memory` while it reads. For other reads, the pipeline reserves the finished reply. */
   readonly reservesMemory?: boolean;
@@ -14,13 +17,13 @@ export interface OperationTraits {
 }
 
 export interface AuditTraits {
-  /** It is recorded as this operation. */
+  /** The operation name to record instead of the actual one. */
   readonly name?: string;
-  /** Default: whether its route is below `/api/v1/admin/`. */
+  /** Default: whether the operation's route is below `/api/v1/admin/`. */
   readonly isAdministrative?: boolean;
-  /** Default: whether its method is GET. */
+  /** Default: whether the operation's HTTP method is GET. */
   readonly isRead?: boolean;
-  /** It is recorded only if access is refused. */
+  /** The operation is recorded only if access is refused. */
   readonly isRoutine?: boolean;
   /** What is recorded about an operation on data. A call that has failed has no `output`. */
   readonly subjectOf?: (input: object, output?: object) => Subject;

@@ -1,4 +1,7 @@
-/** The capacity of the nodes as the status shows it: whole numbers, and growth in the words of the specification. */
+/**
+ * Formats the capacity of the nodes for the status: whole numbers, and growth as a size per month
+ * or, for requests, a percentage per quarter.
+ */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Capacity, CapacityStatus } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';

@@ -1,6 +1,6 @@
 /**
- * The status of the cluster, built only from the answers of its nodes. What a node did not answer
- * is null.
+ * The status of the cluster, built only from the answers of its nodes. Fields that a node did not
+ * report are null.
  */
 import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
 import type {
@@ -21,29 +21,29 @@ export interface GatewayIdentity {
   readonly group: string;
   readonly gateway: string;
   readonly version: string;
-  /** The present NATS server of this gateway. Null without one. */
+  /** The NATS server that this gateway currently uses, or null if there is none. */
   readonly nats: () => NatsAnswer | null;
   /** What this process sends or receives over the network without encryption. */
   readonly plainTraffic?: readonly string[];
   readonly warnings?: () => readonly ProcessWarning[];
-  /** `OpenGateways.find`. Absent: the store has no other gateways. */
+  /** See `OpenGateways.find`. Absent if the store has no other gateways. */
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
-  /** Returns a warning while an import from etcd is not finished. Absent: there is no etcd port. */
+  /** Returns a warning while an import from etcd is not finished. Absent if there is no etcd port. */
   readonly unfinishedImport?: (timeoutMs: number) => Promise<string | undefined>;
-  /** Absent: the nodes are not joined directly. */
+  /** Absent if the nodes are not joined directly. */
   readonly addresses?: () => Promise<NodeAddresses>;
-  /** Absent: this process cannot let other nodes in. */
+  /** Absent if this process cannot admit new nodes. */
   readonly invite?: () => Promise<Invitation | Failure>;
-  /** Absent: the backup service is no part of the nodes of this cluster. */
+  /** Absent if the backup service does not run within the nodes of this cluster. */
   readonly backups?: () => Promise<BackupDuties>;
 }
 
-/** Which nodes make backups, as far as they answer. */
+/** Which of the responding nodes make backups. */
 export interface BackupDuties {
   readonly isRunning: boolean;
-  /** Undefined also if a node of version 0.1 runs the service. */
+  /** The node that runs the backup service. Undefined if there is none, or if that node has version 0.1. */
   readonly node: string | undefined;
-  /** Without the nodes that cannot use their destination. */
+  /** The standby nodes, excluding those that cannot use their backup destination. */
   readonly standby: readonly string[];
   readonly troubles?: readonly (DestinationTrouble & { readonly node: string })[];
 }
@@ -165,7 +165,7 @@ function memberStatus(node: NodeStatus, leading: Consensus | undefined): MemberS
   };
 }
 
-/** A cause that the member reports goes before the symptom that the leader sees. */
+/** A cause that the member reports takes precedence over the symptom that the leader sees. */
 function faultOf(
   probed: MemberFault | undefined,
   isFull: boolean,

@@ -4,7 +4,7 @@ import type { ProcessWarning } from '@kvstore/contract';
 import type { GatewayIdentity } from './cluster-status.ts';
 
 interface ClusterWarning extends ProcessWarning {
-  /** The names of those that report it, separated by commas. */
+  /** The comma-separated names of the members or gateway that report this warning. */
   readonly names: string;
 }
 

@@ -4,7 +4,7 @@ import { encryptionStatus } from './encryption-status.ts';
 
 const UNDER_A = { masterKey: 'file:a', opens: ['file:a'], bytesByMasterKey: { 'file:a': 5 } };
 
-/** `changed` overrides the state of the storage of node-2. Undefined: it does not answer. */
+/** `changed` overrides the state of the storage of node-2. If undefined, that storage does not answer. */
 function statusWith(changed: Partial<EncryptionState> | undefined) {
   const encryption = { ...UNDER_A, plaintextBytes: 0, plainLeftovers: [], isResealing: false };
   const storage = changed && { encryption: { ...encryption, ...changed } };

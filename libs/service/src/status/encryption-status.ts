@@ -6,7 +6,7 @@ import type { EncryptionState } from '@kvstore/contract';
 interface Process {
   readonly node: string;
   readonly part: 'consensus' | 'storage';
-  /** Undefined: it has not answered, or is too old. */
+  /** Undefined if the process did not answer or its version is too old. */
   readonly state: EncryptionState | undefined;
 }
 
@@ -104,7 +104,7 @@ function warningsOf(process: Process): readonly string[] {
   ];
 }
 
-/** One warning for each path: the nodes of a cluster usually have the same. */
+/** Returns one warning per path, because the nodes of a cluster usually use the same paths. */
 function secretWarnings(processes: readonly Process[]): readonly string[] {
   const files = processes
     .filter(({ state }) => state?.masterKey !== undefined)

@@ -2,11 +2,11 @@
  * Which store this gateway serves, for clients that must not mix up two stores (`KV-Store-Id`).
  * The id of a store is the first 13 hex digits of its `cluster_id`, as in the status of mirrors.
  *
- * Invariant: a request that names stores is served only by one of them. The protocols ask before
- * authentication, because another store has other users.
+ * Invariant: a request that names stores is served only by one of them. The protocols check this
+ * before authentication, because another store has other users.
  *
- * The gateway only reports its relatives. The client decides whether it accepts them, and so learns
- * the id of each region that it uses.
+ * The gateway only reports the ids of related stores. The client decides whether it accepts them,
+ * and so learns the id of each region that it uses.
  */
 import type { FeedSource } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -21,7 +21,7 @@ const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
 type Cluster = Pick<FeedSource, 'clusterTag'>;
 
 export interface Relatives {
-  /** The ids of the stores that exchange keys with this one. Undefined: not known yet. */
+  /** The ids of the stores that exchange keys with this one. Undefined if not known yet. */
   readonly relatedStores: readonly string[] | undefined;
 }
 
@@ -30,7 +30,7 @@ export class StoreIdentity {
   readonly #relatives: Relatives | undefined;
   /** The last accepted header. Clients repeat theirs, so most requests cost two comparisons. */
   #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
-  /** Watches ask for the id with each change. */
+  /** The cached id, because watches read it for each change. */
   #own: { readonly id: string; readonly clusterTag: number } | undefined;
 
   constructor(cluster: Cluster, relatives: Relatives | undefined) {
@@ -38,7 +38,10 @@ export class StoreIdentity {
     this.#relatives = relatives;
   }
 
-  /** Undefined: not known yet. It changes if a gateway without a disk follows a new cluster. */
+  /**
+   * The store's id, or undefined if it is not known yet. It changes if a gateway without a disk
+   * follows a new cluster.
+   */
   get id(): string | undefined {
     const { clusterTag } = this.#cluster;
     if (clusterTag === undefined) return undefined;
@@ -46,7 +49,10 @@ export class StoreIdentity {
     return this.#own.id;
   }
 
-  /** Its own id, then those of its relatives, separated by commas. Undefined: not known yet. */
+  /**
+   * This store's id followed by the ids of related stores, separated by commas. Undefined if not
+   * known yet.
+   */
   get ids(): string | undefined {
     const { clusterTag } = this.#cluster;
     const related = this.#relatives === undefined ? [] : this.#relatives.relatedStores;
@@ -54,7 +60,10 @@ export class StoreIdentity {
     return [idOf(clusterTag), ...related].join(',');
   }
 
-  /** `expected` is the header of a request. Undefined: the request may be served. */
+  /**
+   * Checks `expected`, the `KV-Store-Id` header of a request. Returns undefined if the request may
+   * be served.
+   */
   refusalOf(expected: string | undefined): Failure | undefined {
     if (expected === undefined) return undefined;
     const { clusterTag } = this.#cluster;
@@ -75,7 +84,8 @@ export class StoreIdentity {
   #mismatch(expected: string): Failure | undefined {
     const { ids } = this;
     if (ids === undefined) {
-      // Why served: the status of a cluster that has never had a leader must be readable.
+      // Serve the request, because the status of a cluster that has never had a leader must be
+      // readable.
       if (expected === NONE) return undefined;
       return failure('UNAVAILABLE', 'This gateway does not know yet which store it serves.');
     }

@@ -1,4 +1,4 @@
-/** What `tuning: auto` has chosen on each node that has it. */
+/** The settings chosen by `tuning: auto` on each node where it is enabled. */
 import type { NodeStatus } from '@kvstore/cluster-client';
 
 export function tuningStatus(nodes: readonly NodeStatus[]) {

@@ -9,11 +9,11 @@ import { hash } from 'node:crypto';
 import { isFailure } from '@kvstore/contract';
 
 const ENTRIES_MAX = 10_000;
-/** A thread reuses a refusal for as long. */
+/** Equal to the time for which each thread caches a refusal. */
 const REFUSAL_MS = 1_000;
 
 export class LoginHistory {
-  /** The time of the last check by the digest of a login, oldest first. */
+  /** The time of each login's last check, keyed by its digest, oldest first. */
   readonly #right = new Map<string, number>();
   readonly #wrong = new Map<string, number>();
 

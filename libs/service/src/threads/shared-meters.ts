@@ -75,7 +75,7 @@ class SharedMeter implements Meter {
     this.#locked((meter) => meter.clear());
   }
 
-  /** This object only caches the hash of a name. */
+  /** Always true, because this object holds no state except the cached hash of a name. */
   isIdle(): boolean {
     return true;
   }

@@ -1,7 +1,7 @@
 /**
  * One page of metrics for all threads of a gateway, which are asked at each scrape.
  *
- * Invariant: no counter falls. A thread that is late or has ended counts with its last answer.
+ * Invariant: no counter decreases. If a thread is late or has exited, its last answer is used.
  */
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import {
@@ -16,7 +16,7 @@ type Families = readonly MetricFamily[];
 
 const ANSWER_MS = 1_000;
 
-/** Every thread creates one. The main thread serves its own. */
+/** Every thread creates an instance. The main thread's instance serves the metrics page. */
 export class SharedMetrics implements MetricSource {
   readonly #own: MetricRegistry;
   readonly #channel: ThreadChannel<undefined, Families>;

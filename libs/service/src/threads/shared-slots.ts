@@ -1,6 +1,7 @@
 /**
- * The turns of the chunks of all threads. The main thread grants them, and receives the latency of
- * small writes, so an upload gives way to the writers on other threads too. Chunks stay in their thread.
+ * Chunk upload slots shared by all threads. The main thread grants the slots, and receives the
+ * latency of small writes, so an upload gives way to the writers on other threads too. Chunks stay
+ * in their thread.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';

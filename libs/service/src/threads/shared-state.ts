@@ -1,4 +1,7 @@
-/** The state that the threads of a gateway have in common (`DESIGN.md`). One thread alone loads none of this. */
+/**
+ * The state that the threads of a gateway have in common (`DESIGN.md`). A single-threaded gateway
+ * does not load this module.
+ */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';

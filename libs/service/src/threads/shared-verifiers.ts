@@ -37,7 +37,8 @@ export async function shareVerifiers(
   });
   const askConfigured = onMain('methods', configured);
   const has = own === undefined ? await askConfigured() : configured();
-  // Why as text: claims may be nested too deeply for a clone, which would fail outside of the request.
+  // Pass the result as JSON text: claims may be nested too deeply for a structured clone, which
+  // would fail outside of the request.
   const jwt = onMain('jwt', async (token: string) => JSON.stringify(await own?.jwt?.(token)));
   let onOtherKeys: (() => void) | undefined;
   const keys = thread.channel<undefined>(KEYS_CHANGED, () => onOtherKeys?.());

@@ -16,7 +16,7 @@ class SerialCluster {
   isParallel = false;
   #freeMs = 0;
 
-  /** Lets time pass, with a small write every 20 ms if there are any. */
+  /** Lets time pass, with a small write every 20 ms if `hasSmall`. */
   async pass(ms: number, hasSmall: boolean): Promise<void> {
     for (const endMs = this.time.nowMs + ms; this.time.nowMs < endMs;) {
       if (hasSmall && this.time.nowMs % 20 === 0) this.#write().catch(crash);

@@ -1,13 +1,14 @@
 /**
- * Decides how many chunks of large values may be in flight beside small writes. The aim is to keep
- * the mean and the worst latency of small writes close to what they are without chunks. The limit
- * grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
+ * Decides how many chunks of large values may be in flight concurrently with small writes. The aim
+ * is to keep the mean and the worst latency of small writes close to what they are without chunks.
+ * The limit grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
  *
- * Why the small writes are measured, and not the chunks: in every process and on every disk of the
- * cluster a small write waits behind the chunk before it, and only its own time shows how long.
+ * The small writes are measured instead of the chunks, because in every process and on every disk
+ * of the cluster a small write waits behind the chunk before it, and only its own time shows how
+ * long.
  *
  * Invariants
- *   1. Chunks have at least a quarter of the time, so an upload always goes on.
+ *   1. Chunks have at least a quarter of the time, so an upload always makes progress.
  *   2. Without small writes there is no limit but `max`.
  *
  * Has no clock: all times come from its callers, by one monotonic clock.
@@ -60,7 +61,7 @@ export class ChunkShare {
     this.#width = max;
   }
 
-  /** Average number of chunks that may be in flight. Below 1: one at a time, with pauses. */
+  /** Average number of chunks that may be in flight. A value below 1 means one at a time, with pauses. */
   widthAt(nowMs: number): number {
     return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#max : this.#width;
   }
@@ -74,7 +75,7 @@ export class ChunkShare {
     this.#inFlight -= 1;
   }
 
-  /** A small write was sent and answered at these times. */
+  /** Records the latency of one small write. */
   wrote(sentMs: number, answeredMs: number): void {
     const tookMs = answeredMs - sentMs;
     this.wroteSeveral({ writes: 1, sumMs: tookMs, slowestMs: tookMs }, answeredMs);

@@ -1,4 +1,7 @@
-/** Reads stored values as JSON for an aggregate or a GraphQL field. What readers could disagree on is not read. */
+/**
+ * Reads stored values as JSON for an aggregate or a GraphQL field. JSON that different parsers
+ * could interpret differently is rejected.
+ */
 import { levelsIn, NESTING_MAX, repeatedName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
 import { decodeText, isExactNumber, parseJsonText } from '@kvstore/std';
@@ -6,7 +9,7 @@ import { refuseField } from '../operations/fields.ts';
 
 export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
 
-/** The names of a JSON pointer. */
+/** The segments of a JSON pointer. */
 export type Pointer = readonly string[];
 
 type Stored = { readonly [Name in 'chunks' | 'contentEncoding']: ValueRecord[Name] } & {
@@ -21,7 +24,7 @@ export function readStoredJson(
   if (record.contentEncoding !== undefined) return 'compressed';
   try {
     const text = decodeText(record.value);
-    // Why first: parsing many brackets is slow.
+    // Check the depth first, because parsing deeply nested JSON is slow.
     if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
     const json: unknown = parse(text);
     return repeatedName(text) === undefined ? { json } : 'duplicate_member';
@@ -30,7 +33,7 @@ export function readStoredJson(
   }
 }
 
-/** RFC 6901. Throws `FailureException`. */
+/** Parses a JSON pointer (RFC 6901). Throws `FailureException`. */
 export function pointerOf(text: string, field: string): Pointer {
   const [first, ...names] = text.split('/');
   if (first !== '' || /~(?![01])/.test(text)) {
@@ -42,7 +45,7 @@ export function pointerOf(text: string, field: string): Pointer {
   return names.map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 
-/** Undefined: there is nothing. */
+/** Returns undefined if there is no value at `pointer`. */
 export function valueAt(json: unknown, pointer: Pointer): unknown {
   let value = json;
   for (const name of pointer) {

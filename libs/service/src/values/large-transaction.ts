@@ -21,7 +21,7 @@ import { inOnePart } from './value-parts.ts';
 type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
 
 const UPLOADS_MAX = 512;
-/** Values that are uploaded at a time. */
+/** The number of values that are uploaded concurrently. */
 const PARALLEL_UPLOADS = 4;
 /** The size of the count of uploads, which is encoded only if a transaction has some. */
 const HEADER_BYTES = 2;
@@ -76,7 +76,8 @@ export async function transactWith<Request extends TransactionRequest, Done exte
   const stageRemaining = async (): Promise<void> => {
     while (await stageNext());
   };
-  // The first upload runs alone, because the rate limits admit the whole transaction by it.
+  // The first upload runs alone, because its rate-limit check admits or refuses the whole
+  // transaction.
   const isFollowUp = await stageNext();
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, stageRemaining));
   const done =

@@ -27,7 +27,7 @@ export class Slots {
   readonly #waiting: (() => void)[] = [];
   /** Slots in use, including those that are held during a pause. */
   #taken = 0;
-  /** How many may run now, from 1 to `max`. */
+  /** How many chunks may be in flight now, from 1 to `max`. */
   #width = 1;
   /** The latency of a chunk that does not queue. */
   #baseLatencyMs = Infinity;
@@ -124,7 +124,7 @@ const QUEUED_MAX = 0.6;
 const WIDTH_STEP = 0.25;
 const ALIGNMENT_MS_MAX = 25;
 /**
- * An upload has its turn at least this often. 64 chunks, as many as a value can have, are then
+ * An upload may send a chunk at least this often. 64 chunks, as many as a value can have, are then
  * sent within five minutes, if the store is fast enough.
  */
 const TURN_MS = 3_500;

@@ -1,25 +1,26 @@
 /** Values that are not in memory as a whole. */
 import type { KvEntry } from '@kvstore/cluster-client';
 
-/** A value on its way from a client to the store. */
+/** A value streamed from a client to the store. */
 export interface IncomingValue {
-  /** Undefined: the client has not said how long it is. */
+  /** Undefined if the client has not announced the length. */
   readonly bytes: number | undefined;
   /**
-   * Its bytes in order, in parts of any size. They are read once, and not faster than they are
-   * stored. A `FailureException` becomes the answer, for example if the client has gone.
+   * The value's bytes in order, in parts of any size. They are read once, and not faster than they
+   * are stored. A `FailureException` becomes the answer, for example if the client has
+   * disconnected.
    */
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
-/** A value on its way from the store to a client. */
+/** A value streamed from the store to a client. */
 export interface OutgoingValue {
   readonly kind: 'value';
   readonly bytes: number;
   /**
-   * Its bytes in order, in parts of at most 320 KiB. The next one is read when the one before was
-   * taken. Throws `FailureException` if the rest cannot be read: then the answer, which has begun,
-   * must be cut off. Has to be read by `for await`, which may stop early.
+   * The value's bytes in order, in parts of at most 320 KiB. Each part is read when the previous
+   * one has been consumed. Throws `FailureException` if the rest cannot be read; the partly sent
+   * answer must then be aborted. Must be consumed with `for await`, which may stop early.
    */
   readonly parts: AsyncIterable<Uint8Array>;
 }
@@ -33,7 +34,7 @@ export function sizeOf({ value, chunks }: KvEntry): number {
   return chunks?.bytes ?? value.length;
 }
 
-/** For an answer that tells only how long the value is. */
+/** Returns a value without content, for an answer that reports only the length. */
 export function lengthOf(entry: KvEntry): OutgoingValue {
   return { kind: 'value', bytes: sizeOf(entry), parts: none() };
 }

@@ -2,9 +2,9 @@
  * Values of any size. Up to 320 KiB, a value is one command and one record. A larger one is written
  * and read in chunks, so a gateway never needs the whole of it.
  *
- * Bounds: four chunks in flight to the store (fewer beside small writes) and four from it, 128
- * uploads, and 256 reads of large values. Further chunks wait, and further requests are refused.
- * A reader reserves its memory in the `AnswerBudget`.
+ * Bounds: four chunks in flight to the store (fewer while there are small writes) and four from it,
+ * 128 uploads, and 256 reads of large values. Further chunks wait, and further requests are
+ * refused. A reader reserves its memory in the `AnswerBudget`.
  */
 import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
 import {
@@ -55,12 +55,12 @@ export class Values {
       shared?.slots ?? new Slots(CHUNKS_AT_ONCE, { share: shareBeside(client, CHUNKS_AT_ONCE) });
   }
 
-  /** Large values that are being written. */
+  /** The number of large values being written. */
   get uploads(): number {
     return this.#uploads.value;
   }
 
-  /** Large values that are being read. */
+  /** The number of large values being read. */
   get reads(): number {
     return this.#reads.value;
   }
@@ -87,7 +87,7 @@ export class Values {
       if (error instanceof FailureException) return error.failure;
       throw error;
     } finally {
-      // An upload that is refused at its start never reads on, and would leave the source open.
+      // An upload that is refused at its start reads no further, and would leave the source open.
       await rest.return?.();
     }
   }
@@ -107,7 +107,10 @@ export class Values {
     );
   }
 
-  /** For a transaction that is `tooLarge` for one command. `send` gets the one that names its uploads. */
+  /**
+   * Runs a transaction that is too large for one command. `send` receives the rewritten
+   * transaction, which refers to the uploads.
+   */
   async transact<Request extends TransactionRequest, Done extends Outcome>(
     request: Request,
     tooLarge: Failure,

@@ -4,8 +4,9 @@
  *
  * Invariants
  *   1. Revisions are passed on in order, each once and whole.
- *   2. Whatever waits here is reserved, except one tiny revision. A revision without memory is declined: the watch keeps
- *      only its position, and reads it again from history once the memory is granted.
+ *   2. Every queued revision has reserved memory, except one tiny revision. A revision without
+ *      memory is declined: the watch keeps only its position, and reads it again from history once
+ *      the memory is granted.
  *   3. A message is reserved from before it is built until the client has read it.
  */
 import {
@@ -26,9 +27,12 @@ import type { WatchOutput } from './watch-output.ts';
 import type { WatchTarget } from './watch-target.ts';
 
 export interface QueueOwner {
-  /** The queue takes revisions again. */
+  /** Called when the queue accepts revisions again. */
   hasRoom(): void;
-  /** The revision fits no message. It was dropped with all that waited behind it. */
+  /**
+   * Called when a revision is too large for any message. It has been dropped, with all revisions
+   * queued after it.
+   */
   tooLarge(watched: WatchedRevision, bytesMax: number): void;
   threw(error: unknown): void;
 }
@@ -43,7 +47,7 @@ const WAITING_MAX = 16;
 export const SMALL_MESSAGE_BYTES = 16 * 1024;
 /** A revision of this size takes no more memory than its watch does. */
 const TINY_BYTES = 2 * 1024;
-/** A larger revision fills most of the replies that it came in. */
+/** A larger revision is not copied, because it fills most of the reply buffers that it keeps alive. */
 const COPIED_BYTES_MAX = 1024 * 1024;
 
 export class ChangeQueue {
@@ -51,7 +55,7 @@ export class ChangeQueue {
   /** Watches of the same range share their memory. A live query sets this before its first revision. */
   range: WatchRange;
   isClosed = false;
-  /** The last revision that the output was told of. */
+  /** The last revision reported to the output. */
   lastSent: Revision | undefined;
   readonly #target: WatchTarget;
   readonly #output: WatchOutput;
@@ -62,7 +66,7 @@ export class ChangeQueue {
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
   /** The reservations of the message that is being built. */
   #building: Hold[] | undefined;
-  /** Set while the output is full: the reservations of what it took last. */
+  /** The reservations for the last message written. Set while the output is full. */
   #unsent: readonly (Hold | undefined)[] | undefined;
   #isPaused = false;
 
@@ -102,10 +106,11 @@ export class ChangeQueue {
     return !this.#isPaused;
   }
 
-  /** The output has room again. */
+  /** Called when the output has room again. */
   resume(): void {
     this.#releaseUnsent();
-    // Room in the queue of an output says nothing about its client.
+    // An output without a format has its own queue, and room there does not mean that the client
+    // has read anything.
     if (this.#output.format !== undefined) this.#memory.backlogs.drained(this.#output.connection);
     this.#sendNext();
   }
@@ -132,7 +137,7 @@ export class ChangeQueue {
     return !this.#memory.revisions.isFull && watched.as(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES;
   }
 
-  /** Undefined: there is no memory for the revision yet. */
+  /** Returns undefined if there is no memory for the revision yet. */
   #admit(watched: WatchedRevision): Waiting | undefined {
     const { heapBytes } = watched.as(sizesOf);
     const declined = this.#declined;
@@ -151,7 +156,7 @@ export class ChangeQueue {
     return undefined;
   }
 
-  /** Why not a closure in `#admit`: it would keep the declined revision alive. */
+  /** This is a field because a closure in `#admit` would keep the declined revision alive. */
   readonly #threw = (error: unknown): void => this.#owner.threw(error);
 
   async #resumeAfter(hold: Hold): Promise<void> {
@@ -247,14 +252,20 @@ export class ChangeQueue {
     return this.#target.previous ? watched.as(previousCountOf) : 0;
   }
 
-  /** Equal for watches that get the same changes. Pages of a snapshot are not shared. */
+  /**
+   * Returns a key that is equal for watches that get the same changes. Pages of a snapshot are not
+   * shared.
+   */
   #keyOf({ revision, snapshot }: WatchedRevision): string | undefined {
     const { store } = this.#target;
     return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(this.range)}` : undefined;
   }
 }
 
-/** Copies keys and values. They are views of a reply, and a small one that waits would keep all of it alive. */
+/**
+ * Copies keys and values. They are views into a reply buffer, so a small queued revision would
+ * otherwise keep the whole buffer alive.
+ */
 function detached(watched: WatchedRevision): WatchedRevision {
   if (watched.as(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;
   return new WatchedRevision(watched.revision, watched.changes.map(copyOf), watched.snapshot);

@@ -4,8 +4,9 @@
  *
  * Invariants
  *   1. All pages of a snapshot show one revision, and the changes that follow begin right after it.
- *   2. The position is 0 until the last page, and a watch from 0 begins with a snapshot. So a client that
- *      resumes from the last revision it received never takes a part of a snapshot for the whole.
+ *   2. The position is 0 until the last page, and a watch from 0 begins with a snapshot. So a
+ *      client that resumes from the last revision it received never mistakes a partial snapshot for
+ *      a complete one.
  *   3. A page is read only when the sink has room, and none is held here: one that the sink declines is read again.
  *   4. A watch of the store is open during a snapshot too. It counts for the limits on watches, and ends
  *      when the caller loses a permission.
@@ -37,14 +38,14 @@ export interface SnapshotParts {
   readonly threw: (error: unknown) => void;
 }
 
-/** Where the next page begins. Undefined: at the first key. */
+/** Where the next page begins. Undefined means the first key. */
 type PageStart = Uint8Array | undefined;
 
 export class CurrentWatch implements Watch {
   readonly #parts: SnapshotParts;
   readonly #request: WatchRequest;
   readonly #sink: WatchSink;
-  /** Undefined once it is closed. A snapshot is abandoned when this is replaced. */
+  /** The underlying watch, or undefined after closing. Replacing it abandons any snapshot in progress. */
   #watch: Watch | undefined;
   /** Changes after this revision come next. `INCOMPLETE` until the last page of a snapshot. */
   #after = INCOMPLETE;
@@ -146,7 +147,7 @@ export class CurrentWatch implements Watch {
       else this.#failed(page);
       return start;
     }
-    // Why a copy: a view would keep the whole page alive.
+    // Copy the key, because a view would keep the whole page alive.
     const next = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
     // The number of empty pages would reveal how many rows of an index lie outside the prefix.
     if (page.changes.length === 0 && next !== 'done') return next;

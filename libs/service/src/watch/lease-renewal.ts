@@ -1,6 +1,6 @@
 /**
- * Keeps a lease alive while a watch is open. The lease is never revoked here, so a client that reconnects within the time to
- * live keeps it, also at another gateway.
+ * Keeps a lease alive while a watch is open. The lease is never revoked here, so a client that
+ * reconnects within the time to live keeps it, even at another gateway.
  *
  * Invariant: each renewal is a request of the watch's caller, with that caller's permissions and rate limits.
  */
@@ -26,7 +26,10 @@ export class LeaseRenewal {
     this.#lease = lease;
   }
 
-  /** Throws `FailureException` if the first renewal fails. `onLost` gets the error that ends the later ones. */
+  /**
+   * Throws `FailureException` if the first renewal fails. `onLost` is called with the error if a
+   * later renewal fails permanently.
+   */
   async start(timeoutMs: number, onLost: (error: unknown) => void): Promise<void> {
     const renewed = await this.#renew(timeoutMs);
     if (typeof renewed !== 'number') throw new FailureException(renewed);
@@ -68,7 +71,10 @@ export class LeaseRenewal {
   }
 }
 
-/** After NOT_PRIMARY the client has to move to the other region. */
+/**
+ * Whether the failure may be transient. NOT_PRIMARY is not, because the client has to move to the
+ * other region.
+ */
 function mayPass({ code }: Failure): boolean {
   return errorRow(code).retryable && code !== 'NOT_PRIMARY';
 }

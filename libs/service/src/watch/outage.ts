@@ -1,7 +1,7 @@
-/** Tells the failures after which a watcher should reconnect from those that it has to act on. */
+/** Distinguishes the failures after which a watcher should reconnect from those that it has to act on. */
 import type { ErrorCode, Failure } from '@kvstore/contract';
 
-/** RATE_LIMITED is retryable too, but its cause is the caller, who has to learn of it. */
+/** RATE_LIMITED is excluded although it is retryable, because the caller causes it and must be notified. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set([
   'NO_LEADER',
   'NOT_PRIMARY',
@@ -10,7 +10,10 @@ const OUTAGES: ReadonlySet<ErrorCode> = new Set([
   'OVERLOADED',
 ]);
 
-/** For a watch whose range was accepted, so that an invalid argument is a revision of another history. */
+/**
+ * Use only for a watch whose range was already accepted. INVALID_ARGUMENT then means that the
+ * revision belongs to another history.
+ */
 export function isPositionLost({ code }: Failure): boolean {
   return code === 'REVISION_COMPACTED' || code === 'INVALID_ARGUMENT';
 }

@@ -1,5 +1,6 @@
 /**
- * A watch in one of two regions. It holds an expiry back until the region knows whether it may report it, and ends if it may not.
+ * A watch in one of two regions. The watch delays an expiry until the region knows whether the
+ * expiry may be reported, and ends if it may not.
  *
  * Invariant: a revision that is held back does not count as delivered.
  */
@@ -8,11 +9,14 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 
-/** The last revision whose expiries may be reported. Undefined: not known yet. */
+/** The last revision whose expiries may be reported. Undefined if not known yet. */
 export type WatchExpiryLimit = () => number | undefined;
 
 const RETRY_MS = 100;
-/** A client that knows no other region reconnects at once, and meets the same expiry again. */
+/**
+ * The delay before the watch ends. A client that knows no other region reconnects immediately, and
+ * hits the same expiry again.
+ */
 const END_AFTER_MS = 1_000;
 const DEMOTED = failure(
   'NOT_PRIMARY',
@@ -70,7 +74,10 @@ export class RegionWatch implements Watch, WatchSink {
     this.#sink.end(why, this.#held === undefined ? delivered : this.delivered);
   }
 
-  /** The watch below counts the revision as delivered, so it stays here until the sink takes it. */
+  /**
+   * The underlying watch already counts the revision as delivered, so it is buffered here until the
+   * sink accepts it.
+   */
   #retryLater(watched: WatchedRevision): void {
     this.#held = watched;
     this.#timer = setTimeout(() => {

@@ -29,7 +29,7 @@ const VALUES_SHARE = 0.75;
 const NO_VALUE = new Uint8Array(0);
 
 export class SharedMessage {
-  /** The previous entries that have been read. */
+  /** The sizes of the previous entries that have been read. */
   readonly previousSizes = new EventSizes();
   readonly #watched: WatchedRevision;
   readonly #options: MessageOptions;
@@ -41,7 +41,10 @@ export class SharedMessage {
     this.#options = options;
   }
 
-  /** Undefined: the message is too large even without previous values. Throws `FailureException`. */
+  /**
+   * Returns undefined if the message is too large even without previous values. Throws
+   * `FailureException`.
+   */
   read(reader: Reader): Promise<WatchedRevision | undefined> {
     this.#readers.push(reader);
     return (this.#result ??= this.#build());
@@ -74,7 +77,8 @@ export class SharedMessage {
             format.bytesOf(bareSizesOf([change]));
           const fits = bytes <= valueRoom;
           if (fits) valueRoom -= bytes;
-          // Why a copy: the value is a view of a reply, which may have large values of other reads.
+          // Copy the value: it is a view into a reply buffer, which may have large values of other
+          // reads.
           entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
           this.previousSizes.add(change, entry);
         }
@@ -85,7 +89,10 @@ export class SharedMessage {
     return previous;
   }
 
-  /** Undefined if the key did not exist before, if that revision has been compacted, or if all readers have gone. */
+  /**
+   * Undefined if the key did not exist before, if that revision has been compacted, or if all
+   * readers are closed.
+   */
   async #readPrevious(change: Change): Promise<KvEntry | undefined> {
     if (!hasPrevious(change)) return undefined;
     const { namespace, key, record } = change;
@@ -116,7 +123,7 @@ function hasPrevious({ record }: Change): boolean {
   );
 }
 
-/** The previous entries of these changes without values and attributes. */
+/** The sizes of these changes' previous entries, excluding values and attributes. */
 function bareSizesOf(changes: readonly Change[]): EventSizes {
   const sizes = new EventSizes();
   for (const change of changes) if (hasPrevious(change)) sizes.add(change, undefined);

@@ -20,7 +20,7 @@ import { assert, equalBytes, type Revision } from '@kvstore/std';
 export interface SnapshotPage {
   readonly kind: 'page';
   readonly changes: readonly Change[];
-  /** Where the next page begins. Undefined: this is the last one. */
+  /** Where the next page begins. Undefined on the last page. */
   readonly resumeAt: Uint8Array | undefined;
 }
 
@@ -50,7 +50,7 @@ export async function readSnapshotPage(
     give: 'entries',
     limit: KEYS_MAX,
     bytesMax: BYTES_MAX,
-    // Why no log time: a key belongs to the view until the change that removes it.
+    // No log time is given, because a key belongs to the view until the change that removes it.
     at: { revision, logTime: undefined },
     resumeAt,
   };
@@ -79,7 +79,8 @@ async function readMatches(
     spec === undefined ||
     !equalBytes(encodeIndexSpec(spec), match.index.build.body)
   ) {
-    // The storage may only lag. If the index is gone, the watch that is open beside the snapshot ends it.
+    // The storage may just be lagging. If the index was deleted, the watch that runs concurrently
+    // ends the snapshot.
     return failure('UNAVAILABLE', `The index ${query.name} is not ready at this storage.`);
   }
   const changes = putsOf(query.namespace, page).map((change) => matchedChange(match, change));
@@ -93,7 +94,7 @@ function putsOf(namespace: string, { entries }: RangeResult): Change[] {
   });
 }
 
-/** A range of one key would need the permission to list. */
+/** Reads a single key directly, because a range query would need the `list` permission. */
 async function readKey(
   client: KvClient,
   namespace: string,

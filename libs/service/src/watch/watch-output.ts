@@ -8,7 +8,7 @@ import type { MessageFormat } from './memory/event-sizes.ts';
 export interface WatchConnection {
   /** Bytes that wait for the client. 0 once the connection is gone. */
   readonly unsentBytes: number;
-  /** True if it copies a whole message when that is written, as a TLS socket does to encrypt it. */
+  /** True if the connection copies each message on write, as a TLS socket does to encrypt it. */
   readonly copiesMessages?: boolean;
   /** Closes the connection and drops what is unsent. Clients reconnect, and resume their watches. */
   cut(): void;
@@ -16,17 +16,17 @@ export interface WatchConnection {
 
 export interface WatchOutput {
   readonly connection: WatchConnection;
-  /** Undefined: the output queues revisions, and reserves the memory of its messages by itself. */
+  /** Undefined if the output queues revisions, and reserves the memory of its messages by itself. */
   readonly format: MessageFormat | undefined;
   /** The first call. Changes after `revision` follow. All revisions are of the store with this id. */
   open(revision: Revision, store?: string): void;
-  /** Takes the changes of a revision. False: no further ones until `resume` is called. */
+  /** Receives the changes of a revision. Returns false to pause delivery until `resume` is called. */
   changes(revision: WatchedRevision): boolean;
   /** All changes up to `revision` were passed on. */
   progress(revision: Revision): void;
   /**
-   * The last call. `delivered` is the last revision up to which everything was passed on. Undefined: the
-   * watch never opened.
+   * The last call. `delivered` is the last revision up to which everything was passed on. It is
+   * undefined if the watch never opened.
    */
   end(why: Failure, delivered: Revision | undefined): void;
 }

@@ -15,7 +15,7 @@ const PROGRESS_MS_MAX = 3_600_000;
 export type WatchCall = StreamRequestOf<'Watch'> & {
   /** The store that `from_revision` came from, for clients that cannot compare the ids by themselves. */
   readonly from_store?: string | undefined;
-  /** The request has `key`, and it is empty. In gRPC that cannot be told from an absent field. */
+  /** True if `key` is present but empty. gRPC cannot distinguish that from an absent field. */
   readonly hasEmptyKey?: boolean;
 };
 
@@ -42,13 +42,13 @@ export interface WatchTarget {
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
-  /** Absent: the watch does not notice that the store is replaced. */
+  /** If absent, the watch does not notice that the store is replaced. */
   readonly store?: Pick<StoreIdentity, 'id'>;
   readonly previous: boolean;
   readonly progressMs: number;
   /** Begins with a snapshot, unless it can resume at `after`. */
   readonly current?: boolean;
-  /** It waits through an outage even before it is open. */
+  /** Whether the watch waits through an outage even before it is open. */
   readonly waitsForStore?: boolean;
 }
 

@@ -133,7 +133,7 @@ export class Watches {
     return this.#start('etcd', opener, target, audited?.watching(output) ?? output);
   }
 
-  /** Clients continue at another gateway, or at this one when it is back. */
+  /** Ends all watches. Clients resume at another gateway, or at this one when it is back. */
   stop(): void {
     clearInterval(this.#ticker);
     const why: Failure = failure('UNAVAILABLE', 'the gateway is stopping');

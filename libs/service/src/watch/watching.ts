@@ -75,12 +75,12 @@ export class Watching implements WatchSink {
     return this.#queue.isEmpty ? this.#watch.delivered : this.#queue.lastSent;
   }
 
-  /** The connection has room again. */
+  /** Called when the connection has room again. */
   resume(): void {
     this.guarded(() => this.#queue.resume());
   }
 
-  /** The client has gone. */
+  /** Called when the client has disconnected. */
   close(): void {
     clearInterval(this.#ticker);
     this.#parts.renewal?.stop();

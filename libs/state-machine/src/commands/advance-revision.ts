@@ -5,8 +5,8 @@
  *
  * From level 18 on, a restore sends `skip-ahead` instead.
  *
- * As with `compact`, the namespace only names the log. A retried command is refused, because the
- * revision is reached.
+ * As with `compact`, the namespace only selects the log. A retried command is refused, because the
+ * revision has already been reached.
  *
  *   u64 revision
  */
@@ -18,11 +18,11 @@ import type { Write } from './write.ts';
 
 export interface AdvanceRevisionCommand extends Write {
   readonly kind: 'advance-revision';
-  /** The present revision afterwards, and the oldest one that can be read. */
+  /** The new current revision, which also becomes the oldest readable one. */
   readonly to: Revision;
 }
 
-/** As many revisions can follow as can be passed over. */
+/** Half of the safe integer range, which leaves the other half for later revisions. */
 export const ADVANCED_REVISION_MAX = 2 ** 52;
 const LEASED_KEYS_LEVEL = 8;
 const NOTHING = new Uint8Array(0);
@@ -47,7 +47,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
       return rejected(RejectCode.invalidArgument, present, detail);
     }
     const keys = all - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
-    // Why also keys that are expired: their removal needs a revision of its own.
+    // Expired keys count too, because their removal needs a revision of its own.
     if (keys > 0)
       return rejected(RejectCode.notEmpty, present, `the store is not empty (keys: ${keys})`);
     retention.beginAt(to);

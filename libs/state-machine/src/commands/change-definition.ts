@@ -1,6 +1,6 @@
 /**
  * Sets, deletes or claims a stored definition (`definition-table.ts`). As with `compact`, the
- * namespace of the command only names the log.
+ * namespace of the command only selects the log.
  *
  *   id · u8 has a version to compare · [u64 version] · u8 action
  *   set: u32+body   delete: nothing   claim: u8+holder · u64 ttl ms
@@ -34,13 +34,19 @@ export type DefinitionChange =
   | { readonly kind: 'set'; readonly body: Uint8Array }
   /** If there is no such definition, nothing changes. */
   | { readonly kind: 'delete' }
-  /** Refused until the claim of another holder has expired. The same holder extends its own. */
+  /**
+   * Refused until the claim of another holder has expired. A claim by the current holder extends
+   * its claim.
+   */
   | { readonly kind: 'claim'; readonly holder: string; readonly ttlMs: number };
 
 export interface ChangeDefinitionCommand extends Write {
   readonly kind: 'change-definition';
   readonly id: DefinitionId;
-  /** The version that it must have. 0: it must not exist. Undefined: any. */
+  /**
+   * The version that the definition must have. 0 means that it must not exist, and undefined
+   * matches any version.
+   */
   readonly ifVersion: number | undefined;
   readonly change: DefinitionChange;
   /** The result of `levelOfChange`, for the header of the command. Apply computes it again. */
@@ -49,7 +55,7 @@ export interface ChangeDefinitionCommand extends Write {
 
 const Action = { set: 1, delete: 2, claim: 3 } as const;
 const NAME_BYTES_MAX = 255;
-/** The id, a holder, and the numbers. */
+/** An upper bound on the encoded size of the id, a holder and the numeric fields. */
 const FIELDS_BYTES_MAX = 4 * 256 + 32;
 const NOTHING = new Uint8Array(0);
 

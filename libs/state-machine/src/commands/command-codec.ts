@@ -46,7 +46,7 @@ const HeaderFlag = { access: 1, trace: 2, schemas: 4 } as const;
 const TRACE_BYTES = 25;
 const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES + 8;
 
-/** Comes with a command. */
+/** Optional metadata sent with a command. */
 export interface CommandHeader {
   /** Revision of the access rules that allowed the command. */
   readonly allowedBy?: number;
@@ -119,7 +119,7 @@ function encodeHeader(
   if (schemas !== undefined) writer.u64(schemas);
 }
 
-/** Upper bound of the bytes that `encodeCommand` will append. Batches are cut by it. */
+/** Upper bound of the bytes that `encodeCommand` will append. Used to split commands into batches. */
 export function commandBytesMax(command: Encodable): number {
   switch (command.kind) {
     case 'register-session':
@@ -158,7 +158,8 @@ function decodeFields(reader: ByteReader, level: number): Command {
   const principal = reader.name8();
   const namespace = reader.name8();
   const command = type.decode(reader, { principal, namespace }, level);
-  // Why not as fields of all commands: most stores have no access rules and no schemas.
+  // The header fields are added only if present, because most stores have no access rules and no
+  // schemas.
   return header === undefined ? command : Object.assign(command, header);
 }
 

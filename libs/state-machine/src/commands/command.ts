@@ -69,10 +69,10 @@ export type WriteCommand =
 export type Command =
   WriteCommand | RegisterSessionCommand | KeepAliveCommand | RaiseLevelCommand | MalformedCommand;
 
-/** Without the digest, which is computed when the command is decoded. */
+/** A command without the digest, which is computed when the command is decoded. */
 type Undigested<C> = C extends Write ? Omit<C, 'digest'> : C;
 
-/** What a gateway sends. */
+/** A write as a gateway sends it. */
 export type WriteRequest = Undigested<WriteCommand>;
 export type Encodable = Undigested<Exclude<Command, MalformedCommand>>;
 

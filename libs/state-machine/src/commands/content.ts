@@ -21,7 +21,7 @@ export interface Content {
 
 /** The version and the times that a key has in a backup. */
 export interface RestoredMetadata {
-  /** Over a live key, the new version is one above the higher of the two. */
+  /** If the key already exists, it gets the higher of its current version and this one, plus one. */
   readonly version: number;
   readonly createdAt: LogTimeMs;
   readonly updatedAt: LogTimeMs;

@@ -1,9 +1,9 @@
 /**
  * Deletes the keys of a range in one revision. One command deletes 1,000 keys at most, and fewer if
- * they cause much work, so that other entries need not wait long. Its outcome says where the next command continues. `notAfter`
- * protects keys that were written after the first of them.
+ * they cause much work, so that other entries need not wait long. Its outcome says where the next
+ * command continues. `notAfter` protects keys that were written after the first command.
  *
- *   u16+from · u16+to (empty: the end of the namespace) · once · u64 not after (0: whatever it is)
+ *   u16+from · u16+to (empty: the end of the namespace) · once · u64 not after (0: no limit)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
 import type { KeyAtHand } from '../key-change.ts';
@@ -26,11 +26,11 @@ const NOTHING = new Uint8Array(0);
 
 export interface DeleteRangeCommand extends Write {
   readonly kind: 'delete-range';
-  /** Included. Empty: from the namespace's first key on. */
+  /** Inclusive lower bound. Empty means the start of the namespace. */
   readonly from: Uint8Array;
-  /** Excluded. Undefined: to the end of the namespace. */
+  /** Exclusive upper bound. Undefined means the end of the namespace. */
   readonly to: Uint8Array | undefined;
-  /** Keys that changed after this revision stay. Undefined: all keys are deleted. */
+  /** Keys that changed after this revision stay. If undefined, all keys are deleted. */
   readonly notAfter: Revision | undefined;
 }
 
@@ -71,7 +71,8 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const { doomed, next } = planStep(keyspace, command);
     const { length: deleted } = doomed;
     keyspace.atOnce(() => {
-      // Why taken from the list: a deleted key would keep the terms of its indexes in memory.
+      // Remove each key from the list as it is deleted. Otherwise its index terms would stay in
+      // memory.
       for (let at = doomed.shift(); at !== undefined; at = doomed.shift()) keyspace.delete(at);
     });
     const { revision: at } = keyspace;

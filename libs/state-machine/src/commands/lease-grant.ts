@@ -1,5 +1,5 @@
 /**
- * Creates a lease. Keys that are written with it are deleted when it ends.
+ * Creates a lease. Keys that are written with it are deleted when it expires or is revoked.
  *
  *   once · u64 ttl ms · (from level 17 on) u8 is wide · [i64 id]
  */
@@ -18,7 +18,7 @@ const NO_KEY = new Uint8Array(0);
 export interface LeaseGrantCommand extends Write {
   readonly kind: 'lease-grant';
   readonly ttlMs: number;
-  /** A lease with the limits of etcd. `id`: the one that the client has chosen, or 0n. */
+  /** Set for a wide lease, which has etcd's limits. `id` is the id that the client chose, or 0n. */
   readonly wide?: { readonly id: bigint };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Moves the mark of compaction of a namespace (`compaction-marks.ts`).
+ * Moves the compaction mark of a namespace (`compaction-marks.ts`).
  *
  *   u64 revision
  */

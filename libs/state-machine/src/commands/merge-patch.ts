@@ -25,13 +25,13 @@ export type Merged =
 
 const scanner = new JsonScanner([]);
 
-/** Why these bytes are not a patch. Undefined if they are one. */
+/** Returns the reason why the patch is invalid, or undefined if it is valid. */
 export function invalidPatch(patch: Uint8Array): string | undefined {
   const problem = patch.length > BYTES_MAX ? `has over ${BYTES_MAX} bytes` : scanner.scan(patch);
   return problem && `the patch ${problem}`;
 }
 
-/** `patch` is valid. */
+/** `patch` must be valid. */
 export function mergePatch(target: Target, patch: Uint8Array): Merged {
   if (target.chunks !== undefined) return TOO_LARGE;
   const problem =

@@ -6,7 +6,7 @@ import { decodeCommand, encodeCommand, levelOf } from './command-codec.ts';
 import type { Command } from './command.ts';
 import type { PatchCommand } from './patch.ts';
 
-/** As it comes from the log, with its digest. */
+/** A patch command as it is decoded from the log, with its digest. */
 function patch(text: string, more: Partial<PatchCommand> = {}): Command {
   const writer = new ByteWriter();
   encodeCommand(writer, {

@@ -64,7 +64,8 @@ export const patch: WriteType<PatchCommand> = {
       conditions: readConditions(reader),
       ttlMs: reader.flag() ? 'keep' : reader.u64() || undefined,
       patch: reader.bytes32(),
-      // Why before the revision: a retry of the request is validated for a later one.
+      // The digest excludes the validated revision, because a retry of the request may be validated
+      // for a later one.
       digest: digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key }),
       validatedFor: reader.flag() ? reader.u64() : undefined,
     };

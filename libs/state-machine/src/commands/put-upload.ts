@@ -37,7 +37,7 @@ const NUMBER = 16;
 
 export interface PutUploadCommand extends OnKey, Content {
   readonly kind: 'put-upload';
-  /** What the upload must have, or the command is refused. */
+  /** The chunks that the upload must have, or the command is refused. */
   readonly chunks: Chunks;
   /** CRC-32C of the whole value. Apply stores it and does not compute it. */
   readonly checksum: number;
@@ -65,7 +65,8 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const content = readMore(reader, readContent(reader), level);
     const bytes = reader.u64();
     const checksum = reader.u32();
-    // Why without the upload: a client that retries the request uploads the value again.
+    // The digest excludes the upload id, because a client that retries the request uploads the
+    // value again.
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
     const chunks = { upload: reader.u64(), count: reader.u32(), bytes };
     const write = { namespace, key, conditions, principal, idempotencyKey, digest };

@@ -52,7 +52,8 @@ export const put: WriteType<PutCommand> = {
     let digest = digestOf(reader, start, NUMBER, digested);
     if (level > 1) {
       content = readMore(reader, content, level);
-      // Why only then: a retry may be encoded at another level, and must get the same digest.
+      // The digest covers `more` only if the content needs it: a retry may be encoded at another
+      // level, and must get the same digest.
       if (contentLevel(content) > 1) digest = digestOf(reader, start, NUMBER, digested);
     }
     return {

@@ -1,6 +1,7 @@
 /**
  * Raises the feature level of the state, forever. The command itself is encoded at the new level,
- * so a storage that does not know that level stops here and applies nothing in a different way.
+ * so a storage that does not know that level stops here instead of applying later entries
+ * differently.
  *
  *   u16 sessions (0xffff: any) × u64 session
  */

@@ -3,7 +3,10 @@
 export const SCHEMAS_LEVEL = 12;
 /** The digest of a namespace without schemas. */
 export const NO_SCHEMAS = 0;
-/** In place of a digest: a write of the cluster's own services, such as a restore, which is not validated. */
+/**
+ * Sent instead of a digest for a write by the cluster's own services, such as a restore, which is
+ * not validated.
+ */
 export const EXEMPT = 1;
 
 const KEY_WRITES: ReadonlySet<string> = new Set([

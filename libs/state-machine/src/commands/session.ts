@@ -7,15 +7,15 @@
 import type { ByteReader, ByteWriter } from '@kvstore/std';
 
 /**
- * Opens a session. Its id is derived from the index of this entry and the place in it
+ * Opens a session. Its id is derived from the index of this entry and the position within it
  * (`session-table.ts`).
  */
 export interface RegisterSessionCommand {
   readonly kind: 'register-session';
   readonly ttlMs: number;
   /**
-   * Feature level that the gateway knows; absent: 1. If the state's level is higher, the gateway
-   * could not read everything, and gets no session.
+   * Feature level that the gateway knows. Defaults to 1. If the state's level is higher, the
+   * gateway could not read everything, and gets no session.
    */
   readonly knows?: number;
 }

@@ -1,5 +1,6 @@
 /**
- * Changes only when a key expires. So a value that another client writes at the same time is not lost.
+ * Changes only the expiry of a key. So a value that another client writes at the same time is not
+ * lost.
  *
  *   u16+key · once · conditions · u64 ttl ms (0: it does not expire)
  */
@@ -22,7 +23,7 @@ const NUMBER = 5;
 
 export interface SetTtlCommand extends OnKey {
   readonly kind: 'set-ttl';
-  /** In ms from now, 1..2^53-1. Undefined: the key does not expire. */
+  /** In ms from now, 1..2^53-1. Undefined means that the key does not expire. */
   readonly ttlMs: number | undefined;
 }
 

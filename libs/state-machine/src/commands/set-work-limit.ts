@@ -1,5 +1,6 @@
 /**
- * Sets the work limit (`work/work-limit.ts`). As with `compact`, the namespace only names the log.
+ * Sets the work limit (`work/work-limit.ts`). As with `compact`, the namespace only selects the
+ * log.
  *
  *   u64 bytes · u8 is automatic · u8 only if automatic
  */
@@ -18,7 +19,7 @@ import type { Write } from './write.ts';
 export interface SetWorkLimitCommand extends Write {
   readonly kind: 'set-work-limit';
   readonly limit: WorkLimit;
-  /** A limit that an operator has set stays as it is. */
+  /** If true, the command does not replace a limit that an operator has set. */
   readonly ifAutomatic: boolean;
 }
 

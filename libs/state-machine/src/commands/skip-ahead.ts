@@ -3,8 +3,9 @@
  * clients remember from before the restore. A number that is already reached stays as it is, so the
  * command can be repeated.
  *
- * Moving the revision drops all history. Unlike `advance-revision`, it leaves keys alone: clients that
- * write during a restore cannot make it fail. As with `compact`, the namespace only names the log.
+ * Moving the revision drops all history. Unlike `advance-revision`, it leaves keys alone: clients
+ * that write during a restore cannot make it fail. As with `compact`, the namespace only selects
+ * the log.
  *
  *   u64 revision · u64 id base
  */

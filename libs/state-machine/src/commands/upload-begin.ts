@@ -1,7 +1,7 @@
 /**
  * Begins an upload of a value that is too large for one command, and assigns its id. If a condition
- * of the write to come does not hold, or the namespace has no room, the command is refused, and the client
- * need not send the value. The last command of the upload decides again.
+ * of the final write does not hold, or the namespace has no room, the command is refused, and the
+ * client need not send the value. The last command of the upload repeats these checks.
  *
  * Retrying it begins another upload. One that is not completed is removed after an hour.
  *

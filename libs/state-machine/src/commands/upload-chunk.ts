@@ -1,7 +1,6 @@
 /**
- * Adds the next chunk to an upload. One that is there already changes nothing, and neither does one
- * that comes before an earlier one. The outcome says how many are there, and what is missing is sent
- * again.
+ * Adds the next chunk to an upload. A duplicate or out-of-order chunk is ignored. The outcome
+ * reports how many chunks are stored, so that the missing ones can be resent.
  *
  *   u64 upload · u32 n · u32+bytes
  */
@@ -17,7 +16,7 @@ export interface UploadChunkCommand extends Write {
   readonly kind: 'upload-chunk';
   readonly idempotencyKey: undefined;
   readonly upload: number;
-  /** 0, 1, 2… */
+  /** The index of the chunk, starting at 0. */
   readonly n: number;
   readonly bytes: Uint8Array;
 }

@@ -1,6 +1,6 @@
 /**
- * Ends an upload that will not be completed. Without this command it ends an hour after its last
- * chunk. If there is no such upload, nothing happens.
+ * Discards an upload that will not be completed. Without this command the upload expires an hour
+ * after its last chunk. If there is no such upload, nothing happens.
  *
  *   u64 upload
  */

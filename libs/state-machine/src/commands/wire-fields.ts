@@ -41,7 +41,7 @@ const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
 const TAGS_MAX = 16;
 const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
-/** Principal, namespace, idempotency key and lengths. */
+/** An upper bound on the size of the principal, namespace, idempotency key and length prefixes. */
 const COMMON_BYTES_MAX = 600;
 const NONE = new Uint8Array(0);
 

@@ -1,6 +1,6 @@
 /**
- * What each kind of write defines in its own file. `commands/writes.ts` lists them. All writes
- * begin with the same fields, the others belong to the kind.
+ * The interface that each kind of write implements in its own file. `commands/writes.ts` lists
+ * them. All writes begin with the same fields, the others belong to the kind.
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
 import type { DefinitionKinds } from '../definition-kinds.ts';

@@ -29,11 +29,17 @@ export interface Write {
   readonly idempotencyKey: string | undefined;
   /** 53-bit digest of the request. It is compared when the idempotency key is used again. */
   readonly digest: number;
-  /** Revision of the access rules that allowed it. Absent: there were none. */
+  /** The revision of the access rules that allowed the write. Absent if there were no rules. */
   readonly allowedBy?: number;
-  /** Digest of the schemas that it was validated with (`schema-digest.ts`). Absent: there were none. */
+  /**
+   * The digest of the schemas that the write was validated with (`schema-digest.ts`). Absent if
+   * there were no schemas.
+   */
   readonly schemas?: number;
-  /** Only in the gateway: identifies a request with many writes, which take turns with those of others. */
+  /**
+   * Identifies a request with many writes, so that they can be interleaved with other requests.
+   * Used only in the gateway.
+   */
   readonly partOf?: object;
 }
 

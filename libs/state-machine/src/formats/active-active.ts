@@ -34,7 +34,7 @@ export type ActiveAction =
       readonly kind: 'merge';
       /** The part begins a page, so the chunks of an earlier page are dropped. */
       readonly isFirst: boolean;
-      /** 0: the peer has more. */
+      /** See `ActiveState.syncedAt`. 0 if the peer has more writes to send. */
       readonly syncedAt: number;
       readonly part: Uint8Array;
     })
@@ -47,7 +47,10 @@ export interface AddActiveAction extends Pick<
   'epoch' | 'peer' | 'winsTies' | 'backlogMax'
 > {
   readonly kind: 'add';
-  /** A revision at which the namespace had no keys. Undefined: it has some, which the peer gets. */
+  /**
+   * A revision at which the namespace had no keys. Undefined if it has keys, which are then copied
+   * to the peer.
+   */
   readonly emptyAt: Revision | undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The states of the active-active namespaces, or of one with the next writes that its peer needs. Both are of the
- * same state of the store, which is what makes an acknowledgement safe. A large value ends the result.
+ * The states of the active-active namespaces, or of one with the next writes that its peer needs.
+ * The state and the writes are read from the same snapshot of the store, which is what makes an
+ * acknowledgement safe. A large value ends the result.
  *
  *   query:  u8+namespace (empty: all) · u8 has a position · [position]
  *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more
@@ -17,14 +18,14 @@ import {
 
 export interface ActiveQuery {
   readonly kind: 'active';
-  /** Empty: all. */
+  /** Empty means all namespaces. */
   readonly namespace: string;
-  /** Undefined: no writes. */
+  /** The position after which writes are returned. If undefined, no writes are returned. */
   readonly after: ActivePosition | undefined;
 }
 
 export interface ActiveResult {
-  /** Without the removed ones. */
+  /** Removed namespaces are left out. */
   readonly states: readonly ActiveState[];
   readonly writes: readonly StampedWrite<StoredRecord | undefined>[];
   readonly next: ActivePosition;
@@ -32,7 +33,7 @@ export interface ActiveResult {
 }
 
 export interface StampedWrite<Record> {
-  /** 0: the key is from before the namespace was added. */
+  /** 0 if the key was written before the namespace became active-active. */
   readonly stamp: number;
   readonly key: Uint8Array;
   /** The key's present record. */

@@ -23,11 +23,11 @@ export const ACTIVE_LEVEL = 15;
 const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
 const HAS_OFFERED = 128;
 
-/** A place in what a region sends: first the keys that it had, then its backlog. */
+/** A position in the stream that a region sends: first a copy of its existing keys, then its backlog. */
 export interface ActivePosition {
   /** The entries up to this stamp have been sent. */
   readonly stamp: number;
-  /** The next key of the copy. Undefined: that is complete. */
+  /** The next key of the initial copy, or undefined once the copy is complete. */
   readonly key: Uint8Array | undefined;
 }
 
@@ -38,34 +38,40 @@ export interface ActiveState {
   readonly epoch: number;
   /** The id of the other cluster. */
   readonly peer: string;
-  /** 0: nothing has come from it yet. */
+  /** The peer's epoch, or 0 if nothing has been received from the peer yet. */
   readonly peerEpoch: number;
   readonly winsTies: boolean;
-  /** It had keys when it was added, at revision `since`. Only one region may. */
+  /**
+   * Whether the namespace had keys when it was added, at revision `since`. This may be true in only
+   * one region.
+   */
   readonly isSeed: boolean;
   readonly since: Revision;
   /** The lineage of this store when the namespace was added. */
   readonly lineage: number;
   /** The highest stamp so far. */
   readonly clock: number;
-  /** The clock when writes were last sent. Undefined: none were since feature level 21. */
+  /** The clock when writes were last sent. Undefined if none have been sent since feature level 21. */
   readonly offered: number | undefined;
   readonly acknowledged: number;
   readonly freed: number;
   readonly backlog: number;
   readonly backlogMax: number;
-  /** What has come from the peer. */
+  /** The position up to which the peer's writes have been received. */
   readonly cursor: ActivePosition;
   /** Rises with every command for this namespace. */
   readonly step: number;
   /** The gateway that made the last step. */
   readonly holder: string;
-  /** Unix time in ms, by that gateway's clock, at which the peer had nothing newer. 0: never. */
+  /**
+   * The last time at which the peer had nothing newer to send, in Unix ms by the clock of `holder`.
+   * 0 means never.
+   */
   readonly syncedAt: number;
-  /** The peer had more at the last step. */
+  /** Whether the peer had more writes to send at the last step. */
   readonly isBehind: boolean;
   readonly problem: string;
-  /** Writes of the peer that met an unacknowledged write of the same key. */
+  /** The number of peer writes that conflicted with an unacknowledged write of the same key. */
   readonly conflicts: number;
   /** The upload that collects the chunks of the next large value. */
   readonly upload: number | undefined;

@@ -1,6 +1,7 @@
 /**
- * A page of the keys that an index finds, with their entries, as they were at one point. They come in the
- * order of their terms, then of their keys. Its values are strings, because only a storage knows the types of the fields.
+ * A page of the keys that an index finds, with their entries, as they were at one point. They come
+ * in the order of their terms, then of their keys. The query's values are strings, because only a
+ * storage knows the types of the fields.
  *
  *   query:  u8+namespace · u8+name · u8 equal × u16+text · twice, from and to: u8 flag · [u16+text]
  *           · u8 flag reverse · u8 QueryFlag · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
@@ -31,16 +32,16 @@ export interface IndexQuery {
   readonly name: string;
   /** The values of the leading fields. */
   readonly equal: readonly string[];
-  /** Bounds of the field after these. `from` is included, `to` is not. */
+  /** Bounds on the first field after those in `equal`. `from` is inclusive, `to` is exclusive. */
   readonly from: string | undefined;
   readonly to: string | undefined;
   readonly reverse: boolean;
   readonly keysOnly: boolean;
   /** The page has a count and no items. */
   readonly countOnly?: boolean;
-  /** Only keys that begin with it match. */
+  /** Only keys with this prefix match. */
   readonly prefix?: Uint8Array | undefined;
-  /** The most keys in the page. With 0, it only moves on to the next match. */
+  /** The maximum number of keys in the page. With 0, the query only advances to the next match. */
   readonly limit: number;
   /** This and the following members have the same meaning as in `RangeQuery`. */
   readonly bytesMax: number;

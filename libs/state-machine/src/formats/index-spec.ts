@@ -4,8 +4,8 @@
  *
  *   body   u8 is unique · u16+prefix · u8 fields × (u8 type (+ 64: nocase, + 128: each) · u8+path)
  *
- * The options of a field are a part of its type, in the body and in its text. So a release that does not
- * know them refuses the field, and cannot take it for a plain one.
+ * The options of a field are a part of its type, in the body and in its text. So a release that
+ * does not know them refuses the field, and cannot mistake it for a plain one.
  */
 import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 
@@ -20,14 +20,14 @@ export interface IndexField {
   readonly type: (typeof INDEX_FIELD_TYPES)[number];
   /** A JSON pointer (RFC 6901), or the name of a tag. */
   readonly path: string;
-  /** `each:`. The path leads to an array, and each element gives a term. */
+  /** The `each:` option. The path leads to an array, and each element gives a term. */
   readonly isArray?: boolean;
-  /** `nocase:`. Strings are compared after case folding. */
+  /** The `nocase:` option. Strings are compared after case folding. */
   readonly ignoresCase?: boolean;
 }
 
 export interface IndexSpec {
-  /** Empty: all keys of the namespace. */
+  /** Empty means all keys of the namespace. */
   readonly prefix: Uint8Array;
   readonly fields: readonly IndexField[];
   readonly isUnique: boolean;

@@ -25,7 +25,7 @@ import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-p
 
 export const LIVE_QUERIES_LEVEL = 25;
 
-/** Identifies a ready index. Builds that agree in all of this have the same rows. */
+/** Identifies a ready index. Builds that agree in all these fields have the same rows. */
 export interface IndexBuild {
   readonly namespace: string;
   readonly name: string;

@@ -1,5 +1,6 @@
 /**
- * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace only names the log.
+ * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace only
+ * selects the log.
  *
  *   u64 turn · u64 step · u32+items
  */
@@ -11,7 +12,7 @@ import { MIRRORS_LEVEL } from './mirror-state.ts';
 export interface MirrorApplyCommand extends Write {
   readonly kind: 'mirror-apply';
   readonly turn: number;
-  /** 1, 2, 3… within the turn. */
+  /** The sequence number of this command within the turn, starting at 1. */
   readonly step: number;
   readonly items: Uint8Array;
 }

@@ -1,6 +1,6 @@
 /**
- * Changes the role of the store, or claims its mirror for a gateway. The namespace of the command only
- * names the log.
+ * Changes the role of the store, or claims its mirror for a gateway. The namespace of the command
+ * only selects the log.
  *
  *   u8 action
  *     follow   u8 is an edge · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 base · u8 discards
@@ -31,11 +31,14 @@ export type MirrorAction =
   /** Begins a turn. Refused until the claim of another holder has expired. */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }
-  /** `copied`: the successor has the revisions up to this one. 0: not known. */
+  /** `copied` is the last revision that the successor has copied, or 0 if unknown. */
   | { readonly kind: 'demote'; readonly copied: Revision }
   /** A restore is about to remove all keys. Mirrors must not copy that. */
   | { readonly kind: 'restore' }
-  /** A primary continues above this revision and these ids. It keeps its keys and its lineage, and drops its history. */
+  /**
+   * Makes a primary continue with revisions and ids above `base`. It keeps its keys and its
+   * lineage, and drops its history.
+   */
   | { readonly kind: 'advance'; readonly base: Revision };
 
 export interface FollowAction extends Pick<
@@ -44,9 +47,15 @@ export interface FollowAction extends Pick<
 > {
   readonly kind: 'follow';
   readonly role: 'standby' | 'edge';
-  /** The store's next revisions and lease ids are above this, so none of the source fits them. */
+  /**
+   * The store's next revisions and lease ids are above this value, so they cannot collide with
+   * those of the source.
+   */
   readonly base: Revision;
-  /** The keys that it has are replaced by those of the source. Otherwise, or as a primary, it must have none. */
+  /**
+   * Whether the store's existing keys are replaced by those of the source. If false, or if the
+   * store is a primary, it must be empty.
+   */
   readonly discards: boolean;
 }
 

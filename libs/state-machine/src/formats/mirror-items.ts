@@ -42,11 +42,14 @@ import type { UserKey } from '../ordered-keys.ts';
 import type { RetentionRule } from '../retention.ts';
 import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 
-/** It takes effect with the next `commit` or `copied`, together with the others before that. */
+/**
+ * A change is staged, and takes effect together with all other staged changes at the next `commit`
+ * or `copied` item.
+ */
 export type MirroredChange = UserKey &
   (
     | { readonly kind: 'put'; readonly content: MirroredContent }
-    /** The value is the chunks since the last such item. */
+    /** The value consists of the chunks received since the previous `put-chunks` item. */
     | {
         readonly kind: 'put-chunks';
         readonly content: MirroredContent;
@@ -71,7 +74,7 @@ export interface MirroredContent extends Omit<Content, 'ttlMs' | 'lease'> {
 export type MirrorItem =
   | MirroredChange
   | { readonly kind: 'chunk'; readonly namespace: string; readonly bytes: Uint8Array }
-  /** All changes up to this revision have come. */
+  /** All changes up to this revision have been received. */
   | { readonly kind: 'commit'; readonly revision: Revision }
   /** A full copy of the keys as of this revision begins. */
   | { readonly kind: 'copy'; readonly revision: Revision }
@@ -82,7 +85,7 @@ export type MirrorItem =
   | ({ readonly kind: 'progress' } & Progress)
   | { readonly kind: 'access'; readonly document: Uint8Array }
   | { readonly kind: 'retention'; readonly rule: RetentionRule }
-  /** Without a body it is deleted. */
+  /** Without a body, the definition is deleted. */
   | {
       readonly kind: 'definition';
       readonly id: DefinitionId;
@@ -91,7 +94,7 @@ export type MirrorItem =
 
 type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
 
-/** The position is the number on the wire. */
+/** The index in this list is the kind's number on the wire. */
 const KINDS = [
   'put',
   'put-chunks',

@@ -26,34 +26,37 @@ export interface MirrorState {
   readonly role: MirrorRole;
   /** Rises whenever the store starts over: a restore, a recovery with lost writes, a new source. */
   readonly lineage: number;
-  /** When the role was taken, and the store's own revision then. */
+  /** When the store took this role, and its own revision at that time. */
   readonly changedAt: LogTimeMs;
   readonly changedRevision: Revision;
   readonly turn: number;
   /** Commands that were applied in this turn. */
   readonly step: number;
-  /** The gateway that copies. Empty: none. */
+  /** The gateway that runs the mirror. Empty if there is none. */
   readonly holder: string;
   readonly claimExpiresAt: LogTimeMs;
-  /** The cluster that it follows, or followed until its promotion. Empty: none, or not reached yet. */
+  /**
+   * The cluster that this store follows, or followed until its promotion. Empty if there is none or
+   * it has not been reached yet.
+   */
   readonly source: string;
   readonly sourceLineage: number;
-  /** The range of an edge. */
+  /** The namespace of the range that an edge mirrors. */
   readonly namespace: string;
   readonly prefix: Uint8Array;
   /** The last copied revision of the source. At a demoted store: its last revision that the successor has copied. */
   readonly cursor: Revision;
   /** The newest revision of the source that the mirror has seen. */
   readonly sourceRevision: Revision;
-  /** Unix time in ms, by the holder's clock, at which the source had nothing newer. 0: never. */
+  /** The last time at which the source had nothing newer, in Unix ms by the holder's clock. 0 means never. */
   readonly syncedAt: number;
-  /** The turn of the source's demotion, once all before it is copied. Otherwise 0. */
+  /** The turn of the source's demotion, once all earlier writes are copied. Otherwise 0. */
   readonly drained: number;
   /** The store was promoted before it had drained its source. */
   readonly isForced: boolean;
-  /** Why it does not copy. Empty: no reason is known. */
+  /** The reason why the mirror is not copying. Empty if none is known. */
   readonly problem: string;
-  /** A full copy of the keys as of `cursor` is under way. */
+  /** Set while a full copy of the keys as of `cursor` is in progress. */
   readonly copy: Copy | undefined;
   readonly stagedParts: number;
   /** The upload that collects the chunks of the next large value. */
@@ -61,9 +64,9 @@ export interface MirrorState {
 }
 
 interface Copy {
-  /** Keys that were not written after this own revision are gone at the source. */
+  /** A revision of this store. Keys that were not written after it no longer exist at the source. */
   readonly notAfter: Revision;
-  /** Where the copy continues. Only the source reads it. */
+  /** Where the copy continues. Only the source interprets this value. */
   readonly place: string;
 }
 

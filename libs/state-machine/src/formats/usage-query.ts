@@ -3,7 +3,7 @@
  * time, and sends no value. All slices read the same point, so their sum belongs to one state.
  *
  *   query:  u8+namespace · u16+prefix · u16+delimiter (empty: none) · point · u16+resume at (empty: none)
- *   result: point · u32 groups × (u16+name · u32 keys · u64 bytes) · u16+resume at (empty: that was all)
+ *   result: point · u32 groups × (u16+name · u32 keys · u64 bytes) · u16+resume at (empty: last slice)
  */
 import {
   type ByteReader,
@@ -21,19 +21,19 @@ export interface UsageQuery {
   readonly kind: 'usage';
   readonly namespace: string;
   readonly prefix: Uint8Array;
-  /** A folder ends with the first one after `prefix`. Empty: each key is a group of its own. */
+  /** A folder name ends at the first delimiter after `prefix`. If empty, each key is a group of its own. */
   readonly delimiter: Uint8Array;
-  /** Undefined: the present. Later slices pass the point of the first one. */
+  /** Undefined reads the current state. Later slices pass the read point of the first slice. */
   readonly at: ReadPoint | undefined;
-  /** Where the slice before ended. Undefined for the first one. */
+  /** Where the previous slice ended. Undefined for the first slice. */
   readonly resumeAt: Uint8Array | undefined;
 }
 
-/** A folder, or a key that is in none. */
+/** A folder, or a key that is not in any folder. */
 export interface UsageGroup {
   readonly name: Uint8Array;
   readonly keys: number;
-  /** Of keys and values, as a quota counts them. */
+  /** The size of the keys and values, as a quota counts it. */
   readonly bytes: number;
 }
 
@@ -41,7 +41,7 @@ export interface UsageResult {
   readonly at: ReadPoint;
   /** In the order of their keys. The last one may continue in the next slice. */
   readonly groups: readonly UsageGroup[];
-  /** Where the next slice begins. Undefined: there is none. */
+  /** Where the next slice begins. Undefined after the last slice. */
   readonly resumeAt: Uint8Array | undefined;
 }
 

@@ -3,28 +3,37 @@ import type { Relation } from '../compare.ts';
 import type { Uploaded } from '../uploaded-values.ts';
 
 export const NestedLimits = {
-  /** Of all lists together; of comparisons as many again. */
+  /** The limit on the operations in all lists together. The same limit applies separately to comparisons. */
   operationsMax: 4_096,
   depthMax: 128,
-  /** One more than a key has: a longer bound means the same when it is cut to this. */
+  /**
+   * One more than the maximum key length. Truncating a longer bound to this length does not change
+   * its meaning.
+   */
   boundBytesMax: 1_025,
   deletedKeysMax: 100_000,
-  /** Keys that the ranges of comparisons and deletes may pass, with those that history still has. */
+  /**
+   * The number of keys that range comparisons and range deletes may scan, including deleted keys
+   * that are still in history.
+   */
   looksMax: 500_000,
 } as const;
 
 /** One key, or a range of keys. */
 export interface Span {
   readonly key: Uint8Array;
-  /** Undefined: only `key`. Empty: all keys from `key` on. Otherwise it is excluded, and the range may be empty. */
+  /**
+   * The exclusive end of the range, which may contain no keys. Undefined selects only `key`, and an
+   * empty value selects all keys from `key` on.
+   */
   readonly end: Uint8Array | undefined;
 }
 
-/** It must hold for every key of the span. A span without keys counts as one missing key. */
+/** A comparison that must hold for every key of the span. A span without keys counts as one missing key. */
 export type SpanCompare = Span & { readonly relation: Relation } & (
     | {
         readonly target: 'version' | 'create-revision' | 'mod-revision';
-        /** It may be negative. */
+        /** The operand may be negative. */
         readonly operand: number;
       }
     | { readonly target: 'lease'; readonly operand: bigint }
@@ -35,13 +44,16 @@ export interface NestedPut {
   readonly kind: 'put';
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** A wide id (`wide-ids.ts`). 0n: none. */
+  /** A wide id (`wide-ids.ts`), or 0n for no lease. */
   readonly lease: bigint;
   /** The key must exist, and keeps its value with all attributes. */
   readonly keepsValue: boolean;
   /** The key must exist, and keeps its lease or time to live. */
   readonly keepsLease: boolean;
-  /** Here and below: the gateway will read what was there. Only permissions depend on it. */
+  /**
+   * Whether the gateway will read the previous value. This flag, like the similar ones below,
+   * affects only permissions.
+   */
   readonly withPrevious: boolean;
   readonly uploaded?: Uploaded;
 }
@@ -51,10 +63,10 @@ export interface NestedDelete extends Span {
   readonly withPrevious: boolean;
 }
 
-/** The gateway reads it afterwards. Apply only checks that its revision can be read. */
+/** A range that the gateway reads after the transaction. Apply only checks that its revision can be read. */
 export interface NestedRange extends Span {
   readonly kind: 'range';
-  /** 0: the present. */
+  /** 0 means the current revision. */
   readonly revision: number;
   readonly withValues: boolean;
 }
@@ -63,17 +75,20 @@ export type Leaf = NestedPut | NestedDelete | NestedRange;
 export type NestedOperation = Leaf | ({ readonly kind: 'branch' } & Branch);
 
 export interface Branch {
-  /** If all of them hold, `success` is carried out, otherwise `failure`. */
+  /** If all comparisons hold, `success` is carried out, otherwise `failure`. */
   readonly compares: readonly SpanCompare[];
   readonly success: readonly NestedOperation[];
   readonly failure: readonly NestedOperation[];
 }
 
-/** All that a transaction has, whichever branches are taken, in the order of its encoding. */
+/**
+ * All comparisons and operations of a transaction, whichever branches are taken, in the order of
+ * its encoding.
+ */
 export interface Parts {
   readonly compares: readonly SpanCompare[];
   readonly leaves: readonly Leaf[];
-  /** Without the root. */
+  /** The number of branches, excluding the root. */
   readonly branches: number;
   readonly depth: number;
 }

@@ -1,6 +1,7 @@
 /**
- * Random nested transactions, wide leases and marks, beside keys with a time to live, a quota and a unique
- * index. The model is a map that is copied for each transaction, and dropped if the copy breaks a rule.
+ * Random nested transactions, wide leases and marks, together with keys with a time to live, a
+ * quota and a unique index. The model is a map that is copied for each transaction, and dropped if
+ * the copy breaks a rule.
  */
 import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, decodeUtf8, encodeUtf8, revision, SeededRandom } from '@kvstore/std';
@@ -15,7 +16,7 @@ import { wideLeaseId } from '../wide-ids.ts';
 import type { Branch, Leaf, NestedOperation, Span, SpanCompare } from './branch.ts';
 import { deleteOf, nested, putOf, span, WireMachine } from './nested.test-support.ts';
 
-/** The unique index covers those with u. */
+/** The unique index covers the keys that start with `u`. */
 const KEYS = ['a', 'a\0', 'b', 'c', 'd', 'u1', 'u2', 'u3'];
 const VALUES = ['{"n":1}', '{"n":2}', '{"n":3}', '{"n":4, "more":0}'];
 const CHOSEN = [5n, -1n, 2n ** 63n - 1n];

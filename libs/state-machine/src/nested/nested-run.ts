@@ -36,7 +36,7 @@ import {
 import { SpanReader } from './span-reader.ts';
 
 const CONTENT_TYPE = 'application/octet-stream';
-/** The checks need only the name of a deleted key. The records of 100,000 would not fit in memory. */
+/** The checks need only the name of a deleted key. The records of 100,000 keys would not fit in memory. */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
 interface PutStep {
@@ -44,7 +44,7 @@ interface PutStep {
   readonly lease: number | undefined;
   readonly ttlMs: 'keep' | undefined;
   readonly keepsValue: boolean;
-  /** Undefined: the key keeps its value. */
+  /** Undefined if the key keeps its value. */
   readonly content: NewValue | undefined;
 }
 
@@ -227,7 +227,8 @@ export class NestedRun {
   /** Writes in the order of the operations. */
   #write(): NestedOutcome {
     const keyspace = this.#keyspace;
-    // Why only now: the checks have removed expired keys, each with its own revision.
+    // Read the revision only now, because the checks may have removed expired keys, each with its
+    // own revision.
     const before = { revision: keyspace.revision, logTime: keyspace.logTime };
     let puts = 0;
     let deletes = 0;

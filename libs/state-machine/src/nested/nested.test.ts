@@ -1,4 +1,4 @@
-/** What the model leaves out: large values, limits, other namespaces, levels and roles. */
+/** Tests the cases that the model leaves out: large values, limits, other namespaces, levels and roles. */
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, encodeUtf8, logTimeMs, revision } from '@kvstore/std';

@@ -10,13 +10,13 @@ import { readWork } from '../work/prices.ts';
 import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
 import { spanCompareHolds } from './span-compare.ts';
 
-/** So many bytes that are read count as another key. */
+/** Reading this many bytes counts as scanning one more key. */
 const BYTES_PER_LOOK = 4_096;
 const NOTHING = new Uint8Array(0);
 
 interface LiveKey {
   readonly key: Uint8Array;
-  /** A view. */
+  /** A view into the store's memory. */
   readonly record: Uint8Array;
 }
 
@@ -30,7 +30,7 @@ export class SpanReader {
     this.#namespace = namespace;
   }
 
-  /** From then on, what it returns is incomplete. */
+  /** Whether the limit is exceeded. All later results are incomplete. */
   get isSpent(): boolean {
     return this.#looksLeft < 0;
   }
@@ -51,7 +51,7 @@ export class SpanReader {
     return !isEmpty || spanCompareHolds(compare, undefined, () => NOTHING);
   }
 
-  /** Of a range, without expired ones. The store must not be written meanwhile. */
+  /** Yields the unexpired keys of a range. The store must not be written during the iteration. */
   *liveKeys({ key: from, end = NOTHING }: Span): Iterable<LiveKey> {
     const to = end.length === 0 ? undefined : end;
     if (this.isSpent || (to !== undefined && compareBytes(from, to) >= 0)) return;

@@ -1,4 +1,4 @@
-/** Changes, the source of watches: each one once, in order, from any position on. */
+/** Tests the changes query, which feeds watches: each change once, in order, from any position. */
 import { decodeUtf8, encodeUtf8, type Revision, SeededRandom } from '@kvstore/std';
 import { changes } from '@kvstore/testing';
 import { del, put, TestMachine } from '../machine.test-support.ts';

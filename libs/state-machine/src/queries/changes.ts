@@ -6,7 +6,7 @@
  *   query:    u8+namespace (empty: all) · u16+from · u16+to (empty: none) · u8 flag: from a position
  *             [1: position] · u32 bytes max
  *   result:   u32 changes × (u16+identity · u32+stored record) · position
- *   position: u64 revision · u32 changes of it that are behind
+ *   position: u64 revision · u32 changes of it already read
  */
 import {
   assert,
@@ -39,17 +39,17 @@ import type { Slice } from './slice.ts';
 
 export interface ChangesQuery {
   readonly kind: 'changes';
-  /** Empty: keys of all namespaces, and no other bounds. */
+  /** Empty selects the keys of all namespaces, and the other bounds are then ignored. */
   readonly namespace: string;
-  /** First key of the range. Empty: no bound. */
+  /** Inclusive lower bound. Empty means no bound. */
   readonly from: Uint8Array;
-  /** Key after the end of the range. Undefined or empty: no bound. */
+  /** Exclusive upper bound. Undefined or empty means no bound. */
   readonly to: Uint8Array | undefined;
-  /** Undefined: the present. Then the answer has no changes, only the position. */
+  /** The position to read from. If undefined, the answer has no changes, only the current position. */
   readonly at: ChangePosition | undefined;
   /**
-   * Limit for keys and records. The first change always fits. `RESULT_BYTES_MAX` applies in any
-   * case.
+   * The byte limit for keys and records. The first change always fits. `RESULT_BYTES_MAX` applies
+   * in any case.
    */
   readonly bytesMax: number;
 }
@@ -65,7 +65,7 @@ export interface ChangePosition {
 export interface Change {
   readonly namespace: string;
   readonly key: Uint8Array;
-  /** Its `modRevision` is the revision of the change. */
+  /** The record's `modRevision` is the revision of the change. */
   readonly record: StoredRecord;
 }
 
@@ -175,7 +175,7 @@ export function runChanges(
 
 /** Identities are in the same order as version keys. */
 function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  // The steps of indexes have changes only to give their revisions a time.
+  // Skip reserved keys. Index steps write them only to give their revisions a timestamp.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const first = identityOf(newestVersionKey(namespace, from));
   const isWhole = to === undefined || to.length === 0;

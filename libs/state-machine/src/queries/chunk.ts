@@ -15,7 +15,7 @@ export interface ChunkQuery {
 }
 
 export interface ChunkResult {
-  /** Undefined: the history that had it was dropped. */
+  /** Undefined if the history that contained the chunk was dropped. */
   readonly chunk: Uint8Array | undefined;
 }
 

@@ -12,17 +12,17 @@ import { ABOVE_ALL, KeyWalk, type WalkBounds } from './key-walk.ts';
 import type { Slice } from './slice.ts';
 
 const BLOCK_KEYS = 32;
-/** What a block takes besides its key. */
+/** The memory of a block, excluding its key. */
 const BLOCK_BYTES = 256;
-/** About two million short keys. Then it starts empty again. */
+/** Enough for about two million short keys. Above this size the cache is cleared. */
 const BYTES_MAX = 16 * 1024 * 1024;
 
-/** It ends where the next one begins. */
+/** A range of version keys that ends where the next block begins. */
 interface Block {
   /** Sorts before all versions of a key. */
   readonly from: Uint8Array;
   count: number;
-  /** Infinite: the count is not known. */
+  /** The revision since which `count` has been valid. Infinity if the count is unknown. */
   since: number;
 }
 
@@ -41,12 +41,12 @@ export class CountCache {
     this.#store = store;
   }
 
-  /** A key was created or removed. */
+  /** Called when a key is created or removed. */
   invalidate(versionKey: Uint8Array): void {
     if (this.#bytes > 0) (this.#blocks[this.#placeOf(versionKey)] as Block).since = Infinity;
   }
 
-  /** Between two version keys. A key that has expired counts until it is removed. */
+  /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
   count(from: Uint8Array, to: Uint8Array, revision: Revision, slice: Slice): Counted {
     if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
     if (this.#bytes > BYTES_MAX)
@@ -70,7 +70,7 @@ export class CountCache {
     return { count, ahead: undefined };
   }
 
-  /** Counts a part of a block. If that has too many keys, the others become the next block. */
+  /** Counts a part of a block. If the block has too many keys, the rest are split off into a new block. */
   #walk(block: Block, bounds: WalkBounds, revision: Revision, slice: Slice): Counted {
     const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, slice);
     try {
@@ -98,7 +98,7 @@ export class CountCache {
     }
   }
 
-  /** Makes a block begin there. */
+  /** Splits a block so that a new one begins at `versionKey`. */
   #cutAt(versionKey: Uint8Array): void {
     const place = this.#placeOf(versionKey);
     const before = this.#blocks[place] as Block;

@@ -1,6 +1,6 @@
 /**
  * A page of the stored definitions, in the order of their ids. Definitions have no history, so each
- * page shows the present.
+ * page shows the current state.
  *
  *   query:  u8 parts × u8+text · u16+resume at (empty: the first page)
  *   result: u16 definitions × (definition · u16+state) · u16+resume at (empty: the last page)
@@ -26,7 +26,7 @@ import type { OrderedStore } from '../ordered-store.ts';
 
 export interface DefinitionsQuery {
   readonly kind: 'definitions';
-  /** What their ids begin with: nothing, a kind, a kind and a namespace, or a whole id. */
+  /** The id prefix to match: nothing, a kind, a kind and a namespace, or a whole id. */
   readonly prefix: readonly string[];
   readonly resumeAt: Uint8Array | undefined;
 }
@@ -37,7 +37,7 @@ export interface DefinitionsResult {
 }
 
 const PARTS_MAX = 3;
-/** A page ends after the definition that reaches one of these, so it fits a frame. */
+/** A page ends after the definition that reaches one of these limits, so it fits a frame. */
 const PAGE = { definitions: 500, bytes: 128 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 

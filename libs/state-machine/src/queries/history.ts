@@ -2,7 +2,7 @@
  * The versions of one key, including its removals, newest first.
  *
  *   query:  u8+namespace · u16+key · u64 below (0: the newest first) · u32 limit · u32 bytes max
- *   result: u64 oldest · u32 records × u32+stored record · u64 resume below (0: that was all)
+ *   result: u64 oldest · u32 records × u32+stored record · u64 resume below (0: last page)
  */
 import {
   type ByteReader,
@@ -28,15 +28,15 @@ export interface HistoryQuery {
   readonly namespace: string;
   readonly key: Uint8Array;
   /**
-   * Only versions below this revision. Undefined: all. Later pages pass `resumeBelow` of the page
-   * before.
+   * Only versions below this revision are returned, or all versions if undefined. Later pages pass
+   * the previous page's `resumeBelow`.
    */
   readonly below: Revision | undefined;
-  /** Versions in a page, at least 1. A page may have fewer although others follow. */
+  /** The maximum number of versions in a page, at least 1. A page may have fewer even if more follow. */
   readonly limit: number;
   /**
-   * Limit for the records in a page. The first one always fits. `RESULT_BYTES_MAX` applies in any
-   * case.
+   * The byte limit for the records in a page. The first one always fits. `RESULT_BYTES_MAX` applies
+   * in any case.
    */
   readonly bytesMax: number;
 }
@@ -48,7 +48,7 @@ export interface HistoryResult {
    */
   readonly oldest: Revision;
   readonly versions: readonly StoredRecord[];
-  /** `below` of the next page. Undefined: there is none. */
+  /** `below` of the next page. Undefined on the last page. */
   readonly resumeBelow: Revision | undefined;
 }
 
@@ -126,10 +126,12 @@ function* keptVersions(
   const from = newestVersionKey(namespace, key);
   const to = from.slice();
   setRevision(to, 0 as Revision);
-  // Why `oldest` at least: of the versions up to there, only the newest is kept on every replica.
+  // Never start below `oldest`: of the versions up to that revision, only the newest is kept on
+  // every replica.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
-    // Why not that of the key: a restored record has a later one.
+    // Use the record's revision instead of the version key's, because a restored record has a later
+    // one.
     const revision = readModRevision(record);
     const isOlder = below === undefined || revision < below;
     if (isOlder && (revision > oldest || isValueRecord(record))) yield { revision, record };

@@ -1,8 +1,8 @@
 /**
  * Writes the items of a range (`range-result.ts`) from the buffers of the store.
  *
- * Why records are copied word by word: `set` needs a view object for each, and out of a memtable,
- * which is shared memory, V8 copies byte by byte.
+ * Records are copied word by word, because `set` needs a view object for each record, and V8 copies
+ * byte by byte from shared memory such as a memtable.
  */
 import type { ByteWriter } from '@kvstore/std';
 import { ItemKind } from './range-result.ts';
@@ -42,7 +42,7 @@ export class ItemWriter {
     this.#copy(bytes, from, at + 4, length);
   }
 
-  /** Writes kind and key. Returns where `more` bytes must follow. */
+  /** Writes kind and key. Returns the offset at which the caller must write `more` bytes. */
   #begin(kind: number, key: Uint8Array, keyLength: number, more: number): number {
     const start = this.#writer.length;
     const target = this.#writer.extend(3 + keyLength + more);

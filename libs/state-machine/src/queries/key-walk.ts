@@ -1,10 +1,10 @@
 /**
- * Visits the keys of a range as they were at a point, ascending or descending. It makes no object
- * for a key: its fields describe the present one.
+ * Visits the keys of a range as they were at a point, ascending or descending. The walk allocates
+ * no object per key: its own fields describe the current key.
  *
- * The versions of a key are next to each other, newest first. When ascending, the store passes all
- * that are older than the wanted one. A few other unwanted ones are stepped over. If there are many,
- * a seek skips the rest, so a key that was written often costs little more.
+ * The versions of a key are next to each other, newest first. When ascending, the store skips all
+ * versions that are older than the wanted one. A few other unwanted ones are stepped over. If there
+ * are many, a seek skips the rest, so a key that was written often costs little more.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
@@ -31,13 +31,16 @@ export interface WalkBounds {
 }
 
 export class KeyWalk {
-  /** Begins with a version key of the present key. When ascending, it is the newest one. */
+  /**
+   * A buffer that starts with a version key of the current key. When ascending, that is the newest
+   * version.
+   */
   key = new Uint8Array(64);
   keyLength = 0;
-  /** Has the record that the key had at the point, until the next write. */
+  /** A buffer that holds the key's record at the read point. Valid until the next write. */
   bytes: Uint8Array = NOTHING;
   recordAt = 0;
-  /** 0: the key did not exist yet. */
+  /** 0 if the key did not exist yet. */
   recordLength = 0;
   /** False if the key was removed, has expired, or did not exist yet. */
   isLive = false;
@@ -60,12 +63,12 @@ export class KeyWalk {
     this.#seek(bounds.from, bounds.to);
   }
 
-  /** A copy of the present version key. */
+  /** A copy of the current version key. */
   get versionKey(): Uint8Array {
     return this.key.slice(0, this.keyLength);
   }
 
-  /** A view of the present record, which may be a tombstone. Undefined: the key did not exist yet. */
+  /** A view of the current record, which may be a tombstone. Undefined if the key did not exist yet. */
   get record(): Uint8Array | undefined {
     const { bytes, recordAt, recordLength } = this;
     return recordLength === 0 ? undefined : bytes.subarray(recordAt, recordAt + recordLength);
@@ -82,7 +85,7 @@ export class KeyWalk {
     return false;
   }
 
-  /** Moves to the next key, live or not. False in the same cases. */
+  /** Moves to the next key, live or not. Returns false in the same cases as `next`. */
   nextStored(): boolean {
     if (this.#ahead === undefined || this.#slice.isSpent) return false;
     this.#takeKey(this.#ahead);
@@ -93,7 +96,7 @@ export class KeyWalk {
   }
 
   /**
-   * Calls `next` until it is false, and returns how often it was true. When ascending at a point
+   * Counts the remaining live keys, as repeated calls of `next` would. When ascending at a point
    * without a log time, it copies no key, and reads only the first byte of a record.
    */
   count(): number {
@@ -159,7 +162,7 @@ export class KeyWalk {
     this.skipTo(probe);
   }
 
-  /** Takes the record of the present key by a read of its own. */
+  /** Fetches the current key's record with a separate point lookup. */
   #lookUp(): void {
     const probe = this.versionKey;
     setRevision(probe, this.#revision);

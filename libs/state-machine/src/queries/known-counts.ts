@@ -1,5 +1,5 @@
 /**
- * Counts the keys of whole namespaces at present without visiting all of them. The state knows the
+ * Counts the current keys of whole namespaces without visiting all of them. The state knows the
  * total. So if all namespaces but one are small, they are counted, and the rest of the total
  * belongs to the large one. Most stores are like that.
  */

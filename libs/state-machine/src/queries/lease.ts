@@ -4,7 +4,7 @@
  *   query:  u8+namespace · u64 lease · u16+from
  *           with a wide id: u8+namespace · i64 id · u8 without keys · u16+from
  *   result: u8 exists · then: u64 ttl ms · u64 ends at · keys in all and owner (`writeKeysAndOwner`)
- *           · u32 keys × u16+key · u16+next (empty: that was all)
+ *           · u32 keys × u16+key · u16+next (empty: last page)
  */
 import {
   type ByteReader,
@@ -24,30 +24,30 @@ export interface LeaseQuery {
   readonly kind: 'lease';
   readonly namespace: string;
   readonly lease: LeaseId;
-  /** With a wide id: the result has no keys, only their number. */
+  /** If true, the result has only the number of keys. Applies only to queries with a wide id. */
   readonly withoutKeys?: boolean;
-  /** First key of this page: `next` of the page before. Empty: begin at the first key. */
+  /** The first key of this page: the previous page's `next`, or empty for the first page. */
   readonly from: Uint8Array;
-  /** A lease is always read at present. */
+  /** A lease is always read in its current state. */
   readonly at?: undefined;
 }
 
-/** Undefined: there is no such lease in the namespace. */
+/** `lease` is undefined if there is no such lease in the namespace. */
 export interface LeaseResult {
   readonly lease: FoundLease | undefined;
 }
 
 export interface FoundLease {
   readonly ttlMs: number;
-  /** The end if the lease is not extended. */
+  /** When the lease expires unless it is extended. */
   readonly endsAt: LogTimeMs;
-  /** Number of its keys. */
+  /** The total number of keys of the lease. */
   readonly count: number;
-  /** Its keys in order, or a part of them. */
+  /** One page of the lease's keys, in order. */
   readonly keys: readonly Uint8Array[];
-  /** First key of the next page. Undefined: there is none. */
+  /** First key of the next page. Undefined on the last page. */
   readonly next: Uint8Array | undefined;
-  /** The principal that granted it. Undefined: it was granted below feature level 8. */
+  /** The principal that granted the lease. Undefined if it was imported, or granted below feature level 8. */
   readonly owner: string | undefined;
 }
 

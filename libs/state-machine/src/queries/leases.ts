@@ -1,8 +1,8 @@
 /**
- * The wide ids of the leases of a namespace, in pages. Every page reads the present.
+ * The wide ids of the leases of a namespace, in pages. Every page reads the current state.
  *
  *   query:  u8+namespace · u64 from
- *   result: u32 leases × i64 wide id · u64 next (0: that was all)
+ *   result: u32 leases × i64 wide id · u64 next (0: last page)
  */
 import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import type { LeaseTable } from '../lease-table.ts';
@@ -17,7 +17,7 @@ export interface LeasesQuery {
 }
 
 export interface LeasesResult {
-  /** It may be empty although others follow. */
+  /** A page may be empty even if more pages follow. */
   readonly ids: readonly bigint[];
   readonly next: number | undefined;
 }

@@ -1,10 +1,10 @@
 /**
- * The namespaces that have live keys, with the number and the size of these. Namespaces are found
- * by seeks, and counted in slices. All slices read the same point, so their sum belongs to one
- * state.
+ * The namespaces that have live keys, with the number and the size of their keys. Namespaces are
+ * found by seeks, and counted in slices. All slices read the same point, so their sum belongs to
+ * one state.
  *
  *   query:  point · u8+namespace · u16+key  (both empty: from the first one on)
- *   result: point · u16 namespaces × (u8+name · u64 keys · u64 bytes) · u8+namespace · u16+key (empty: that was all)
+ *   result: point · u16 namespaces × (u8+name · u64 keys · u64 bytes) · u8+namespace · u16+key (empty: last slice)
  */
 import {
   type ByteReader,
@@ -21,9 +21,9 @@ import { Slice } from './slice.ts';
 
 export interface NamespacesQuery {
   readonly kind: 'namespaces';
-  /** Undefined: the present. Later slices pass the point of the first one. */
+  /** Undefined reads the current state. Later slices pass the read point of the first slice. */
   readonly at: ReadPoint | undefined;
-  /** Where the slice before ended. Undefined for the first one. */
+  /** Where the previous slice ended. Undefined for the first slice. */
   readonly resumeAt: NamespacesPosition | undefined;
 }
 
@@ -37,7 +37,7 @@ export interface NamespacesResult {
   readonly at: ReadPoint;
   /** The counts of this slice. The last namespace may continue in the next slice. */
   readonly namespaces: readonly NamespaceCount[];
-  /** Where the next slice begins. Undefined: there is none. */
+  /** Where the next slice begins. Undefined after the last slice. */
   readonly resumeAt: NamespacesPosition | undefined;
 }
 

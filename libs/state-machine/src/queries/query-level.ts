@@ -1,4 +1,7 @@
-/** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
+/**
+ * The feature level that each query needs. Storages of level 1 support no query frames, and those
+ * of later levels may not support every kind.
+ */
 import { ACTIVE_LEVEL } from '../formats/active-state.ts';
 import { COMPACTION_MARKS_LEVEL, LEASE_LIST_LEVEL, RANGE_OPTIONS_LEVEL } from '../feature-level.ts';
 import { levelOfIndexQuery } from '../formats/index-query.ts';

@@ -104,7 +104,7 @@ class Pair {
     return result;
   }
 
-  /** In order. */
+  /** The live keys, in order. */
   live(namespace: string, at: ReadPoint): { readonly key: Uint8Array; value: ModelValue }[] {
     return [...this.model.keys.values()]
       .filter((each) => each.namespace === namespace)
@@ -165,7 +165,8 @@ test('the pages of a range are the range as it was when the first one was read',
         const pair = new Pair();
         for (const each of log) pair.write(each);
         const query = range(wanted);
-        // Why not the point of the first page: that of a count may lack the log time.
+        // The read point of the first page is not used, because for a count it may lack the log
+        // time.
         const present = pair.ask(range(), false).at;
         const found = { keys: [] as string[], prefixes: [] as string[] };
         let count = 0;

@@ -90,11 +90,11 @@ test('expired keys that wait for their removal are neither listed nor counted', 
   expect(count.namespaces).toEqual([{ name: 'default', keys: 1, bytes: 1 }]);
 });
 
-/** Counts the pairs that scans and cursors return, and those of them that have not ended. */
+/** Counts the pairs that scans and cursors return, and the scans and cursors that are still open. */
 class CountingStore extends MemoryStore {
   scanned = 0;
   open = 0;
-  /** Values that a cursor has read from a file of their own. */
+  /** The number of values that cursors have read from value files. */
   loaded = 0;
 
   override *scan(bounds: KeyBounds): Iterable<KeyValue> {

@@ -210,7 +210,7 @@ const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
 const QUERY_BYTES = 192;
 
-/** The revision that the store must have reached before it can answer. Undefined: none. */
+/** The revision that the store must have reached before it can answer. Undefined if any revision will do. */
 export function revisionNeededBy(query: Query): Revision | undefined {
   switch (query.kind) {
     case 'history':
@@ -340,9 +340,9 @@ function readQuery(reader: ByteReader): Query {
   }
 }
 
-/** What a feature gets with a query. */
+/** The context in which a feature runs a query. */
 export interface QueryRun {
-  /** The point that the query names, or else the present. It is readable. */
+  /** The read point that the query names, or else the current one. It is known to be readable. */
   readonly at: ReadPoint;
   readonly slice: Slice;
   readonly writer: ByteWriter;

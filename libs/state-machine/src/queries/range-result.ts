@@ -27,7 +27,7 @@ export class RangeResult {
   readonly count: number;
   /** In the order of the range, like the entries. */
   readonly prefixes: readonly Uint8Array[];
-  /** Where the next page begins. Undefined: there is none. */
+  /** Where the next page begins. Undefined on the last page. */
   readonly resumeAt: Uint8Array | undefined;
   #items: Uint8Array | undefined;
   #entries: RangeEntry[] | undefined;
@@ -51,15 +51,16 @@ export class RangeResult {
     this.resumeAt = resumeAt.length === 0 ? undefined : new Uint8Array(resumeAt);
   }
 
-  /** For `RangeItems`. */
+  /** The encoded items, to be read with `RangeItems`. */
   get items(): Uint8Array {
     assert(this.#items !== undefined, 'the items of a range were released');
     return this.#items;
   }
 
   /**
-   * Lets go of the storage's frame after its last use. A request that waited long has moved to the
-   * old generation. Until the next full collection it would keep its frame alive, and so cause one.
+   * Releases the storage's frame after its last use. A request that waited long has been promoted
+   * to the old generation. It would keep its frame alive until the next full garbage collection,
+   * and so trigger one.
    */
   release(): void {
     this.#items = this.#entries = undefined;
@@ -77,9 +78,9 @@ export class RangeResult {
   }
 }
 
-/** Moves over the items of a result. Its fields describe the present one. */
+/** A cursor over the items of a result. Its fields describe the current item. */
 export class RangeItems {
-  /** Has the key or the common prefix between `from` and `to`. */
+  /** A buffer that holds the key or the common prefix between `from` and `to`. */
   readonly bytes: Uint8Array;
   from = 0;
   to = 0;
@@ -96,12 +97,12 @@ export class RangeItems {
     this.bytes = items;
   }
 
-  /** A view. */
+  /** A view of the current key, not a copy. */
   get key(): Uint8Array {
     return this.bytes.subarray(this.from, this.to);
   }
 
-  /** As `next`, but passes common prefixes. */
+  /** Like `next`, but skips common prefixes. */
   nextEntry(): boolean {
     while (this.next()) if (!this.isPrefix) return true;
     return false;

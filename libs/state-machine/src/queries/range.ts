@@ -44,11 +44,11 @@ import { Slice } from './slice.ts';
 export interface RangeQuery {
   readonly kind: 'range';
   readonly namespace: string;
-  /** Only keys with this prefix. Empty: all. */
+  /** Only keys with this prefix are returned. Empty matches all keys. */
   readonly prefix: Uint8Array;
-  /** Only keys at or after this one. Empty: all. */
+  /** Inclusive lower bound. Empty means no bound. */
   readonly from: Uint8Array;
-  /** Only keys before this one. Undefined or empty: all. */
+  /** Exclusive upper bound. Undefined or empty means no bound. */
   readonly to: Uint8Array | undefined;
   readonly reverse: boolean;
   /**
@@ -58,26 +58,26 @@ export interface RangeQuery {
   readonly give: RangeGive;
   /**
    * Keys that have the same bytes between `prefix` and the end of the next delimiter are returned
-   * as one common prefix. Undefined or empty: every key is returned.
+   * as one common prefix. If undefined or empty, every key is returned.
    */
   readonly delimiter: Uint8Array | undefined;
   /**
-   * Keys and common prefixes in a page, at least 1. Ignored if they are only counted. A page may
-   * have fewer, even none, although others follow.
+   * The maximum number of keys and common prefixes in a page, at least 1. Ignored when only
+   * counting. A page may have fewer, or none, even if more follow.
    */
   readonly limit: number;
   /**
-   * Limit for keys and records in a page. The first one always fits. `RESULT_BYTES_MAX` applies in
-   * any case.
+   * The byte limit for keys and records in a page. The first one always fits. `RESULT_BYTES_MAX`
+   * applies in any case.
    */
   readonly bytesMax: number;
-  /** Undefined: the present. Later pages pass the point of the first one. */
+  /** Undefined reads the current state. Later pages pass the read point of the first page. */
   readonly at: ReadPoint | undefined;
-  /** Where the page before ended. Undefined for the first one. */
+  /** Where the previous page ended. Undefined for the first page. */
   readonly resumeAt: Uint8Array | undefined;
   /**
-   * Counts by `count-cache.ts`. The count of a page that has reached its limit then includes all keys after
-   * it, if there was time to count them. Not with a delimiter.
+   * If true, the count of a page that has reached its limit also includes all later keys, provided
+   * there was time to count them (`count-cache.ts`). Not supported with a delimiter.
    */
   readonly countsRest?: boolean;
 }
@@ -89,7 +89,7 @@ export interface RangeSource extends Source {
 export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
 
 const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count', 'attributes'];
-/** What an item adds besides its key and record. */
+/** The bytes that an item takes in addition to its key and record. */
 const ITEM_BYTES = 19;
 const COUNTS_REST = 0x80;
 const NONE = new Uint8Array(0);
@@ -173,7 +173,7 @@ class RangePage {
   readonly #itemWriter: ItemWriter;
   readonly #at: ReadPoint;
   readonly #keyAt: number;
-  /** Begins with the present key. */
+  /** A buffer that starts with the current key. */
   #key = new Uint8Array(64);
   #count = 0;
   #items = 0;
@@ -253,7 +253,7 @@ class RangePage {
   }
 
   /**
-   * Adds the present key, or its first `common` bytes as a common prefix. Returns false, and adds
+   * Adds the current key, or its first `common` bytes as a common prefix. Returns false, and adds
    * nothing, if the page has no room for it.
    */
   #add({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
@@ -292,7 +292,7 @@ class RangePage {
   }
 }
 
-/** Where the first delimiter at or after `from` ends in a key. 0: it has none. */
+/** Returns the offset just past the key's first delimiter at or after `from`, or 0 if there is none. */
 export function commonPrefixLength(
   key: Uint8Array,
   keyLength: number,
@@ -324,7 +324,10 @@ export function boundsOf(
   return { from: newestVersionKey(namespace, from), to: endOf(namespace, to) };
 }
 
-/** The version key that sorts before all versions of `key`. Undefined: the end of the namespace. */
+/**
+ * The version key that sorts before all versions of `key`. If `key` is undefined, returns the end
+ * of the namespace.
+ */
 function endOf(namespace: string, key: Uint8Array | undefined): Uint8Array {
   return key === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, key);
 }

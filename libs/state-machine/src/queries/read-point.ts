@@ -30,7 +30,7 @@ export interface ReadPoint {
   readonly revision: Revision;
   /**
    * Keys that had expired by this time are hidden, even if they were removed at a later revision.
-   * Undefined: only removals hide a key, as in a read of one key at a revision.
+   * If undefined, only removals hide a key, as in a read of one key at a revision.
    */
   readonly logTime: LogTimeMs | undefined;
 }
@@ -42,7 +42,7 @@ export type Unreadable =
   /** The revision does not exist yet. */
   | { readonly kind: 'future' };
 
-/** `at` if it can be read, otherwise the reason. Default: the present. */
+/** Returns `at` if it is readable, or else the reason why not. `at` defaults to the current state. */
 export function readPointOf(
   { revision: now, watermark, logTime }: SystemState,
   at: ReadPoint | undefined,
@@ -52,7 +52,7 @@ export function readPointOf(
   return at.revision < watermark ? { kind: 'compacted', oldest: watermark } : at;
 }
 
-/** False: at present, every key that has expired is also removed. */
+/** Whether any key may have expired without having been removed yet. */
 export function mayHaveExpired({ expiry, state }: Source): boolean {
   return (expiry.earliest ?? Infinity) <= state.logTime;
 }

@@ -1,6 +1,6 @@
 /**
  * Limits the work for one page of a query, because entries and other requests wait for the same
- * thread. Every page moves on by at least one key, so a sequence of pages comes to an end.
+ * thread. Every page advances by at least one key, so a sequence of pages comes to an end.
  */
 
 /** Versions that one page may examine. */
@@ -25,7 +25,7 @@ export class Slice {
     return this.#isSpent && this.#hasProgress;
   }
 
-  /** The page has moved past a key, whether it was returned or not. */
+  /** Records that the page has moved past a key, whether it was returned or not. */
   progress(): void {
     this.#hasProgress = true;
   }

@@ -1,4 +1,7 @@
-/** What a restore is going to do to one namespace. A kind of definition checks it before anything is changed. */
+/**
+ * What a restore is going to do to one namespace. Each `DefinitionKind` can check this preview
+ * before anything is changed.
+ */
 import type { NewValue } from '../key-change.ts';
 
 export interface RestorePreview {
@@ -6,9 +9,12 @@ export interface RestorePreview {
   readonly prefix: Uint8Array;
   /** The keys with a prefix that the restore will write. */
   writtenKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey>;
-  /** An upper bound of their number. */
+  /** An upper bound on the number of keys that `writtenKeys` yields. */
   writtenKeysMax(prefix: Uint8Array): number;
-  /** The keys with a prefix that the cluster has now. One `stays` if it has a lease or is outside the restored range. */
+  /**
+   * The keys with a prefix that the cluster has now. `stays` is true if the key has a lease or is
+   * outside the restored range.
+   */
   presentKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey & { readonly stays: boolean }>;
 }
 
@@ -17,7 +23,10 @@ export interface PreviewedKey {
   readonly record: Pick<NewValue, 'value' | 'tags' | 'contentEncoding' | 'chunks'>;
 }
 
-/** It names no key, because a user who may restore need not be allowed to read. */
+/**
+ * A reason why a restore would fail. It names no key, because a user who may restore need not be
+ * allowed to read.
+ */
 export interface RestoreObstacle {
   readonly cause: string;
   readonly remedy: string;

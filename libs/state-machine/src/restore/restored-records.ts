@@ -32,9 +32,9 @@ import { Slab } from '../slab.ts';
 import { asCreatedAt, isValueRecord, readModRevision } from '../stored-record.ts';
 
 interface Restore {
-  /** Above that of every restored record. */
+  /** The revision of the restore, which is higher than that of every restored record. */
   readonly revision: Revision;
-  /** Records below this revision are read as version 1 of this time. */
+  /** Records below this revision are read as version 1, written at time `at`. */
   readonly reset: { readonly revision: Revision; readonly at: LogTimeMs } | undefined;
 }
 
@@ -44,7 +44,7 @@ export function markRestored(store: OrderedStore, first: Revision): void {
   store.put(RESTORED_KEY, new ByteWriter(8).u64(first).finish());
 }
 
-/** `store` itself, unless it was restored from files. Throws `DecodeError`. */
+/** Wraps `store` if it was restored from files, and otherwise returns it unchanged. Throws `DecodeError`. */
 export function withRestoredRecords(store: OrderedStore): OrderedStore {
   const reset = decoded(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
     revision: revision(reader.u64()),
@@ -108,12 +108,12 @@ class RestoredRecords implements OrderedStore {
     this.#store.delete(key);
   }
 
-  /** Whether it is the key of a version from before the restore. */
+  /** Whether `key` belongs to a version from before the restore. */
   isOld(key: Uint8Array, length: number): boolean {
     return key[0] === Space.versions && revisionOf(key, length) < this.#restore.revision;
   }
 
-  /** Of `key`, only the first byte counts. */
+  /** Only the first byte of `key` is read. */
   value(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: first, reset } = this.#restore;
     const isOld = key[0] === Space.versions && readModRevision(stored) < first;
@@ -128,7 +128,7 @@ class RestoredRecords implements OrderedStore {
   }
 }
 
-/** It is also the pair that it returns for an old version. */
+/** For a version from before the restore, the cursor returns itself as the pair. */
 class RestoredCursor implements PairCursor, PlacedPair {
   key: Uint8Array = NOTHING;
   keyLength = 0;

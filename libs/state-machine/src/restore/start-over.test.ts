@@ -110,7 +110,7 @@ test("the state of the old cluster's clients is removed, and the counters are up
     change(sink, { kind: 'claim', holder: 'one', ttlMs: 10 * NOW }),
   ]);
   const lease = granted?.kind === 'leased' ? granted.lease : 0;
-  // More than one step takes.
+  // More keys than one step handles.
   const short = Array.from({ length: 300 }, (_, n) =>
     put(`short/${n}`, '', { ttlMs: NOW, idempotencyKey: `${n}` }),
   );

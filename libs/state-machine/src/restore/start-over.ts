@@ -5,8 +5,8 @@
  * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys, the
  * claims of definitions, all history, and the role: the store is a primary.
  *
- * Invariant: no log has these steps. So the store must not be served before the last one is durable,
- * and the new log has to begin after it.
+ * Invariant: these steps are not in any log. So the store must not be served before the last one is
+ * durable, and the new log has to begin after it.
  */
 import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ApplyFeature } from '../apply-feature.ts';
@@ -26,7 +26,7 @@ import { STEP_WORK } from '../work/work-meter.ts';
 import { markRestored } from './restored-records.ts';
 
 export interface NewStart {
-  /** Of all keys afterwards. Far above the present one. */
+  /** The revision that all keys have afterwards. It is far above the current one. */
   readonly revision: Revision;
   /** See `ids.ts`. */
   readonly idBase: number;
@@ -35,18 +35,16 @@ export interface NewStart {
 
 export interface StartedOver {
   readonly keys: number;
-  /** Left out, because their time to live had passed. */
+  /** The number of keys left out because they had expired. */
   readonly expiredKeys: number;
-  /** Left out, because they belonged to leases. */
+  /** The number of keys left out because they belonged to leases. */
   readonly leasedKeys: number;
 }
 
 /** Pairs in one step. Most leases have up to 1,000 keys, and a definition up to 64 KiB. */
 const PAGE_PAIRS = 128;
 
-/**
- * Each step takes the place of the next entry, and the caller ends that entry when it yields.
- */
+/** Each step takes the place of the next entry, and the caller ends that entry when this generator yields. */
 export function* startOver(
   store: OrderedStore,
   features: readonly ApplyFeature[],
@@ -60,7 +58,7 @@ export function* startOver(
   );
   const { retention, definitions, uploads } = keyspace;
   const rule = retention.retained;
-  // Why also backwards: the clock of the old cluster may have been wrong.
+  // Log time may move backwards here, because the old cluster's clock may have been wrong.
   state.logTime = state.openedAt = now;
   const endStep = (): void => {
     keyspace.features.flush();

@@ -6,10 +6,10 @@ interface OnKey {
   readonly key: Uint8Array;
 }
 
-/** Up to here, to compare all pairs is faster than to sort. */
+/** Up to this many operations, comparing all pairs is faster than sorting. */
 const PAIRWISE_MAX = 16;
 
-/** For each operation, the place of the first one before it that writes its key, or -1. */
+/** Returns, for each operation, the index of the first earlier operation that writes the same key, or -1. */
 export function earlierWrites(operations: readonly OnKey[]): readonly number[] {
   if (operations.length > PAIRWISE_MAX) return bySorting(operations);
   return operations.map(({ key }, place) => {
@@ -33,7 +33,7 @@ function bySorting(operations: readonly OnKey[]): readonly number[] {
   return earlier;
 }
 
-/** Why backwards: the keys of a transaction often have the same beginning. */
+/** Compares backwards, because the keys of a transaction often share a prefix. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;

@@ -37,7 +37,8 @@ export function runFlatTransaction(
   const operations = succeeded ? success : failure;
   const named = uploadsOf(success, failure);
   const uploads = named && new UploadedValues(keyspace, namespace, named);
-  // Why first: an expired key is removed here, with its own revision before that of the transaction.
+  // Look up all keys first: an expired key is removed here, with its own revision before that of
+  // the transaction.
   const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
   return commitTransaction(keyspace, namespace, steps, {
     uploads,
@@ -155,7 +156,7 @@ const INTEGER = /^-?\d{1,16}$/;
 /** NaN if the value is not an integer. */
 function integerOf({ value, contentEncoding }: ValueRecord): number {
   if (value.length > 17 || contentEncoding !== undefined) return NaN;
-  // Why not decoded as UTF-8: bytes that are not valid must not throw.
+  // Do not decode as UTF-8, which would throw on invalid bytes.
   const text = String.fromCharCode(...value);
   const number = INTEGER.test(text) ? Number(text) : NaN;
   // Why: above 2^53-1 the number was rounded, and a small sum would hide that.

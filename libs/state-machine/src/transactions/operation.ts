@@ -4,7 +4,7 @@ import type { Compare } from '../compare.ts';
 import type { Uploaded } from '../uploaded-values.ts';
 
 export interface FlatTransaction {
-  /** If all of them hold, `success` is carried out, otherwise `failure`. */
+  /** If all comparisons hold, `success` is carried out, otherwise `failure`. */
   readonly compares: readonly Compare[];
   /** A list writes each key at most once. */
   readonly success: readonly Operation[];
@@ -12,7 +12,7 @@ export interface FlatTransaction {
 }
 
 export type Operation =
-  /** `isStamped`: apply sets its tags (`stamps.ts`). Such a put is not `uploaded`. */
+  /** If `isStamped` is set, apply sets the put's tags (`stamps.ts`). Such a put is not `uploaded`. */
   | ({
       readonly kind: 'put';
       readonly key: Uint8Array;
@@ -33,7 +33,7 @@ export type Operation =
       readonly ttlMs?: number | undefined;
     };
 
-/** All puts have one shape, and are made without a spread: both matter to their speed. */
+/** For speed, all puts have the same V8 object shape and are built without a spread. */
 export function putOperation(key: Uint8Array, content: Content): Operation {
   const { value, contentType, tags, ttlMs, contentEncoding, lease } = content;
   return { kind: 'put', key, value, contentType, tags, ttlMs, contentEncoding, lease };

@@ -26,14 +26,14 @@ export function copyWork(keyspace: WithFeatures, at: KeyAtHand): number {
   return pairsWork(keyspace, at, true) + at.recordBytes;
 }
 
-/** What a key adds to the work of ending its lease. Without `content`, the key keeps its value. */
+/** What a key adds to the work of removing its lease. Without `content`, the key keeps its value. */
 export function leasedWork(keyspace: WithFeatures, at: KeyAtHand, content?: NewValue): number {
   const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
   const read = readWork(content ? valueWork(content) : at.recordBytes);
   return (PAIRS_PER_CHANGE + 1) * pairWork(at) + read + (derived ?? 0);
 }
 
-/** A time to live or a lease takes a pair when it begins, and another when it ends. */
+/** A TTL or a lease costs one pair when it is set, and another when it is removed. */
 function pairsWork({ features }: WithFeatures, at: KeyAtHand, getsEnd: boolean): number {
   const hadEnd = (at.live?.expiresAt ?? at.live?.lease) !== undefined;
   const ofFeatures = features.pairsPerWrite(at.namespace) ?? 0;

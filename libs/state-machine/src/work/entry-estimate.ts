@@ -18,7 +18,7 @@ import { isRejected, UploadedValues } from '../uploaded-values.ts';
 import { changeWork, copyWork } from './change-work.ts';
 import { STEP_WORK } from './work-meter.ts';
 
-/** No entry removes more items, at any feature level. */
+/** No entry removes more expired items than this, at any feature level. */
 const DUE_MAX = 1_000;
 
 export class EntryEstimate {
@@ -99,7 +99,7 @@ export class EntryEstimate {
     }
   }
 
-  /** A lease from before the work limit may exceed it. */
+  /** A lease from before the work limit may exceed that limit. */
   #addLease(lease: Lease | undefined): void {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;

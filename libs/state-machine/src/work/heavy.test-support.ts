@@ -7,11 +7,11 @@ import { type EntryOptions, put, TestMachine, write } from '../machine.test-supp
 import { type BatchOutcome, type Outcome, RejectCode } from '../outcome.ts';
 
 export const MIB = 1024 ** 2;
-/** So many heavy keys exceed the lowest work limit. */
+/** This many heavy keys exceed the lowest work limit. */
 export const TOO_MANY = 30;
 export const BY_TAG = addIndex('by-tag', ['each:/tags'], { prefix: 'h' });
 
-/** A zero byte is stored as two. */
+/** The key is padded with zero bytes, each of which is stored as two. */
 export function heavyKey(n: number): string {
   return `h${String(n).padStart(3, '0')}`.padEnd(1_024, '\0');
 }

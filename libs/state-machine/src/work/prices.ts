@@ -7,12 +7,12 @@
 import type { NewValue } from '../key-change.ts';
 import { textLength, type UserKey } from '../ordered-keys.ts';
 
-/** A node of the memtable, and the fixed fields of its key and value. */
+/** The cost of a memtable node, plus the fixed fields of its key and value. */
 export const PAIR_WORK = 72;
 const READ_BYTES_PER_WORK = 32;
 const SCANNED_BYTES_PER_WORK = 4;
 
-/** Writing one pair that contains this key. */
+/** The work of writing one pair that contains this key. */
 export function pairWork({ namespace, key }: UserKey): number {
   return PAIR_WORK + namespace.length + textLength(key);
 }
@@ -23,12 +23,12 @@ export function valueWork({ value, contentType, tags }: NewValue): number {
   return work;
 }
 
-/** Reading stored bytes. */
+/** The work of reading stored bytes. */
 export function readWork(bytes: number): number {
   return Math.floor(bytes / READ_BYTES_PER_WORK);
 }
 
-/** Scanning JSON. */
+/** The work of scanning JSON. */
 export function scanWork(bytes: number): number {
   return Math.floor(bytes / SCANNED_BYTES_PER_WORK);
 }

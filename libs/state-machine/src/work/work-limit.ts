@@ -14,13 +14,19 @@ export const WORK_LIMIT_MIN = 16 * MIB;
 export const WORK_LIMIT_MAX = 2_048 * MIB;
 /** The memory of a node without data. */
 const IDLE_BYTES = 128 * MIB;
-/** A flush copies a change, and caches and requests need the rest. */
+/**
+ * Bytes of memory required per byte of work. A flush copies a change, and caches and requests need
+ * the rest.
+ */
 const MEMORY_PER_WORK = 8;
 const KEY = Uint8Array.of(Space.system, System.workLimit);
 
 export interface WorkLimit {
   readonly bytes: number;
-  /** Gateways keep the limit at `workLimitFor` the smallest member. False: an operator has set it. */
+  /**
+   * If true, gateways keep the limit at the `workLimitFor` value of the member with the least
+   * memory. If false, an operator has set the limit.
+   */
   readonly isAutomatic: boolean;
 }
 

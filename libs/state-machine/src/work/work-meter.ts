@@ -15,7 +15,7 @@ import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
 /** Work that can be divided is done in steps of this size. */
 export const STEP_WORK = 4 * 1024 ** 2;
 
-/** Learns of heavy entries while they are applied. An observer must not change the state. */
+/** An observer is notified of heavy entries while they are applied. It must not change the state. */
 export interface WorkObserver {
   readonly threshold: number;
   /** Called when the work of an entry reaches the threshold, and whenever it has doubled. */
@@ -111,7 +111,10 @@ export class WorkMeter {
     }
   }
 
-  /** A lookup has spent this work on an expired key. Within `interruptible`, this may not return. */
+  /**
+   * Records the work that a lookup spent on an expired key. Within `interruptible`, this may throw
+   * to abandon the run.
+   */
   expiredOnLookup(work: number): void {
     if (this.#expiryWork === undefined) return;
     this.#expiryWork += work;

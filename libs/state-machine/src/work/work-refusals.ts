@@ -1,13 +1,14 @@
 /**
- * Refuses what must be atomic and would exceed the work limit: a transaction, or the later end of a lease.
- * The check runs in apply, so it sees exactly the indexes that the write would update.
+ * Refuses atomic changes that would exceed the work limit: a transaction, or the eventual expiry or
+ * revocation of a lease. The check runs in apply, so it sees exactly the indexes that the write
+ * would update.
  */
 import type { KeyWrite } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, type Rejected, rejected } from '../outcome.ts';
 import { changeWork, copyWork, leasedWork } from './change-work.ts';
 
-/** `otherWork` is that of the command's changes that are not among `writes`. */
+/** `otherWork` is the work of the command's changes that are not among `writes`. */
 export function refusedByWork(
   keyspace: Keyspace,
   writes: readonly KeyWrite[],

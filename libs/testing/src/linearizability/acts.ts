@@ -19,7 +19,7 @@ export interface Act {
   readonly compares: readonly Compare[];
   readonly success: readonly TransactionStep[];
   readonly failure: readonly TransactionStep[];
-  /** What was answered. Undefined: the operation may have happened at any time after its call. */
+  /** The recorded answer. If undefined, the operation may have happened at any time after its call. */
   readonly told: Told | undefined;
 }
 
@@ -28,10 +28,10 @@ export type ToldAct = Act & { readonly told: Told };
 
 export interface Told {
   readonly revision: number;
-  /** Whether `revision` belongs to a change by this operation. Undefined: not known. */
+  /** Whether `revision` belongs to a change by this operation. Undefined if unknown. */
   readonly changed: boolean | undefined;
   readonly succeeded: boolean;
-  /** By position of the comparison. Undefined: not known. */
+  /** The failed comparisons by position. Undefined if unknown. */
   readonly failed: ReadonlyMap<number, Seen> | undefined;
   /** Results of the steps that were carried out, in order. */
   readonly steps: readonly ToldStep[];

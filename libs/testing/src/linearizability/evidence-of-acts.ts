@@ -1,4 +1,4 @@
-/** What the answers of a history prove about its revisions, without the content of keys. */
+/** Collects what the answers of a history prove about its revisions, without the content of keys. */
 import type { Act, ToldAct } from './acts.ts';
 import { INTEGER } from './entry-model.ts';
 import type { Seen, TransactionStep } from './several-keys.ts';

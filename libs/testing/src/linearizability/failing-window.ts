@@ -4,9 +4,10 @@
  *
  * Each reduction keeps this true, because it only removes requirements:
  *   - at the end: operations that returned later need not have happened yet
- *   - at the beginning: the key may have any content (`ANY`), and writes under way may have
+ *   - at the beginning: the key may have any content (`ANY`), and writes in flight may have
  *     happened before
  *   - reads and failed conditions are left out if they are not needed
+ *
  * Other writes are never left out. Without them, a correct history could look wrong.
  */
 import { ABSENT, ANY, type KeyState } from './key-state.ts';

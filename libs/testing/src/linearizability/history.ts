@@ -20,7 +20,7 @@ interface OperationBase {
   /** The gateway that answered, or the last one that was tried. */
   readonly gateway?: string;
   readonly key: string;
-  /** Milliseconds. */
+  /** When the client made the call, in milliseconds. */
   readonly call: number;
   /** When the client received the result or gave up. At least `call`. */
   readonly return: number;
@@ -53,7 +53,7 @@ export interface Written {
   readonly kind: 'written';
   readonly version: number;
   readonly revision: number;
-  /** Not every protocol returns it. */
+  /** Not every protocol returns this field. */
   readonly createRevision?: number;
 }
 
@@ -61,7 +61,7 @@ export interface Deleted {
   readonly kind: 'deleted';
   /** Revision of the delete. If there was nothing to delete, that of the store. */
   readonly revision: number;
-  /** Not every protocol returns it. */
+  /** Not every protocol returns this field. */
   readonly existed?: boolean;
 }
 

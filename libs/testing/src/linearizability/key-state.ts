@@ -29,7 +29,7 @@ export type KeyState =
 export interface Present {
   readonly kind: 'present';
   readonly floor: number;
-  /** Undefined: the value was never read. */
+  /** Undefined if the value was never read. */
   readonly value: string | undefined;
   readonly version: number;
   readonly modRevision: number | undefined;
@@ -244,7 +244,7 @@ function conditionFailed(
   if (held) return undefined;
   if (wasAbsent) return seenAbsent(state, revision);
   if (revision < modRevision) return undefined;
-  // Why still `any`: a known entry without its value would match no later read.
+  // The state stays `any`, because a known entry without its value would match no later read.
   if (state.kind === 'any') return raise(state, revision);
   if (state.kind === 'absent' || state.version !== version) return undefined;
   const bound = withModRevision(state, modRevision, taken);

@@ -18,7 +18,7 @@ export interface Step {
   readonly operation: Operation;
   readonly effect: Effect;
   readonly call: number;
-  /** Infinity: the step may have happened at any time after its call, or never. */
+  /** Infinity if the step may have happened at any time after its call, or never. */
   readonly return: number;
 }
 

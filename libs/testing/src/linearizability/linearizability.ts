@@ -1,6 +1,6 @@
 /**
  * Checks whether a history is linearizable. First it checks the rules about revisions for the whole
- * history. Then it searches an order for each key separately. That is enough, because
+ * history. Then it searches for an order for each key separately. That is enough, because
  * linearizability is local (Herlihy and Wing 1990, theorem 1), and no operation here uses two keys.
  * Keys do not exist when a history begins.
  *
@@ -76,7 +76,8 @@ export function checkLinearizability(history: History, options: CheckOptions = {
       gaveUp.push({ key, operations: steps.length, configurations: verdict.configurations });
     } else if (verdict.kind === 'no-order') {
       orderless += 1;
-      // Why skipped: the rule that this key has broken explains the problem better.
+      // A key that has already broken a rule is skipped, because that rule explains the problem
+      // better.
       if (broken.has(key) || orderless > VIOLATIONS_PER_RULE_MAX) continue;
       violations.push(withoutOrder(key, failingWindow(steps)));
     }

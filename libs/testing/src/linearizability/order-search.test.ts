@@ -52,8 +52,8 @@ const simulations = {
 };
 
 /**
- * Runs `agree` on small histories, some of them wrong. It returns the verdict of the brute-force
- * checker.
+ * Runs `agree` on small histories, some of them wrong. `agree` returns the verdict of the
+ * brute-force checker.
  */
 function overSmallHistories(agree: (history: readonly Operation[]) => boolean): void {
   const verdicts = { accepted: 0, rejected: 0 };

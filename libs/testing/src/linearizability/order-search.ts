@@ -1,10 +1,10 @@
 /**
  * Searches for an order of one key's steps that respects real time and the model. It finds one, or
- * proves that there is none. This is the search of Wing and Gong (1993) with the memory of Lowe
- * (2017), without recursion.
+ * proves that there is none. This is the search of Wing and Gong (1993) with the memoization of
+ * Lowe (2017), without recursion.
  *
  * A step may come next if every step that returned before its call was taken. The search takes one
- * step after another, remembers each (steps taken, state), and goes back when no step is possible.
+ * step after another, remembers each (steps taken, state), and backtracks when no step is possible.
  * Four rules shorten it without missing an order:
  *   - A step that does not change the state is taken at once, because it can only fulfil a
  *     requirement.
@@ -215,7 +215,7 @@ const NONE = -1;
  * restored.
  */
 class OpenSteps {
-  /** Indexes are shifted by one, because place 0 is the head. */
+  /** Indexes are shifted by one, because slot 0 is the head. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
 
@@ -253,7 +253,7 @@ class OpenSteps {
 
 /** The earliest deadline among the steps that were not taken. A deadline is a revision. */
 class Deadlines {
-  /** The deadline of each step. Infinity: none. */
+  /** The deadline of each step, or Infinity if it has none. */
   readonly #of: readonly number[];
   /** The steps with a deadline, ordered by it. */
   readonly #order: readonly number[];
@@ -290,7 +290,7 @@ class Deadlines {
   }
 }
 
-/** Makes equal states the same object with the same number. */
+/** Interns states, so that equal states share one object and one id. */
 class StateTable {
   readonly #byText = new Map<string, KeyState>();
   readonly #ids = new Map<KeyState, number>();

@@ -1,6 +1,6 @@
 /**
- * The answer of a store to each operation, in simple code. The checker for several keys is compared
- * with it and shares none of it.
+ * A simple reference store that answers each operation. The checker for several keys is compared
+ * with it and shares no code with it.
  */
 import type { WriteCondition } from './history.ts';
 import type {
@@ -22,7 +22,7 @@ export interface Stored {
 export type State = ReadonlyMap<string, Stored>;
 
 export interface Answer {
-  /** The same object if nothing has changed. */
+  /** The state afterwards, which is the same object if nothing has changed. */
   readonly after: State;
   readonly result: AnyOperation['result'];
 }

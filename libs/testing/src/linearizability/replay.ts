@@ -17,11 +17,11 @@ import type { Evidence } from './evidence-of-acts.ts';
 
 export interface LostAct {
   readonly act: Act;
-  /** The keys that it reads or writes. */
+  /** The keys that the lost write reads or writes. */
   readonly keys: readonly string[];
   /** The only possible revision, if it is known. */
   readonly only: number | undefined;
-  /** Its revision is higher than this. */
+  /** The write's revision is higher than this. */
   readonly above: number;
 }
 
@@ -35,7 +35,7 @@ export interface Verdict {
 /** An answered operation, or a free revision that a lost write may have. */
 interface Moment {
   readonly revision: number;
-  /** Undefined: a free revision. */
+  /** Undefined for a free revision. */
   readonly act: ToldAct | undefined;
 }
 
@@ -47,7 +47,7 @@ interface Configuration {
   readonly used: bigint;
 }
 
-/** The keys because of which there is no order. Empty if the search was given up. */
+/** The keys that make a valid order impossible. Empty if the search was given up. */
 type Conflict = ReadonlySet<string>;
 
 export class Replay {
@@ -99,7 +99,7 @@ export class Replay {
     return this.#configurations > this.#configurationsMax;
   }
 
-  /** Searches an order from here on. Undefined: there is one. */
+  /** Searches for an order from `start`. Returns undefined if one exists. */
   #search(start: Configuration): Conflict | undefined {
     const passed: (Configuration & { readonly name: string })[] = [];
     let conflict = this.#follow(start, passed);
@@ -190,8 +190,9 @@ export class Replay {
   }
 
   /**
-   * The same for configurations that continue in the same way. Revisions that occur in no answer or
-   * comparison are interchangeable, so their numbers are left out.
+   * Returns a memoization key, which is equal for configurations that continue in the same way.
+   * Revisions that occur in no answer or comparison are interchangeable, so their numbers are left
+   * out.
    */
   #nameOf(at: number, entries: Entries, used: bigint): string {
     const { named } = this.#evidence;

@@ -17,7 +17,7 @@ export type RevisionRule =
 
 export interface RuleViolation {
   readonly rule: RevisionRule;
-  /** One sentence. */
+  /** The reason, in one sentence. */
   readonly reason: string;
   /** The operations that contradict each other. */
   readonly operations: readonly Operation[];

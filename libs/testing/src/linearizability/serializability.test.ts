@@ -42,7 +42,7 @@ function done(
   return { kind: 'carried-out', revision, succeeded: failed === undefined, failed, results };
 }
 
-/** The answer of a transaction that only reads: these of its compares have failed. */
+/** The answer of a transaction that only reads: the compares at `places` have failed. */
 function failedAt(...places: readonly number[]): CarriedOut {
   return done(
     1,

@@ -5,7 +5,7 @@
  *
  *   range             a listing has only keys of its range, and each once
  *   answer            a transaction has a result of the right kind for each step of its branch
- *   branch            the failed compares of a transaction are some of its own, each told once
+ *   branch            the failed compares of a transaction are some of its own, each reported once
  *   revision-shared   no two changes have the same revision: a transaction makes all its changes at once
  *   revision-order    an operation that was called after another one returned has no lower revision, and a
  *                     change has a higher one
@@ -65,7 +65,7 @@ export function checkSerializability(
     operations: history.length,
     unknown: history.filter(({ result }) => result.kind === 'unknown').length,
   };
-  // Why no replay then: in a wrong order it would find nothing new.
+  // The replay is skipped, because with a wrong order it would find nothing new.
   if (violations.length > 0) return { ...counts, kind: 'violation', violations, configurations: 0 };
   const answered = acts.flatMap((act) => (act.told ? [{ ...act, told: certain(act.told) }] : []));
   const lost = acts.flatMap((act) => lostOf(act, evidence) ?? []);

@@ -1,6 +1,6 @@
 /**
- * A slow and simple checker for a few operations. It tries every order, and every fate of writes
- * without an answer.
+ * A slow and simple checker for a few operations. It tries every order, and every possible outcome
+ * of writes without an answer.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { answer, type State } from './plain-store.test-support.ts';

@@ -9,7 +9,7 @@ export interface Shape {
   readonly seed: number;
   readonly operations: number;
   readonly keys: number;
-  /** Approximate number of operations that are under way at a time. */
+  /** Approximate number of operations that are in flight at a time. */
   readonly overlap: number;
   readonly unknownPercent: number;
 }

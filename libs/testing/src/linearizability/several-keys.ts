@@ -42,7 +42,7 @@ export interface CarriedOut {
   readonly revision: number;
   /** True if `success` was carried out, false if `failure` was. */
   readonly succeeded: boolean;
-  /** The failed comparisons by position. Undefined: not answered. */
+  /** The failed comparisons by position. Undefined if the protocol does not report them. */
   readonly failed?:
     | readonly {
         readonly place: number;
@@ -53,7 +53,7 @@ export interface CarriedOut {
   readonly results: readonly StepResult[];
 }
 
-/** Undefined fields were not answered. */
+/** Undefined fields were not in the response. */
 export type StepResult =
   | { readonly kind: 'put'; readonly version: number; readonly createRevision?: number | undefined }
   | {
@@ -74,9 +74,9 @@ export interface Seen {
 }
 
 interface Range {
-  /** Included. */
+  /** Inclusive lower bound. */
   readonly from: string;
-  /** Excluded. */
+  /** Exclusive upper bound. */
   readonly to: string;
 }
 

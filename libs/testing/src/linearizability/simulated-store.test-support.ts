@@ -17,7 +17,7 @@ export interface Simulation {
   readonly clients: number;
   readonly operations: number;
   readonly keys: number;
-  /** Percentage of the writes. */
+  /** The percentage of writes that get no answer. */
   readonly unknownPercent?: number;
   readonly refusedPercent?: number;
 }

@@ -39,7 +39,7 @@ withOpenssl('openssl verifies a server by each of its names, and a client as one
   expect(() => openssl(...asServer, admin)).toThrow('purpose');
   expect(openssl('x509', '-in', admin, '-noout', '-subject')).toMatch(/CN ?= ?admin/);
 
-  // What it has signed is no authority.
+  // A certificate that the authority issues is not itself a CA.
   const text = openssl('x509', '-in', certFile, '-noout', '-text');
   expect(text).toContain('CA:FALSE');
   expect(text).toMatch(/Public-Key: \(256 bit\)/);

@@ -1,6 +1,7 @@
 /**
- * An authority in a folder: `ca.crt` and `ca.key`, made once. It signs certificates, and keeps those that are to stay.
- * All files are readable by their owner alone.
+ * A certificate authority stored in a folder as `ca.crt` and `ca.key`, which are created once. It
+ * signs certificates, and can store them in that folder. All files are readable only by their
+ * owner.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -15,7 +16,7 @@ export interface CertificateFiles {
   readonly keyFile: string;
 }
 
-/** A certificate that ends sooner is made anew. */
+/** A certificate that expires within this time is renewed. */
 const RENEWED_MS = 30 * DAY_MS;
 
 export class Authority {
@@ -30,8 +31,9 @@ export class Authority {
   }
 
   /**
-   * Makes it if there is none. `name`: what certificates and browsers call it. Throws `StartError` if its files cannot be
-   * used, and errors of the system if the folder cannot be written to.
+   * Opens the authority, creating it if needed. `name` appears as the issuer in certificates and
+   * browsers. Throws `StartError` if its files cannot be used, or a system error if the folder is
+   * not writable.
    */
   static open(folder: string, name: string, nowMs = Date.now()): Authority {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -56,7 +58,7 @@ export class Authority {
     return new Authority(folder, nowMs, { cert, key });
   }
 
-  /** In PEM. */
+  /** The authority's certificate, in PEM. */
   get cert(): string {
     return this.#own.cert;
   }
@@ -70,8 +72,9 @@ export class Authority {
   }
 
   /**
-   * The same in files of the folder. They stay as long as they are good for the subject and another 30 days.
-   * `file` is their name without its ending.
+   * Issues a certificate and stores it with its key in the folder. Existing files are reused if
+   * they cover the subject and are valid for another 30 days. `file` is the file name without its
+   * extension.
    */
   keep(file: string, subject: Subject): CertificateFiles {
     const files = filesIn(this.#folder, file);
@@ -94,7 +97,7 @@ export class Authority {
   }
 }
 
-/** Undefined: one of them cannot be read, or the key is that of another certificate. */
+/** Returns undefined if the certificate or the key cannot be parsed, or if they do not match. */
 function certificateIn({ cert, key }: KeyPair): X509Certificate | undefined {
   try {
     const certificate = new X509Certificate(cert);

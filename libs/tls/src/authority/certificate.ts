@@ -1,6 +1,7 @@
 /**
- * Makes certificates as OpenSSL, Go and browsers want them: keys of P-256, names in `subjectAltName`, and no use
- * but that for TLS. Node.js makes keys and signatures; the encoding is that of a library.
+ * Creates certificates that OpenSSL, Go and browsers accept: P-256 keys, names in `subjectAltName`,
+ * and key usage limited to TLS. Node.js generates the keys and signatures, and a library does the
+ * ASN.1 encoding.
  */
 import {
   createHash,
@@ -45,24 +46,24 @@ import {
   Version,
 } from '@peculiar/asn1-x509';
 
-/** Both in PEM. */
+/** A certificate and its private key, both in PEM. */
 export interface KeyPair {
   readonly cert: string;
   readonly key: string;
 }
 
 export interface Subject {
-  /** `CommonName`. */
+  /** The `CommonName` of the certificate. */
   readonly name: string;
-  /** Names and addresses at which it serves. None: it is a client alone. */
+  /** The host names and addresses of the server. Empty for a client-only certificate. */
   readonly hosts: readonly string[];
 }
 
 export const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3_650;
-/** Browsers refuse certificates for more than 398 days. */
+/** Browsers refuse certificates that are valid for more than 398 days. */
 const CERTIFICATE_DAYS = 365;
-/** Other machines may have an earlier clock. */
+/** Certificates are backdated by this much, because other machines' clocks may be behind. */
 const CLOCKS_MS = 3_600_000;
 const COMMON_NAME = '2.5.4.3';
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
@@ -79,7 +80,7 @@ export function newAuthority(name: string, nowMs: number): KeyPair {
     fromMs: nowMs - CLOCKS_MS,
     toMs: nowMs + AUTHORITY_DAYS * DAY_MS,
     extensions: [
-      // It signs certificates of processes, and no further authorities.
+      // The authority may sign leaf certificates, but no intermediate authorities.
       extension(id_ce_basicConstraints, new BasicConstraints({ cA: true, pathLenConstraint: 0 })),
       extension(id_ce_keyUsage, new KeyUsage(usages)),
     ],
@@ -87,7 +88,7 @@ export function newAuthority(name: string, nowMs: number): KeyPair {
   return { cert, key: pem(privateKey) };
 }
 
-/** Ends with the authority, if that is sooner than in a year. */
+/** The certificate expires after a year, or with the authority if that is sooner. */
 export function newCertificate(
   authority: KeyPair,
   { name, hosts }: Subject,
@@ -129,7 +130,7 @@ interface Content {
   readonly extensions: readonly Extension[];
 }
 
-/** In PEM. */
+/** Returns the signed certificate in PEM. */
 function signed(key: KeyObject, content: Content): string {
   const { subject, issuer, publicKey, fromMs, toMs, extensions } = content;
   const algorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
@@ -170,7 +171,7 @@ function infoOf(key: KeyObject): SubjectPublicKeyInfo {
   return AsnConvert.parse(key.export({ type: 'spki', format: 'der' }), SubjectPublicKeyInfo);
 }
 
-/** As OpenSSL computes it. */
+/** Computes the key identifier in the same way as OpenSSL. */
 function keyIdOf({ subjectPublicKey }: SubjectPublicKeyInfo): OctetString {
   const hash = createHash('sha1').update(new Uint8Array(subjectPublicKey)).digest();
   return new OctetString(alone(hash));
@@ -188,14 +189,17 @@ function extension(extnID: string, value: object, critical = true): Extension {
   return new Extension({ extnID, critical, extnValue });
 }
 
-/** Positive, and without a zero in front. */
+/** A random serial number that is positive and has no leading zero byte. */
 function serialNumber(): ArrayBuffer {
   const bytes = randomBytes(SERIAL_BYTES);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
   return alone(bytes);
 }
 
-/** Why: a small buffer of Node.js is a part of a larger one. */
+/**
+ * Copies the bytes into their own `ArrayBuffer`, because a small Node.js buffer is a slice of a
+ * shared pool.
+ */
 function alone(bytes: Uint8Array): ArrayBuffer {
   return new Uint8Array(bytes).buffer;
 }

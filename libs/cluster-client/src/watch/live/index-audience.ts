@@ -45,7 +45,7 @@ export class IndexAudience {
   readonly #random: Random;
   /** The groups by the length of their prefix, then by the prefix. */
   readonly #trees = new Map<number, Map<string, IntervalTree<Group>>>();
-  /** Every listener had all changes up to here when it joined. */
+  /** Every listener had all changes up to this revision when it joined. */
   #joinedAt = Infinity;
 
   constructor(index: WatchedIndex, random: Random) {

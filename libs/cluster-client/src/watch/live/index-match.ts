@@ -11,7 +11,7 @@ import { compareBytes } from '@kvstore/std';
 import type { WatchedChange } from '../watched-revision.ts';
 
 export interface WatchedIndex {
-  /** Equal for equal builds. */
+  /** Identifies the build of the index. */
   readonly id: string;
   readonly build: IndexBuild;
   /** The index covers the keys with this prefix. */
@@ -42,7 +42,7 @@ export function putInResult({ namespace, key, record }: Change, term: Uint8Array
   return { namespace, key, record, order: Buffer.from(term).toString('hex') };
 }
 
-/** A put becomes a delete that has nothing of the new value. */
+/** A put becomes a delete that omits the new value. */
 export function removalFromResult(change: Change): WatchedChange {
   const { namespace, key, record } = change;
   if (record.kind === 'tombstone') return change;

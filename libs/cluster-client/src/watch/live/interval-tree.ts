@@ -1,6 +1,7 @@
 /**
- * A map from half-open intervals of strings, which finds those that contain a point in O(log n) steps for each. The tree is a
- * treap (Seidel and Aragon) whose nodes know the highest end below them (CLRS, "Interval trees").
+ * A map from half-open intervals of strings, which finds the intervals that contain a point in
+ * O(log n) steps per result. The tree is a treap (Seidel and Aragon) whose nodes know the highest
+ * end below them (CLRS, "Interval trees").
  */
 import type { Random } from '@kvstore/std';
 

@@ -1,6 +1,7 @@
 /**
- * The live queries that listen to the hub (ADR 39). A change concerns the queries that match its key before or after it.
- * The terms after it are in the change, and those before it are remembered or read from a storage, once for all queries of an index.
+ * The live queries that listen to the hub (ADR 39). A change concerns the queries that match its
+ * key before or after it. The new terms come from the change, and the previous terms are cached or
+ * read from a storage, once for all queries of an index.
  *
  * Invariants
  *   1. Memory does not grow with the results.

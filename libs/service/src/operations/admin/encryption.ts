@@ -1,4 +1,7 @@
-/** Encryption at rest. A reseal goes on after the answer, and the status shows how far it is. */
+/**
+ * The operations for encryption at rest. A reseal continues in the background, and the status shows
+ * its progress.
+ */
 import { failure, isFailure } from '@kvstore/contract';
 import { encryptionStatus, keyMismatch } from '../../status/encryption-status.ts';
 import type { Handlers } from '../operation.ts';

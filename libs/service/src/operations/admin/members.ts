@@ -31,7 +31,7 @@ const onNode = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler 
   memberHandler(({ node }) => ({ kind, node: node as NodeId }));
 
 const remove: Handler<'MemberRemove'> = async (request, context) => {
-  // Ask first, because a removed node can no longer be asked.
+  // Ask for the backup duties first, because a removed node can no longer be asked.
   const duties = await context.identity.backups?.();
   const reply = await onNode('remove')(request, context);
   if (isFailure(reply) || duties === undefined) return reply;

@@ -26,7 +26,7 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
   };
 };
 
-/** A console is not shown the requests of consoles. Every other caller is shown all requests. */
+/** When the caller is the console, console requests are excluded. Every other caller sees all requests. */
 async function requestFigures(
   { recent, call }: OperationContext,
   nowMs: number,

@@ -10,7 +10,7 @@ const nodes = [
     consensus: [{ atMs, commitP99Us: undefined, syncP99Us: 700 }],
     storage: [{ atMs, reads: 7, writes: 38 }],
   },
-  // It is down, or of a version that keeps no minutes.
+  // This node is down, or runs a version without per-minute figures.
   { consensus: undefined, storage: undefined },
 ];
 

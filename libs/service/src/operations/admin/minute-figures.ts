@@ -7,7 +7,10 @@ interface NodeMinutes {
   readonly storage: StorageUsage['minutes'];
 }
 
-/** A node closes a minute with its next sample. Until then a sum would lack its part. */
+/**
+ * A node finalizes a minute only with its next sample. Until then, a cluster total would be missing
+ * that node.
+ */
 const SETTLE_MS = 10_000;
 
 export function minuteFigures(nodes: readonly NodeMinutes[], wallMs: number) {

@@ -1,4 +1,4 @@
-/** `Restore`: checks what is asked for, and has the backup service begin it. */
+/** `Restore`: validates the request, and asks the backup service to start the restore. */
 import type { Draft, RequestOf, RestoreState as RestoreMessage } from '@kvstore/api';
 import {
   BACKUP_ID,
@@ -28,7 +28,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
-  // An older backup service knows no tickets.
+  // An older backup service does not support tickets.
   const acceptedTicket = state?.ticketHash === hash ? ticket : undefined;
   return { restore: state && { ...restoreDocument(state), ticket: acceptedTicket } };
 };

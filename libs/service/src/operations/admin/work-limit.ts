@@ -1,4 +1,7 @@
-/** `WorkLimitGet` and `WorkLimitSet`: the limit for the work of one atomic change, beside the memory of the members. */
+/**
+ * `WorkLimitGet` and `WorkLimitSet`: the limit for the work of one atomic change, reported together
+ * with the memory of the members.
+ */
 import type { Draft, WorkLimit as Shown } from '@kvstore/api';
 import { type WorkLimitView, workLimitView } from '@kvstore/cluster-client';
 import { failure, isFailure, orThrow } from '@kvstore/contract';
@@ -50,7 +53,7 @@ export const workLimitHandlers = {
   },
 } satisfies Partial<Handlers>;
 
-/** A silent member may be the smallest, so the limit does not rise without it. */
+/** A member that did not answer may have the least memory, so the limit rises only if all have answered. */
 function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
   return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
 }

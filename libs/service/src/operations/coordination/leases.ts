@@ -65,7 +65,7 @@ export const leaseHandlers = {
   },
 } satisfies Partial<Handlers>;
 
-/** LEASE_NOT_FOUND if the lease did not exist at `revision` or at a later one. */
+/** Returns LEASE_NOT_FOUND if the lease did not exist at `revision` or at a later one. */
 export async function leaseEnded(
   namespace: string,
   lease: number,

@@ -61,7 +61,10 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   return summary.reply(results);
 };
 
-/** Why field by field: spreads cost several times as much, for each of up to a thousand entries. */
+/**
+ * Copies field by field, because spreads cost several times as much, for each of up to a thousand
+ * entries.
+ */
 function putOf(
   entry: BatchPutEntry,
   namespace: string,

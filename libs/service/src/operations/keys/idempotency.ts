@@ -1,6 +1,6 @@
 /**
- * For requests that consist of several writes. Each write is remembered with its own key, so that a
- * retry repeats none.
+ * Idempotency keys for requests that consist of several writes. Each write is remembered with its
+ * own key, so that a retry repeats none.
  */
 import { createHash } from 'node:crypto';
 import { idempotencyLife } from '@kvstore/state-machine';

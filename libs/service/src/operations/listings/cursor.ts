@@ -17,7 +17,7 @@ const POSITION_BYTES_MAX = 16 * 1024;
 const READ_POINT_BYTES = 16;
 const CURSOR = /^[A-Za-z0-9_-]+$/;
 
-/** Everything in which two listings can differ. */
+/** The parameters that identify a listing. */
 export type Listing = readonly (string | number | boolean)[];
 
 export function encodeCursor(listing: Listing, position: Uint8Array): string {
@@ -42,7 +42,10 @@ export function decodeCursor<Position>(
   }
 }
 
-/** The cursor of the same place in a range or an index, with revision 0: the present. Throws `FailureException`. */
+/**
+ * Returns a cursor for the same position in a range or an index, but with revision 0, which reads
+ * the current state. Throws `FailureException`.
+ */
 export function unpinCursor(cursor: string, listing: Listing): string {
   const position = decodeCursor(cursor, listing, (bytes) => Uint8Array.from(bytes));
   return encodeCursor(listing, position.fill(0, 0, READ_POINT_BYTES));

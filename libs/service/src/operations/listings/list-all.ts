@@ -1,6 +1,6 @@
 /**
- * A whole listing of one revision, in parts. A part is read only when the one before was taken.
- * Each part has the time limit of a request.
+ * A whole listing of one revision, in parts. A part is read only when the previous one has been
+ * consumed. Each part has the time limit of a request.
  */
 import { type ListRequest, PIECE_BYTES_MAX, type ValueForm } from '@kvstore/api';
 import { Limits, orThrow } from '@kvstore/contract';
@@ -12,7 +12,7 @@ import { rangeOf } from './list.ts';
 import type { OperationContext, WholeListing } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
-/** JSON needs up to this many bytes for one. */
+/** JSON escaping expands one byte to at most this many. */
 const ESCAPED_BYTES_MAX = 6;
 
 /** `limit` applies to the whole listing. 0: no limit. Throws `FailureException`. */
@@ -55,12 +55,12 @@ async function* partsOf(
       run.extend();
       return run.ask({ ...query, at, resumeAt });
     };
-    // A refusal would cut the stream, so a later part waits for memory as long as possible.
+    // A refusal would abort the stream, so a later part waits for memory as long as possible.
     part = orThrow(await memory.read(read, footprintOf, Limits.timeoutMsMax));
   }
 }
 
-/** A part, and one piece of its JSON. */
+/** The memory for one part plus one piece of its JSON encoding. */
 function footprintOf({ items }: RangeResult): number {
   return items.length + Math.min(items.length * ESCAPED_BYTES_MAX, PIECE_BYTES_MAX);
 }

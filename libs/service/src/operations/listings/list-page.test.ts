@@ -1,4 +1,7 @@
-/** Random pages, written from the bytes of a storage and by the general codecs from the same records. */
+/**
+ * Compares two encodings of random pages: directly from a storage's bytes, and by the general
+ * codecs from the same records.
+ */
 import {
   encodeJson,
   encodeMessage,
@@ -21,13 +24,13 @@ import { linesOf, ListPage } from './list-page.ts';
 const REPLY = operationOf('List').reply;
 const ENTRY = REPLY.byName.get('entries')?.type as MessageSchema<object>;
 
-/** Without a record it is a common prefix. */
+/** An item without a record is a common prefix. */
 interface Item {
   readonly key: string;
   readonly record: ValueRecord | undefined;
 }
 
-/** In the layout that every released storage sends. */
+/** Encodes the items in the layout that every released storage sends. */
 function resultOf(items: readonly Item[], keysOnly: boolean): RangeResult {
   const writer = new ByteWriter().u8(1).u8(1).u64(7).u64(0).u32(items.length).u32(items.length);
   for (const { key, record } of items) {

@@ -2,7 +2,7 @@
  * The answer to `List`. Its entries stay in the buffers that the storages sent, and are encoded
  * from there as JSON or protobuf.
  *
- * Invariant: both encodings equal those of `message()` by the general codecs.
+ * Invariant: both encodings equal what the general codecs produce from `message()`.
  */
 import {
   type Draft,
@@ -36,7 +36,7 @@ const BEGIN = literal('{"entries":[');
 const COMMA = literal(',');
 const NEWLINE = literal('\n');
 
-/** All pages share this writer, so it must be finished before each pause. */
+/** All pages share this writer, so its output must be taken before each `yield` or `await`. */
 const json = new JsonWriter();
 
 export class ListPage {
@@ -59,8 +59,9 @@ export class ListPage {
   }
 
   /**
-   * Its entries are made each time that they are read. Why: entries that wait in a promise survive a
-   * garbage collection, and copying them there costs more than making them.
+   * Returns a reply whose entries are rebuilt on each access. Entries held by a pending promise
+   * would survive a garbage collection, and copying them in the collector costs more than building
+   * them.
    */
   lazyMessage(): ReplyOf<'List'> {
     const entries = () => this.#entries();
@@ -125,7 +126,7 @@ export class ListPage {
   }
 }
 
-/** The first `limit` entries as lines of JSON, in pieces. There is at least one, which may be empty. */
+/** The first `limit` entries as lines of JSON, in pieces. There is at least one piece, which may be empty. */
 export function* linesOf(
   namespace: string,
   part: RangeResult,

@@ -21,7 +21,7 @@ import { PageRoom } from './page-room.ts';
 import { QueryRun, rangePages } from '../query-run.ts';
 import { cursorAfterPoint, splitPoints } from './split-points.ts';
 
-/** Limits for one answer of a storage, which may end earlier. */
+/** The maximum number of entries in one storage answer. A storage may return fewer. */
 const PART_MAX = 1_000;
 const PART_BYTES_MAX = 1024 * 1024;
 /** Limit for one answer to a count, which needs no room for entries. */
@@ -112,7 +112,7 @@ export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: 
   return encodeCursor(listing, writePosition(at, resumeAt));
 }
 
-/** The cursor of the request, changed to read the present. Throws `FailureException`. */
+/** The cursor of the request, changed to read the current revision. Throws `FailureException`. */
 export function presentListCursor(request: ListRequest): string {
   const { cursor, every } = request;
   const listing = listingOf(request);
@@ -147,7 +147,7 @@ function projectionOf(request: ListRequest): RangeQuery['give'] {
   return request.keys_only ? 'keys' : 'entries';
 }
 
-/** A field that is a part of a key. Throws `FailureException`. */
+/** Returns the bytes of a request field that holds a key or part of one. Throws `FailureException`. */
 export function boundOf<Name extends string>(
   request: Readonly<Record<Name, string>>,
   name: Name,
@@ -164,7 +164,7 @@ function listingOf(request: ListRequest): Listing {
   return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
 }
 
-/** u64 revision (0: the present) · u64 log time (0: none) · u16+key to resume at */
+/** Layout: u64 revision (0: current) · u64 log time (0: none) · u16+key to resume at */
 function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
   const writer = ByteWriter.pooled(resumeAt.length + 18);
   writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);

@@ -1,4 +1,4 @@
-/** `Namespaces`: storages count them in slices, and the sums are computed here. */
+/** `Namespaces`: storages count the namespaces in slices, and the sums are computed here. */
 import type { NamespacesQuery, NamespacesResult } from '@kvstore/state-machine';
 import { readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';

@@ -13,7 +13,7 @@ export class PageRoom {
   limit: number;
   bytesMax = BYTES_MAX;
 
-  /** 0 means the default. Throws `FailureException`. */
+  /** A `limit` of 0 means the default. Throws `FailureException`. */
   constructor(limit: number) {
     if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
     this.limit = limit || LIMIT_DEFAULT;
@@ -23,7 +23,7 @@ export class PageRoom {
     return this.limit <= 0 || this.bytesMax <= 0;
   }
 
-  /** `entry` is undefined if only its name is returned. */
+  /** `entry` is undefined if only the key is returned. */
   take(key: Uint8Array, entry?: Pick<KvEntry, 'value' | 'contentType' | 'tags'>): void {
     this.limit -= 1;
     this.bytesMax -= ENTRY_BYTES + key.length;

@@ -18,14 +18,14 @@ export class Scan {
   #hasBegun = false;
   #heldBytes = 0;
 
-  /** `remedy`: what to do if the time is too short. */
+  /** `remedy` is the advice that the error message gives if the scan times out. */
   constructor(request: ReadFields, context: OperationContext, remedy: string) {
     this.#run = new QueryRun(context.client, readOptionsOf(request), context.timeoutMs);
     this.#context = context;
     this.#remedy = remedy;
   }
 
-  /** Whether an answer that can end with a cursor should do so now. */
+  /** Whether the deadline is near, so that a paginated answer should end now with a cursor. */
   get isLate(): boolean {
     return this.#run.isLate;
   }
@@ -36,7 +36,10 @@ export class Scan {
     this.#heldBytes = bytes;
   }
 
-  /** A caller that keeps a slice beyond the present turn passes `bytesOf`. Throws `FailureException`. */
+  /**
+   * A caller that keeps a slice beyond the current event-loop turn passes `bytesOf`. Throws
+   * `FailureException`.
+   */
   async ask<Asked extends Query>(
     query: Asked,
     bytesOf?: (slice: ResultOf<Asked>) => number,
@@ -61,7 +64,7 @@ export class Scan {
   }
 }
 
-/** Asks for the first slice of the entries with a prefix. Throws `FailureException`. */
+/** Builds the query for the first slice of the entries with a prefix. Throws `FailureException`. */
 export function entriesQuery({
   namespace,
   prefix,
@@ -70,13 +73,13 @@ export function entriesQuery({
   return rangeOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
 }
 
-/** The point that a request names. Undefined: the present. */
+/** Returns the read point that a request names, or undefined for the current state. */
 export function pointOf({ revision }: { readonly revision: number }): ReadPoint | undefined {
   const at = revisionOf(revision, 'revision');
   return at && { revision: at, logTime: undefined };
 }
 
-/** For a cursor: u64 revision · u64 log time (0: none) */
+/** Writes a read point into a cursor: u64 revision · u64 log time (0: none) */
 export function writePoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
   return writer.u64(at.revision).u64(at.logTime ?? 0);
 }

@@ -21,7 +21,7 @@ import type { QueryRun } from '../query-run.ts';
 
 interface Position {
   readonly at: ReadPoint | undefined;
-  /** Keys from `resumeAt` on that come before the next split point. */
+  /** The number of keys to skip from `resumeAt` to reach the next split point. */
   readonly skip: number;
   readonly resumeAt: Uint8Array;
 }

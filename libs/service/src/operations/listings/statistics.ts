@@ -25,7 +25,7 @@ export class Statistics {
     this.#scaled += value * SCALE;
   }
 
-  /** Never outside the extremes, which rounding could otherwise cause. */
+  /** The mean is clamped between the minimum and the maximum, because rounding could put it outside. */
   get mean(): number {
     const sum = this.#sum + this.#compensation;
     const mean = Number.isFinite(sum) ? sum / this.count : this.#scaled / this.count / SCALE;

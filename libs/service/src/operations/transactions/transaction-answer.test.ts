@@ -1,4 +1,7 @@
-/** Random answers, written from their results and by the general codecs from their message. */
+/**
+ * Compares two encodings of random answers: directly from their results, and by the general codecs
+ * from their message.
+ */
 import { encodeJson, encodeMessage, operationOf } from '@kvstore/api';
 import type { Revision } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';

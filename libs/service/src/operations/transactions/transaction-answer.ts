@@ -2,7 +2,7 @@
  * The answer to `Transaction`. It is written as JSON or protobuf from the results that the storage
  * sent, without a message for each of them.
  *
- * Invariant: both encodings equal those of `message()` by the general codecs.
+ * Invariant: both encodings equal what the general codecs produce from `message()`.
  */
 import {
   type Draft,
@@ -26,7 +26,7 @@ import { entryOf } from '../entry.ts';
 export interface DoneOperation {
   readonly key: string;
   readonly result: OperationResult;
-  /** What a get has found. */
+  /** The entry that a get has found. */
   entry: KvEntry | undefined;
 }
 
@@ -45,7 +45,7 @@ const ENTRY = literal(',"entry":');
 const RESULT_END = literal('}');
 const END = literal(']}');
 
-/** All answers share these writers, so they must be finished before each pause. */
+/** All answers share these writers, so their output must be taken before each `yield` or `await`. */
 const json = new JsonWriter();
 const proto = new ProtoWriter();
 
@@ -110,7 +110,8 @@ export class TransactionAnswer {
   protobuf(): Buffer {
     proto.clear().bool(1, this.#succeeded).uint(2, this.revision);
     for (const { key, result, entry } of this.#operations) {
-      // Most entries need two bytes for their length. With the right room, nothing is moved.
+      // Most entries need a two-byte length prefix. Reserving the right size avoids moving the
+      // bytes later.
       const room = entry === undefined ? 1 : 2;
       const start = proto.open(3, room);
       proto.text(1, TYPES[result.kind]).text(2, key);

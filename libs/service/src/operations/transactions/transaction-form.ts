@@ -43,7 +43,7 @@ function unusedField(operation: TransactionOperation): string | undefined {
   return field && `${field}, which ${type} does not take: it has ${ALLOWED_FIELDS[type]}`;
 }
 
-/** The first field that is set, of those that only a put takes. */
+/** Returns the name of the first put-only field that is set. */
 function firstContent(operation: TransactionOperation): string | undefined {
   if (operation.value.length > 0) return 'value';
   if (operation.content_type !== '') return 'content_type';
@@ -55,8 +55,8 @@ function firstContent(operation: TransactionOperation): string | undefined {
 }
 
 /**
- * Refuses empty conditions. A client gets them when its number is undefined, because JSON then
- * leaves out the field.
+ * Refuses empty conditions. A client sends one by accident when the number to compare is undefined,
+ * because JSON then leaves out the field.
  */
 function conditionFault(
   { conditions }: TransactionOperation,

@@ -32,7 +32,7 @@ export function doneOperations(
   });
 }
 
-/** The revision of a value that has to be read. 0: there is none. */
+/** The revision of a value that has to be read, or 0 if there is none. */
 export function unreadAt({ result }: DoneOperation): Revision {
   return result.kind === 'got' && result.record === undefined
     ? result.modRevision
@@ -40,8 +40,8 @@ export function unreadAt({ result }: DoneOperation): Revision {
 }
 
 /**
- * Adds the other values to `done`. Throws `FailureException` if one cannot be read. The writes of
- * the transaction are applied all the same.
+ * Reads the large values and adds them to `done`. Throws `FailureException` if one cannot be read.
+ * The writes of the transaction are applied all the same.
  */
 export async function readLargeValues(
   done: readonly DoneOperation[],
@@ -68,7 +68,10 @@ export async function readLargeValues(
   }
 }
 
-/** Reports a failed read after the commit. Its own failure would claim that nothing was written. */
+/**
+ * Reports a failed read after the commit. The read's original failure would claim that nothing was
+ * written.
+ */
 export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
   const detail = `The transaction is applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });

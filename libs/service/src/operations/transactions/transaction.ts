@@ -1,7 +1,7 @@
 /**
- * `Transaction`: all of its changes or none. The conditions of `operations` must hold, otherwise
- * the transaction fails. `compare` decides between `success` and `failure`, and both are successful
- * answers.
+ * `Transaction`: applies all of its changes or none. The conditions of `operations` must hold,
+ * otherwise the transaction fails. `compare` decides between `success` and `failure`, and both are
+ * successful answers.
  */
 import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
@@ -48,11 +48,11 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
 
 const CONFLICT = 409;
 
-/** A condition of the operation at `place`. */
+/** A condition of the operation at index `place`. */
 interface Condition {
   readonly place: number;
   readonly key: string;
-  /** Its name in the request. */
+  /** The condition's field name in the request. */
   readonly name: string;
   readonly compare: Compare;
 }

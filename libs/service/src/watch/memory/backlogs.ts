@@ -2,8 +2,8 @@
  * Tracks the connections whose clients have not read what their watches wrote. A message keeps its memory until it is
  * read, even after its watch has ended.
  *
- * Invariant: while anything waits for memory, a connection that stays backed up is closed: after `STALLED_MS_MAX`, and
- * as long again for each `BACKLOG_STEP_BYTES` that it has to read.
+ * Invariant: while anything waits for memory, a connection that stays backed up is closed: after
+ * `STALLED_MS_MAX`, plus the same time for each `BACKLOG_STEP_BYTES` that it has to read.
  *
  * Many stalled clients would take the memory one after another, each for that long. So each round of disconnects halves
  * the time, until nothing waits.
@@ -26,9 +26,12 @@ const SWEEP_MS = 25;
 
 interface Backlog {
   readonly holds: Pick<Hold, 'release'>[];
-  /** Counted in sweeps, so that a busy gateway does not blame its clients. */
+  /**
+   * How long the client has stalled. The time is counted in sweeps, so that a busy gateway does not
+   * blame its clients.
+   */
   stalledMs: number;
-  /** At the last sweep. */
+  /** The unsent bytes at the last sweep. */
   unsentBytes: number;
 }
 
@@ -40,7 +43,7 @@ export class Backlogs {
   #allowedMs = STALLED_MS_MAX;
   disconnects = 0;
 
-  /** `bytesMax` limits the sum of what is unsent without a reservation. */
+  /** `bytesMax` limits the total of unsent bytes that have no reservation. */
   constructor(bytesMax: number, isContended: () => boolean) {
     this.#bytesMax = bytesMax;
     this.#isContended = isContended;
@@ -57,7 +60,7 @@ export class Backlogs {
     else if (hold !== undefined) backlog.holds.push(hold);
   }
 
-  /** The client has read enough for its watches to continue. */
+  /** Called when the client has read enough for its watches to continue. */
   drained(connection: WatchConnection): void {
     const backlog = this.#all.get(connection);
     if (backlog === undefined) return;

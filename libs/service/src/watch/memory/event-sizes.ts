@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
 
-/** Sums over some events. A previous entry counts as an event of its own. */
+/** Size totals for a set of events. A previous entry counts as an event of its own. */
 export class EventSizes {
   events = 0;
   /** Events that have a value. */
@@ -40,11 +40,11 @@ export class EventSizes {
 
 /** How a protocol encodes events. */
 export interface MessageFormat {
-  /** Watches of one range and one format name share their messages. Undefined: this watch shares none. */
+  /** Watches of one range and one format name share their messages. Undefined if this watch shares none. */
   readonly name: string | undefined;
   /** The protocol's own limit on a message. */
   readonly bytesMax?: number;
-  /** An upper bound of the encoded events. */
+  /** Returns an upper bound on the encoded size of the events. */
   bytesOf(sizes: EventSizes): number;
 }
 
@@ -56,7 +56,7 @@ const REPLACEMENT_BYTES = 3;
 /** The length of `,"left":true`, or of `order` without its value. */
 const LIVE_FIELD_BYTES = 12;
 const ATTRIBUTE_JSON_MAX = 32 * 1024;
-/** Field names, numbers and times. */
+/** The bytes taken by field names, numbers and times. */
 const OVERHEAD = { json: { event: 80, entry: 340 }, protobuf: { event: 28, entry: 96 } } as const;
 
 export const LARGEST_ENTRY: EventSizes = Object.assign(new EventSizes(), {
@@ -92,7 +92,7 @@ export function sizesOf({ changes }: WatchedRevision): EventSizes {
   return sizes;
 }
 
-/** An upper bound of a value in JSON, as text or in base64. */
+/** An upper bound on the length of a value in JSON, as text or in base64. */
 export function jsonLengthOf(value: Uint8Array): number {
   return isUtf8(value) ? escapedLength(value, 1) : 4 * Math.ceil(value.length / 3);
 }

@@ -1,20 +1,22 @@
 /**
- * A part of the `AnswerBudget` for changes on their way to clients. Holds with the same key share one reservation.
+ * A part of the `AnswerBudget` for changes in flight to clients. Holds with the same key share one
+ * reservation.
  *
  * Invariants
  *   1. Reservations are granted in the order of their requests.
- *   2. A grant fits both the pool and the budget, unless the pool is empty. So anything is granted in the end.
+ *   2. A grant fits both the pool and the budget, unless the pool is empty. So every request is
+ *      eventually granted.
  */
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import { AnswerMemory } from '../../answers/answer-memory.ts';
 
 export interface Hold<Value = unknown> {
   readonly isGranted: boolean;
-  /** Resolves at the grant, or when all holders have released it. */
+  /** Resolves when the reservation is granted, or when all holders have released it. */
   readonly granted: Promise<void>;
-  /** What the memory is for. Only the first holder that calls this makes it. */
+  /** Returns the shared value that the memory was reserved for. Only the first caller's `make` runs. */
   share(make: () => Value): Value;
-  /** Sets the size, whether or not that fits. */
+  /** Sets the size, even if that exceeds the pool. */
   resize(bytes: number): void;
   /** May be called more than once. */
   release(): void;
@@ -68,7 +70,7 @@ export class MemoryPool<Value = unknown> {
     };
   }
 
-  /** Counts memory that exists already. A negative number gives it back. */
+  /** Counts memory that is already allocated. A negative number releases memory. */
   add(bytes: number): void {
     this.#memory.add(bytes);
     if (bytes <= 0) this.#grant();

@@ -16,17 +16,20 @@ import { type Hold, MemoryPool } from './memory-pool.ts';
 const MIB = 1024 ** 2;
 /** Enough for one value whose every byte is escaped in JSON. */
 const ORDINARY_BYTES_MAX = 2.5 * MIB;
-/** From a change of one key with its previous value, to the longest string of a JavaScript client. */
+/**
+ * Bounds on the size limit of a message. `min` fits one change with its previous value, and `max`
+ * fits the longest string of a JavaScript client.
+ */
 const MESSAGE_BYTES = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
 const READS = { min: 4, max: 64 } as const;
 
 export class WatchMemory {
-  /** Revisions that wait for their turn. */
+  /** Memory for queued revisions. */
   readonly revisions: MemoryPool<WatchedRevision>;
   readonly messages: MemoryPool<SharedMessage>;
   /** A pool of its own, so that ordinary messages do not queue behind a large one. */
   readonly largeMessages: MemoryPool<SharedMessage>;
-  /** What connections copy of shared messages. */
+  /** Memory for the copies that connections make of shared messages. */
   readonly copies: MemoryPool;
   readonly backlogs: Backlogs;
   readonly messageBytesMax: number;
