@@ -17,14 +17,17 @@ import type {
 import { crash } from '@kvstore/std';
 import type { OpenedService } from './open-service.ts';
 
-/** Errors that another node may not have. A full destination is full for all. */
+/**
+ * Errors that may be specific to this node. A full destination is not listed, because it is full
+ * for all nodes.
+ */
 const OF_ONE_NODE = new Set<string | undefined>([
   'TARGET_INVALID',
   'TARGET_DENIED',
   'TARGET_UNREACHABLE',
 ]);
 const ENTRIES_MAX = 1_000;
-/** The answer to a restore does not wait for the list. */
+/** An empty list for the reply to a restore request, which does not wait for the real list. */
 const NOTHING: BackupList = { backups: [], unreadable: [] };
 
 export async function answerBackupRequest(
@@ -32,7 +35,7 @@ export async function answerBackupRequest(
   { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
 ): Promise<BackupAnswer> {
   if (wantedTag !== clusterTag) return { kind: 'other-store' };
-  // Why ignored: the result is in the state and in the log.
+  // The rejection is ignored, because the service records the result in its state and in the log.
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);
   if (request.kind === 'verify-all') service.verifyAll().catch(crash);
@@ -40,8 +43,8 @@ export async function answerBackupRequest(
     request.kind === 'restore'
       ? await restores.restore(request).then(() => undefined, troubleOf)
       : undefined;
-  // Why: a job that ends while the list is read may be missing in it, and so is not reported as
-  // finished.
+  // Read the state first: a job that finishes while the list is read may be missing from the list,
+  // and must not be reported as finished.
   const { running: before } = service.state;
   const isOfRestore = request.kind === 'restore' || request.kind === 'restore-state';
   const listed = isOfRestore ? NOTHING : await service.list().catch(troubleOf);
@@ -56,7 +59,7 @@ export async function answerBackupRequest(
     ranges,
     isVerifyingAll,
   } = service.state;
-  // Why the last one: an empty list would say that there are no backups.
+  // If listing fails, use the last known list. An empty list would claim that there are no backups.
   const list = 'backups' in listed ? listed : service.lastList;
   return {
     kind: 'backups',
@@ -85,7 +88,10 @@ export async function answerBackupRequest(
   };
 }
 
-/** For the node that runs the service, and so for the status of the cluster. */
+/**
+ * The destination error to report to the node that runs the service, which passes it on to the
+ * cluster status.
+ */
 export function destinationTrouble({
   archiveError,
   health,

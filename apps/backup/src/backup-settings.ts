@@ -14,15 +14,13 @@ import { StartError } from '@kvstore/lifecycle';
 export interface BackupSettings extends Destination {
   readonly schedule: Schedule;
   readonly retention: RetentionRule;
-  /** Undefined: backups are not copied. */
+  /** The destination and retention of backup copies, or undefined if backups are not copied. */
   readonly copy: { readonly target: TargetSettings; readonly retention: RetentionRule } | undefined;
-  /**
-   * Fraction of the keys that is compared after each backup. Undefined: backups are not verified.
-   */
+  /** Fraction of the keys that is compared after each backup. Undefined if backups are not verified. */
   readonly sampleRate: number | undefined;
 }
 
-/** Undefined: no backup target is configured. Throws `StartError` for conflicting settings. */
+/** Returns undefined if no backup target is configured. Throws `StartError` for conflicting settings. */
 export function backupSettings(config: Config): BackupSettings | undefined {
   const { backupTimeZone: timeZone, backupDaily: daily, backupWeekly: weekly } = config;
   try {

@@ -1,6 +1,6 @@
 /** Injection tokens of the backup service. */
 
-/** The service of this process: its `OpenedService`. */
+/** Injects the `OpenedService` of this process. */
 export const BACKUPS = Symbol('Backups');
-/** The identity of this process: its `Self`. */
+/** Injects the `Self` (identity) of this process. */
 export const BACKUP_SELF = Symbol('BackupSelf');

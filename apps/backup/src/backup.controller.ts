@@ -1,4 +1,4 @@
-/** The control plane of a backup service: its identity, its backups, and what it is to do. */
+/** The control plane of a backup service: reports its identity and its backups, and accepts job requests. */
 import { Controller, Inject } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import type { AddressedBackupRequest, BackupAnswer, Hello, HelloRequest } from '@kvstore/contract';

@@ -49,13 +49,13 @@ export interface ServiceContext {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly nodes: readonly NodeId[];
-  /** Read if no consensus process has an entry any more. */
+  /** The fallback source for log entries that no consensus process has any more. */
   readonly archive: EntryArchive | undefined;
-  /** Reads what a backup is compared with, and writes what is restored. */
+  /** Reads cluster data to verify backups, and writes restored data. */
   readonly client: RestoreServiceOptions['client'] &
     RegistryClient &
     Pick<ClusterClient, 'status' | 'logClock' | 'memberNames'>;
-  /** Has the cluster's master key. Only making a backup needs it. */
+  /** Holds the cluster's master key, which is needed only to make a backup. */
   readonly keyring?: Keyring | undefined;
   /** This process's data directory. Scratch stores are created below it. */
   readonly dataPath: string;
@@ -70,13 +70,13 @@ export interface ServiceContext {
 export interface OpenedService {
   readonly service: BackupService;
   readonly restores: RestoreService;
-  /** For messages. */
+  /** The name of the backup destination, for messages. */
   readonly target: string;
   /** Identifies the cluster that is backed up. */
   readonly clusterTag: number;
 }
 
-/** A member that does not answer delays a backup by as much. */
+/** Timeout of status requests. An unresponsive member delays a backup by this long. */
 const STATUS_MS = 2_000;
 const ANY_KEY: GetRequest = {
   namespace: 'default',
@@ -86,7 +86,10 @@ const ANY_KEY: GetRequest = {
   atRevision: undefined,
 };
 
-/** A target that cannot be opened fails each job, and not the start. Closing is registered with `shutdown`. */
+/**
+ * If the target cannot be opened, the service still starts, and each job fails. Registers its
+ * cleanup with `shutdown`.
+ */
 export async function openService(
   settings: BackupSettings,
   context: ServiceContext,
@@ -131,7 +134,7 @@ export async function openService(
       clusterTag,
       version,
       committed: async () => {
-        // The backup is dated right after this.
+        // Sync the clock now, because the backup gets its timestamp right after this.
         const [nodes] = await Promise.all([context.client.status(STATUS_MS), logClock.sync()]);
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
       },
@@ -165,7 +168,7 @@ export async function openService(
   return { service, restores, target: target.name, clusterTag };
 }
 
-/** `note`: the file in which the mount of a folder is remembered. */
+/** `note` is the path of the file that records the mount of a backup folder. */
 async function open(
   settings: TargetSettings,
   note: string,
@@ -198,7 +201,10 @@ function startRetentionClock(
   return clock;
 }
 
-/** A linearizable read shows that the leader is the present one, and has committed all that came before its term. */
+/**
+ * A linearizable read proves that the leader is current, and has committed all entries from before
+ * its term.
+ */
 async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
   const read = await client.get(ANY_KEY, STATUS_MS);
   if (isFailure(read)) return undefined;

@@ -1,4 +1,7 @@
-/** The backup service as a thread of a node. `BackupThread` starts it, and serves the buses of that node to it. */
+/**
+ * Runs the backup service as a thread of a node. `BackupThread` starts the thread, and gives it
+ * access to the node's buses.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { BackupService } from '@kvstore/backup';
 import { PortBus } from '@kvstore/bus';
@@ -16,7 +19,7 @@ import { assert, crash } from '@kvstore/std';
 import { destinationTrouble } from './backup-report.ts';
 import { GROUP, serveBackup } from './start-backup.ts';
 
-/** Resolves when the service works. Throws `StartError`. */
+/** Resolves when the service is running. Throws `StartError`. */
 export async function serveInThread(): Promise<void> {
   assert(parentPort !== null, 'this runs in a thread of its own');
   const main = parentPort;

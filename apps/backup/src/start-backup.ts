@@ -87,19 +87,25 @@ export async function startBackup(start: ServiceStart): Promise<void> {
 }
 
 interface BackupOptions {
-  /** Its frames are those of the backup service. */
+  /** The cluster connection, which uses the backup service's frames. */
   readonly connection: Omit<ClusterConnection, 'lanes'> & { readonly lanes: Lanes };
-  /** Reaches only other processes, to detect one with the same name. */
+  /** A bus that reaches only other processes, used to detect a process with the same name. */
   readonly outside: Bus;
-  /** Read if no consensus process has an entry any more. Absent: there is no archive. */
+  /**
+   * Opens the fallback source for log entries that no consensus process has any more. Absent if
+   * there is no archive.
+   */
   readonly archive?: (frames: FrameCodec) => EntryArchive;
-  /** The members that it asks first. */
+  /** The members to contact first. */
   readonly nodes: readonly NodeId[];
-  /** Absent: they are asked for it. */
+  /** If absent, the cluster id is requested from `nodes`. */
   readonly clusterId?: string | undefined;
-  /** Set beside a storage: only the cluster of its data is backed up. */
+  /**
+   * Set when running alongside a storage, so that only the cluster that owns the storage's data is
+   * backed up.
+   */
   readonly clusterTag?: number | undefined;
-  /** Called when it takes requests. Its work begins when this resolves. */
+  /** Called once the service accepts requests. Its jobs start when the returned promise resolves. */
   readonly opened: (service: OpenedService['service']) => Promise<unknown>;
   readonly dataPath: string;
 }
@@ -119,7 +125,8 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   logPlainTraffic(log, plainToBackups(config));
   const name = config.backupName;
   const { secret, localTag, lanes, metrics, subjects } = connection;
-  // Why the time: it stores nothing of its own, so it cannot count its starts.
+  // The time serves as the incarnation, because the service has no persistent state in which to
+  // count its starts.
   const incarnation = Date.now();
   const frames = connection.frames(incarnation);
   const self = new Self(ROLE, name);
@@ -182,8 +189,9 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
 }
 
 /**
- * Asks the members until one knows it: a cluster has its id when it is founded. Marks name them, as all founders may be gone.
- * A store that has a leader is preferred, because a member of a former store may still answer.
+ * Polls the members until one knows the cluster id, which is assigned at founding. Members are
+ * discovered from marks, because all founders may be gone. A store that has a leader is preferred,
+ * because a member of a former store may still answer.
  */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,

@@ -1,6 +1,6 @@
 /**
- * Notices that the store which a backup service backs up has been replaced, as after the loss of all
- * nodes or a recovery. The rules are those of a gateway without a disk, so that both follow the same store.
+ * Detects that the store being backed up has been replaced, as after the loss of all nodes or a
+ * recovery. The rules are those of a gateway without a disk, so that both follow the same store.
  */
 import { ClusterChoice } from '@kvstore/cluster-client';
 import {
@@ -18,13 +18,13 @@ export interface StoreMonitorOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
-  /** The store that is backed up. */
+  /** Identifies the store that is backed up. */
   readonly clusterTag: number;
-  /** The initial members of that store. Marks replace them. */
+  /** The initial members of the store. Marks update the list. */
   readonly members: readonly NodeId[];
-  /** The store has been silent for a while, and another one has a leader. */
+  /** Called when the store has been silent for a while, and another store has a leader. */
   readonly onReplaced: () => void;
-  /** Both stores are running. `detail` names their members. */
+  /** Called when both stores are running. `detail` names their members. */
   readonly onOtherStore: (detail: string) => void;
 }
 

@@ -21,7 +21,7 @@ export async function runCommandLine(
     report(error, undefined, wantsJson(line));
   });
   const [options, named] = leadingOptions(line);
-  // `kvstore help get`
+  // Rewrite `kvstore help get` as `kvstore get --help`.
   const words = named[0] === 'help' && named.length > 1 ? [...named.slice(1), '--help'] : named;
   const command = clientCommandOf(words);
   try {
@@ -49,7 +49,7 @@ export async function runCommandLine(
   }
 }
 
-/** `kvstore --endpoints a get k`: the options before the command. */
+/** Splits off the options before the command, as in `kvstore --endpoints a get k`. */
 function leadingOptions(line: readonly string[]): readonly [readonly string[], readonly string[]] {
   let at = 0;
   for (;;) {
@@ -79,7 +79,7 @@ function otherCommands(services: readonly Command[]): readonly Command[] {
   ];
 }
 
-/** Tasks that people look for in a group, and that are not one of its subcommands. */
+/** Hints for tasks that users expect in a command group, but that have no subcommand there. */
 const SEE_ALSO: Readonly<Record<string, string>> = {
   member: 'To replace a node, see kvstore docs recovery.\n',
 };
@@ -116,7 +116,7 @@ function wantsJson(line: readonly string[]): boolean {
   );
 }
 
-/** How a TLS port answers a plain HTTP request. */
+/** The error that a plain HTTP request gets from a TLS port. */
 const RESET = /from http:.*ECONNRESET/;
 
 function report(error: unknown, command: string | undefined, isJson: boolean): void {
@@ -139,7 +139,7 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       `kvstore ${command} --help shows how it is used`,
     error instanceof KvError &&
       exitCode === ExitCode.noServer &&
-      // With an id, a gateway has answered, and its message names the cause.
+      // A request id means that a gateway has answered, and its message names the cause.
       error.requestId === undefined &&
       `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
     KvError.is(error, 'ROUTE_NOT_FOUND') &&
@@ -150,6 +150,6 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
         : '--user and --password-file name a user, --token-file or KVSTORE_TOKEN_FILE a file with a token'),
   ].filter(Boolean);
   notice([error.message.replace(/[.]$/, ''), ...hints].join('. '));
-  // Why exit now: pending requests may still be retried.
+  // Exit now, or pending requests may keep retrying.
   if (exitCode === ExitCode.noServer) process.exit();
 }

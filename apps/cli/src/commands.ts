@@ -38,12 +38,12 @@ export const commands: readonly Command[] = [
   },
 ];
 
-/** Each has a bundle of its own. */
+/** Each service has its own bundle. */
 function service(name: string, app: string): Command {
   return {
     name,
     async run(words) {
-      // It reads its own command line, and takes the name of the program for its help.
+      // The service parses `process.argv` itself, and shows the program name in its help.
       process.argv.splice(1, Infinity, `kvstore ${name}`, ...words);
       callByKvstore(process.env);
       exitWithShell(process);

@@ -6,7 +6,10 @@ import { escapeControls } from './terminal.ts';
 
 export interface Command {
   readonly name: string;
-  /** `words`: what follows its name. Resolves when its output is complete; the process may keep running. */
+  /**
+   * `words` are the arguments after the command name. Resolves when the output is complete; the
+   * process may keep running.
+   */
   run(words: readonly string[]): Promise<void>;
 }
 
@@ -17,7 +20,7 @@ export interface Terminal {
   readonly fail: () => void;
 }
 
-/** Without a command: the help, and a failure unless it was asked for. */
+/** Without a command, prints the help, and fails unless help was requested. */
 export async function dispatch(
   [name, ...words]: readonly string[],
   commands: readonly Command[],

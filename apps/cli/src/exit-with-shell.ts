@@ -11,7 +11,7 @@ export interface Process {
   kill(pid: number, signal: 'SIGTERM'): unknown;
 }
 
-/** The shell is the one that `scripts/kvstore.sh` names in KV_SHELL, if there is one. */
+/** Monitors the shell whose pid `scripts/kvstore.sh` has put in KV_SHELL, if any. */
 export function exitWithShell(self: Process): void {
   const shell = Number(self.env['KV_SHELL']);
   if (shell === 0 || Number.isNaN(shell)) return;

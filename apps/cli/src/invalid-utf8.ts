@@ -1,10 +1,13 @@
-/** Node.js replaces the bytes of a command line that are not UTF-8 with U+FFFD: another key or value than was given. */
+/**
+ * Detects invalid UTF-8 on the command line. Node.js replaces such bytes with U+FFFD, which would
+ * silently change a key or value.
+ */
 import { isUtf8 } from 'node:buffer';
 import { UsageError } from '@kvstore/config';
 import { readProc } from '@kvstore/system';
 import { notice } from './terminal.ts';
 
-/** Only Linux has the original bytes. */
+/** Only Linux exposes the original bytes. */
 export function refuseInvalidUtf8(line: readonly string[]): void {
   const word = line.find((each) => each.includes('\ufffd'));
   if (word === undefined || !hasInvalidBytes('cmdline')) return;
@@ -13,7 +16,10 @@ export function refuseInvalidUtf8(line: readonly string[]): void {
   );
 }
 
-/** The same happens to the variables that a program inherits. Why no refusal: it may not need them. */
+/**
+ * Invalid UTF-8 is also replaced in the variables that a program inherits. This is only a warning,
+ * because the program may not need them.
+ */
 export function warnOfInvalidVariables(): void {
   const names = Object.keys(process.env).filter((name) => process.env[name]?.includes('\ufffd'));
   if (names.length === 0 || !hasInvalidBytes('environ')) return;

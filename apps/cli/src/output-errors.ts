@@ -1,7 +1,10 @@
-/** What a process does when nothing reads its output any more, as `head` after some lines, or when its disk is full. */
+/** Handles errors on standard output: a closed pipe, as after `head` exits, or a full disk. */
 import { fstatSync, writeFileSync } from 'node:fs';
 
-/** Exits quietly without a reader, and after `onFailure` at any other error. For commands that only print. */
+/**
+ * Exits quietly if the pipe is closed. On any other error, calls `onFailure` and exits. Meant for
+ * commands that only print.
+ */
 export function exitOnOutputError(onFailure: (error: Error) => void): void {
   if (fstatSync(1).isFile()) process.stdout._write = writeWhole;
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -10,7 +13,10 @@ export function exitOnOutputError(onFailure: (error: Error) => void): void {
   });
 }
 
-/** Node.js takes a write to a file for done when only a part of it fits: the end of an export would be lost without an error. */
+/**
+ * Node.js treats a partial write to a file as complete, so the end of an export would be lost
+ * without an error.
+ */
 function writeWhole(chunk: Uint8Array, _encoding: string, done: (error?: Error) => void): void {
   try {
     writeFileSync(1, chunk);
@@ -20,7 +26,7 @@ function writeWhole(chunk: Uint8Array, _encoding: string, done: (error?: Error) 
   done();
 }
 
-/** Ignores write errors. For services. */
+/** Ignores write errors, so that a service keeps running. */
 export function ignoreOutputErrors(): void {
   process.stdout.removeAllListeners('error').on('error', () => undefined);
 }

@@ -1,4 +1,4 @@
-/** What `kvstore --help` prints: every command, grouped by task, with the most used ones first. */
+/** The output of `kvstore --help`: every command, grouped by task, with the most used ones first. */
 const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Keys: {
     get: 'prints the value of a key',

@@ -1,17 +1,17 @@
 /**
- * Keys and values are written by others. A terminal would obey their control characters, so it gets them as escapes. The escapes
- * are those of JSON: JSON that passes through here keeps its meaning.
+ * Escapes control characters for a terminal, which would otherwise interpret those in untrusted
+ * keys and values. JSON escapes are used, so JSON output keeps its meaning.
  */
 
-/** C0, DEL and C1, and the overrides of the writing direction. */
+/** Matches C0, DEL, C1 and the bidirectional text controls. */
 const CONTROLS = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 
-/** As one line. */
+/** Also escapes line breaks, so the result is one line. */
 export function escapeControls(text: string): string {
   return text.replaceAll(CONTROLS, escapeOf);
 }
 
-/** Line breaks and tabs stay. */
+/** Keeps line breaks and tabs unescaped. */
 export function escapeControlsInLines(text: string): string {
   return text.replaceAll(CONTROLS, (char, at: number) => {
     const isLayout = char === '\n' || char === '\t' || text.startsWith('\r\n', at);

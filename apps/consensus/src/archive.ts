@@ -41,7 +41,7 @@ export function startArchiver(options: ArchiveOptions): void {
     clock,
     timers,
     random,
-    // The archive keeps two streams: a full one, and the one that is written.
+    // The archive keeps two streams: a full one, and the one being written.
     config: { streamBytesMax: eventLogSize / 2 },
     onEvent: (event) => {
       logArchiveEvent(log, event);

@@ -25,7 +25,7 @@ export class ConsensusControl {
   readonly #board = new GatewayBoard();
   readonly #protections = new ProtectionBoard(systemClock);
 
-  /** `link`: where this process listens for direct links, for the others. */
+  /** `link` is the address at which other members can open direct links to this process. */
   constructor(consensus: Consensus, context: NodeContext, link?: string) {
     this.consensus = consensus;
     this.#dataPath = context.dataPath;

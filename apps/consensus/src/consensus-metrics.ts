@@ -9,7 +9,7 @@ import {
 } from '@kvstore/metrics';
 import type { Sequencer } from '@kvstore/sequencer';
 
-/** Buckets from a log in memory up to a stalled disk. */
+/** The buckets range from the latency of an in-memory log to that of a stalled disk. */
 const SYNC_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];

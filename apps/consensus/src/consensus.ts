@@ -1,6 +1,6 @@
 /**
- * The consensus of this process. It has its files from the start, and its sequencer once the member
- * belongs to a cluster.
+ * The consensus of this process. Its files are opened at startup, and its sequencer is created once
+ * the member belongs to a cluster.
  *
  * Invariant: the core is created only after the founders are durably known, and only from them. A
  * replica votes in the configuration with which its log begins. So a member that is not a founder
@@ -60,34 +60,34 @@ const TOKEN_BYTES = 8;
 const LASTING_FILES = ['hard-state', 'log/durable-mark'];
 
 export class Consensus {
-  /** Set once its sequencer is measured. */
+  /** Set once the sequencer's metrics are registered. */
   usage: (() => ConsensusUsage) | undefined;
-  /** The log and its archive. */
+  /** Encryption at rest of the log and its archive. */
   readonly sealedData: LogEncryption;
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
-  /** These two are set if it has connections to other processes. */
+  /** This callback and `plainTraffic` are set if the process has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
   plainTraffic: (() => readonly string[]) | undefined;
   /** Called for each frame of a member of another store. */
   onOtherStore: ((sender: string) => void) | undefined;
-  /** No member has answered it yet, so its master key is not checked. */
+  /** True until a member has answered. Until then, this member's master key is unverified. */
   isAskingMembers = true;
-  /** Set until it belongs to a cluster. */
+  /** Set until this member belongs to a cluster. */
   founding: FoundingStatus | undefined;
   foundsWith: readonly string[] | undefined;
   foundedBy: string | undefined;
   alarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
-  /** Asks the other members. Set once the sequencer runs. */
+  /** Asks the other members whether this member was removed. Set once the sequencer runs. */
   isRemoved: (() => Promise<boolean>) | undefined;
-  /** The last request of `kvstore init`, and when it came by the monotonic clock. */
+  /** The last request of `kvstore init`, and its arrival time on the monotonic clock. */
   init: { readonly id: string; readonly atMs: number } | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
-  /** The line about a lost majority, while the others are asked. */
+  /** The pending log line about a lost majority, which is delayed while the other members are asked. */
   #askingAboutLoss: Promise<void> = Promise.resolve();
 
   private constructor(
@@ -118,7 +118,7 @@ export class Consensus {
     return consensus;
   }
 
-  /** Ends its background work. The sequencer is stopped by itself. */
+  /** Stops the background work. The sequencer is stopped separately. */
   close(): void {
     this.sealedData.stop();
   }
@@ -155,18 +155,21 @@ export class Consensus {
   }
 
   /**
-   * Answers another member that starts. Returns the start that the other's disk has forgotten, if
-   * any.
+   * Answers another member that is starting. Returns an earlier start of that member which its disk
+   * no longer records, if any.
    */
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
-    // Nothing is lost before this member has begun: the other one asks again.
+    // Without a sequencer yet, the notice can be dropped, because the other member asks again.
     if (clusterId !== undefined) this.#sequencer?.hearForeign(start.node);
     return undefined;
   }
 
-  /** To a removed member the others seem silent, so it asks them before it reports a lost majority. */
+  /**
+   * A removed member gets no messages from the others, so check for removal before reporting a lost
+   * majority.
+   */
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
     if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
@@ -250,10 +253,12 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       keyring: context.keyring,
       directory: `${directory}/log`,
       onTornTail: (lastIndex) => hardStates.recordTornTail(lastIndex),
-      // Why not for a single voter: it has no other member from which it could get lost entries.
+      // A single voter does not repair damage, because it has no other member from which to fetch
+      // lost entries.
       ...(!isAlone && { onDamage: () => hardStates.beginRepair() }),
     });
-    // Why after the log: a start that is refused for its key must not be recorded.
+    // Record the start only after the log has opened, so that a start rejected for a wrong key is
+    // not recorded.
     const newToken = (): string => randomBytes(TOKEN_BYTES).toString('hex');
     const starts = await openStarts({ ...shared, directory, incarnation, newToken });
     if (log.recovered.damage !== undefined) {
@@ -267,7 +272,8 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const hold = await openBackupHold(disk, directory);
-    // A service in this process has left its folder. One in another process leaves no trace here.
+    // A backup service in this process leaves its folder behind. A backup service in another
+    // process leaves no trace here.
     const mayHaveService =
       !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
     const mayBeHeld = log.recovered.last.index > 0 && mayHaveService;

@@ -3,11 +3,12 @@
  * founds the cluster now with all other initial members, or if the log of an existing cluster has
  * admitted it. Otherwise it waits and reports why.
  *
- * It never times out. A member that votes too early could break the promises of another disk with
- * the same name. Founders also wait for the other known nodes, which may hold the cluster. If none has
- * reported one after a while, silent ones count as not started yet.
+ * The wait never times out. A member that votes too early could break the promises of another disk
+ * with the same name. Founders also wait for the other known nodes, which may hold the cluster. If
+ * no node has reported a cluster after a while, silent nodes count as not started yet.
  *
- * With `wait_for_init` silence never counts, and empty disks found a cluster only while `kvstore init` asks for it.
+ * With `wait_for_init` nothing is concluded from silence, and nodes with empty disks found a
+ * cluster only while `kvstore init` asks for it.
  */
 import {
   type Bus,
@@ -29,7 +30,7 @@ import { howToReplace, howToReturn } from './how-to-replace.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
-  /** The nodes that an empty disk asks: those of `initial_cluster` and of `peers`. */
+  /** The nodes that a member with an empty disk contacts: those of `initial_cluster` and of `peers`. */
   readonly known: readonly NodeId[];
   readonly waitsForInit: boolean;
   /** Further nodes to ask, which may become known at any time. */
@@ -47,13 +48,16 @@ export interface FoundingOptions {
 
 const ANSWER_MS = 500;
 const PAUSE_MS = 100;
-/** How often a member that has to wait reports that. */
+/** How often a waiting member logs that it is waiting. */
 const NOTICE_MS = 10_000;
 /** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
 const INIT_NOTICE_MS = 60_000;
 /** How long founders wait for other known nodes, which may be started only once the cluster serves. */
 const PEERS_WAIT_MS = 30_000;
-/** `kvstore init` repeats its request. One that has given up must not found a cluster later. */
+/**
+ * How long a request of `kvstore init` stays valid. The command repeats its request, and once it
+ * has given up, no cluster may be founded for it.
+ */
 const INIT_VALID_MS = 2_000;
 
 /** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */

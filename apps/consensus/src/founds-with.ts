@@ -2,7 +2,7 @@
 import type { Config } from '@kvstore/config';
 import { isStarted, type NodeId } from '@kvstore/std';
 
-/** See `ConsensusStatus.foundsWith`. `initial`: the nodes of `initial_cluster`. */
+/** See `ConsensusStatus.foundsWith`. `initial` lists the nodes of `initial_cluster`. */
 export function foundsWith(
   { waitForInit, join }: Pick<Config, 'waitForInit' | 'join'>,
   node: NodeId,

@@ -1,7 +1,7 @@
 /**
- * The nodes that are heard on the bus. With nats-servers an empty founder has no `peers`, and a
- * request cannot go to all processes, so it learns whom to ask from what they send: marks, beacons,
- * and the votes and hellos that are addressed to its name.
+ * Discovers nodes from traffic on the bus. With nats-servers, a founder with an empty disk has no
+ * `peers`, and cannot broadcast a request. So it learns which nodes to ask from their marks and
+ * beacons, and from the votes and hellos addressed to it.
  */
 import {
   type Bus,
@@ -23,7 +23,7 @@ export interface HeardNodesOptions {
   readonly subjects: Subjects;
 }
 
-/** As many as a mark can name. */
+/** The maximum number of nodes in a mark. */
 const NODES_MAX = 255;
 
 export class HeardNodes {
@@ -52,7 +52,7 @@ export class HeardNodes {
     ];
   }
 
-  /** Without the own node. */
+  /** The discovered nodes, excluding this node. */
   get nodes(): readonly NodeId[] {
     return [...this.#nodes];
   }

@@ -1,7 +1,7 @@
 /** The remedies for a node that cannot take part under its name. */
 import { isInCompose, isStarted, type NodeId } from '@kvstore/std';
 
-/** The name belongs to a disk that the node does not have. */
+/** The remedy if the node's name belongs to a disk that the node no longer has. */
 export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
   const otherwise = isStarted(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
@@ -9,7 +9,7 @@ export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env)
   return `give the member its own data directory back, or ${renameInCompose(node, env) ?? otherwise}`;
 }
 
-/** The name was removed from the cluster. */
+/** The remedy if the node's name was removed from the cluster. */
 export function howToReturn(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
   return (
     renameInCompose(node, env) ?? 'start it under a name that was never used, and add that one'

@@ -1,4 +1,4 @@
-/** When the log of a single voter begins to be encrypted. A responder stands in for its storage. */
+/** Tests when the log of a single voter begins to be encrypted. A responder stands in for its storage. */
 import { MemoryBus } from '@kvstore/bus';
 import { encodeControl, FrameCodec, FrameKind, SenderRole, Subjects } from '@kvstore/contract';
 import { FileMasterKey, RotatingKeyring } from '@kvstore/encryption';

@@ -5,8 +5,9 @@
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. From then on the log is
  *      encrypted from the start of every process.
- *   2. A new directory is encrypted from its first entry, because writes may arrive before the feature
- *      level rises, and no older version has to open it. Any other waits for `ENCRYPTION_LEVEL`.
+ *   2. A new directory is encrypted from its first entry, because writes may arrive before the
+ *      feature level rises, and no older version has to open it. An existing directory waits for
+ *      `ENCRYPTION_LEVEL`.
  *   3. Other processes read the archive, so it is never encrypted below that level. It is not written
  *      at all while the level is unknown, or is too low for a log that is encrypted.
  *   4. A reseal removes no entry that a backup service may still need, unless the operator allows it.
@@ -42,7 +43,7 @@ const NOT_ARCHIVED =
 
 export interface EncryptedArchive {
   readonly keys: Pick<ArchiveKeys, 'inUse' | 'usage' | 'deleteStale'>;
-  /** Ends a pause of the archiver. */
+  /** Wakes the archiver if it is paused. */
   readonly wake: () => void;
 }
 
@@ -55,7 +56,7 @@ export class LogEncryption implements SealedData {
   readonly #log: SegmentedLog;
   #frames: FrameCodec | undefined;
   #sequencer: Sequencer | undefined;
-  /** The highest feature level that a storage has reported. 0: none has answered. */
+  /** The highest feature level that a storage has reported, or 0 if none has answered. */
   #level = 0;
   #timer: Timer | undefined;
   #stopped = false;
@@ -72,7 +73,10 @@ export class LogEncryption implements SealedData {
     else if (nodes.every((other) => other === node)) await this.encryptIfNew();
   }
 
-  /** Called when the key is known to be that of the cluster: files under a wrong one would refuse the right one. */
+  /**
+   * Called once the master key is known to be the cluster's. Files encrypted with a wrong key could
+   * not be opened with the right one.
+   */
   async encryptIfNew(): Promise<void> {
     const { keyring, established } = this.#context;
     if (keyring !== undefined && !established) await this.#encrypt();
@@ -88,7 +92,7 @@ export class LogEncryption implements SealedData {
     this.#timer?.cancel();
   }
 
-  /** Undefined: nothing may be archived yet. */
+  /** Undefined while nothing may be archived yet. */
   get encryptsArchive(): boolean | undefined {
     if (this.#level >= ENCRYPTION_LEVEL) return true;
     return this.#level === 0 || this.#log.isEncrypting ? undefined : false;
@@ -115,7 +119,7 @@ export class LogEncryption implements SealedData {
     return [...this.#log.keys, ...(this.archive?.keys.inUse ?? [])];
   }
 
-  /** Rejects with the reason, for an operator, if it cannot finish in two minutes. */
+  /** Rejects with a reason for the operator if the reseal does not finish within two minutes. */
   async reseal(): Promise<void> {
     const { keyring, clock, timers } = this.#context;
     if (keyring === undefined) throw new Error('no encryption key is set');
@@ -131,7 +135,7 @@ export class LogEncryption implements SealedData {
     }
   }
 
-  /** Resolves to what it waits for, or to undefined when it is done. */
+  /** Resolves to a description of what blocks the reseal, or to undefined when it is done. */
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
@@ -145,7 +149,8 @@ export class LogEncryption implements SealedData {
     }
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
-    // Why: the streams may have the only copy of what the log no longer has.
+    // Keep the streams while a backup is pending, because they may hold the only copy of compacted
+    // entries.
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const ofArchive = await this.archive?.keys.deleteStale(hold);
     const staleUpTo = await this.#log.encrypt();
@@ -171,7 +176,8 @@ export class LogEncryption implements SealedData {
     this.#timer = this.#context.timers.after(POLL_MS, () => {
       this.#learnLevel()
         .catch((error: unknown) => {
-          // Why not fatal: a full disk may refuse the mark. The next poll tries again.
+          // A retryable error is not fatal: on a full disk, marking the directory may fail, and the
+          // next poll retries.
           const isPassing = error instanceof DiskError && error.retryable;
           if (!isPassing && !this.#stopped) this.#context.onFatal(error);
         })

@@ -104,7 +104,7 @@ class Member {
 
   renew: () => Promise<void> = () => Promise.resolve();
 
-  /** Returns the content of its disk at that moment. */
+  /** Stops the member and returns the content of its disk at that moment. */
   stop(): MemoryDisk {
     this.#kill();
     this.takesPart = false;
@@ -177,7 +177,7 @@ test('an older copy does not take part before every other member has reported it
     { kind: 'older-copy', reporter: n3 },
     { kind: 'older-copy-waits', missing: [n1] },
   ]);
-  // Also after several starts.
+  // This still holds after several restarts.
   for (let i = 0; i < 3; i++) {
     two.stop();
     await two.start();

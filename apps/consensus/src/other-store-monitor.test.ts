@@ -38,7 +38,10 @@ function answer(role: SenderRole, name: string, operation: 'hello' | 'status', b
   });
 }
 
-/** The sole founder node-1 hears node-2 of an older cluster. Resolves with what it did. */
+/**
+ * The sole founder node-1 receives a message from node-2 of an older cluster. Resolves with what
+ * node-1 did.
+ */
 async function hear({ other, storage }: Scene, voters: readonly NodeId[] = [n1]) {
   const member = { disk: 'disk-2', clusterId: 'older', founders: { [n1]: 'lost' }, ...other };
   answer('consensus', n2, 'hello', {

@@ -1,7 +1,7 @@
 /**
- * Reacts when this member hears another store with the same name. It always raises the alarm. A
+ * Reacts when this member detects another store with the same name. It always raises the alarm. A
  * sole founder also yields, if the other store knew its name before: then it has lost its disk, and
- * has founded again while the other members were silent.
+ * has founded a new store while the other members were silent.
  *
  * Invariants
  *   1. A store yields only if it has one member, holds no key, and has not been in use.
@@ -31,7 +31,7 @@ import { howToReplace } from './how-to-replace.ts';
 export interface OtherStoreMonitorOptions {
   readonly context: Pick<NodeContext, 'node' | 'directory' | 'clock' | 'onFatal'>;
   readonly sequencer: Pick<Sequencer, 'configuration' | 'status'>;
-  /** Stops the sequencer. From the call on it acknowledges nothing. */
+  /** Stops the sequencer, which acknowledges nothing from the moment of the call. */
   readonly stop: () => Promise<void>;
   readonly alarm: Pick<OtherStoreAlarm, 'raise'>;
   readonly bus: Bus;
@@ -48,7 +48,7 @@ export class OtherStoreMonitor {
   readonly #options: OtherStoreMonitorOptions;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #isChecking = false;
-  /** The store has been in use, or has yielded. Neither is ever undone. */
+  /** Whether the store has been in use or has yielded. Both are permanent. */
   #isDecided = false;
 
   constructor(options: OtherStoreMonitorOptions) {
@@ -83,9 +83,9 @@ export class OtherStoreMonitor {
     if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
     const status = subjects.control(SenderRole.storage, node, ControlOperation.status);
     const storage = await askControl<StorageStatus>(bus, frames, status, {}, ANSWER_MS);
-    // Why: the data of a storage that is not healthy may be that of the other store.
+    // An unhealthy storage may hold the data of the other store.
     if (storage?.healthy !== true) return;
-    // Why without its keys: they may be deleted, and its revision never falls.
+    // Decide by revision only: keys can be deleted later, but the revision never decreases.
     this.#isDecided = !isUnusedStore({ revision: storage.revision, keys: 0 });
     // An entry that the storage has not applied may be a write.
     const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;

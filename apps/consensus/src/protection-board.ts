@@ -5,13 +5,13 @@
 import type { Protection, ReportedProtection } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
 
-/** Gateways report every ten seconds. One that has missed three reports is taken to have stopped. */
+/** Gateways report every ten seconds. A gateway that has missed three reports is assumed to have stopped. */
 const AGE_MS_MAX = 35_000;
 const GATEWAYS_MAX = 1_024;
 
 export class ProtectionBoard {
   readonly #clock: Clock;
-  /** By gateway, the oldest report first. */
+  /** The latest report of each gateway, oldest first. */
   readonly #reports = new Map<string, { readonly isProtected: boolean; readonly atMs: number }>();
 
   constructor(clock: Clock) {

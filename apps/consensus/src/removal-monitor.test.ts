@@ -24,7 +24,7 @@ afterEach(async () => {
   await bus.close();
 });
 
-/** Watches as node-3, which knows the three members. */
+/** Runs the monitor as node-3, which knows the three members. */
 function watch(leader: string | undefined, voters = [n1!, n2!, n3!]): void {
   const sequencer = {
     configuration: configurationOf(voters),

@@ -1,6 +1,7 @@
 /**
- * Reports to the operator that this member was removed. From that moment on it no longer receives
- * the log. So while it knows no leader, it asks the members that it knows, as a new node does.
+ * Detects that this member was removed, and reports it to the operator. A removed member no longer
+ * receives the log, so while it has no leader, it polls the members that it knows, as a new node
+ * does.
  */
 import {
   type Bus,
@@ -18,7 +19,7 @@ import { crash, type NodeId } from '@kvstore/std';
 export interface RemovalMonitorOptions {
   readonly sequencer: Pick<Sequencer, 'configuration' | 'status'>;
   readonly node: NodeId;
-  /** The members that it asked at its start. Without a log it knows no others. */
+  /** The members contacted at startup. A member without a log knows no others. */
   readonly nodes: readonly NodeId[];
   readonly bus: Bus;
   readonly frames: FrameCodec;
@@ -32,7 +33,7 @@ export interface RemovalMonitorOptions {
 const PERIOD_MS = 5_000;
 const ANSWER_MS = 500;
 
-/** The result asks at once, and resolves with whether this member was removed. */
+/** The returned function checks immediately, and resolves with whether this member was removed. */
 export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<boolean> {
   const { sequencer, node, log, shutdown, periodMs = PERIOD_MS } = options;
   let isRemoved = false;

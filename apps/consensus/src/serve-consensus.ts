@@ -34,26 +34,26 @@ import { logStartNotice } from './logging/start-logging.ts';
 
 const GROUP = 'g0';
 const ROLE = 'consensus';
-/** An older copy of the data is recognised if it was made longer ago than this. */
+/** An outdated copy of the data directory is detected if it is older than this. */
 const RENEW_MS = 10 * 60_000;
 
 export interface ConsensusOptions {
   /** The connection to the other processes. */
   readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
-  /** Absent: the processes are connected without nats-servers. */
+  /** Absent if the processes are connected without nats-servers. */
   readonly nats?: NatsLanes | undefined;
   /** These lanes also reach the other services in this process. */
   readonly lanes: Lanes;
   /** Set if there are gateways in this process. */
   readonly leaseBoard?: LeaseBoard;
-  /** When there is a storage in this process. */
+  /** Set if there is a storage in this process. */
   readonly storageLanes?: StorageLanes;
-  /** Begins to answer control requests. The result is closed at shutdown. */
+  /** Starts serving control requests. The returned server is closed at shutdown. */
   readonly serveControl: (
     control: ConsensusControl,
     options: ControlServerOptions,
   ) => Promise<{ close(): unknown }>;
-  /** Called when the data directory belongs to this process. */
+  /** Called once this process owns the data directory. */
   readonly opened?: () => Promise<unknown>;
 }
 
@@ -79,7 +79,7 @@ export async function serveConsensus(
     log,
     shutdown,
   });
-  // Why here: without nats-servers, their client is not loaded.
+  // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const archive = nats && (await import('./archive.ts'));
   const frames = connection.frames(member.incarnation);
   const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
@@ -133,12 +133,13 @@ export async function serveConsensus(
   const { clusterId: storedId, yieldedTo } = context.directory.identity;
   if (yieldedTo !== undefined) {
     logYielded(log, name, yieldedTo);
-    // Why no exit: like every member that may not take part, it goes on answering for its status.
+    // Do not exit: like every member that may not take part, this one keeps answering status
+    // requests.
     await new Promise<never>(() => undefined);
   }
   const heard =
     nats && storedId === undefined ? new HeardNodes({ ...asking, node: name }) : undefined;
-  // A sole founder waits for no answer, so it has to listen first.
+  // A sole founder waits for no answer, so it first listens for an existing cluster.
   if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARKS_HEARD_MS);
   const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
   const clusterId = await foundCluster({
@@ -167,7 +168,7 @@ export async function serveConsensus(
     },
   });
   const sequencer = consensus.begin();
-  // Why only now: the sequencer receives nothing before it starts.
+  // The codec is added only now, because the sequencer receives nothing before it starts.
   codecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.observe(metrics);

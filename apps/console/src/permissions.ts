@@ -1,4 +1,4 @@
-/** What to offer a user. The store alone decides what is allowed. */
+/** Decides which actions the console offers a user. Only the store enforces permissions. */
 
 interface Standing {
   readonly everything_allowed?: boolean | undefined;
@@ -7,7 +7,10 @@ interface Standing {
   readonly namespaces?: readonly string[] | undefined;
 }
 
-/** `needed` as `service:verb`. Without `key`: for some key at least. */
+/**
+ * `needed` has the form `service:verb`. Without `key`, returns whether the user has the permission
+ * for at least one key.
+ */
 export function may(standing: Standing, needed: string, key?: string): boolean {
   if (standing.everything_allowed === true) return true;
   if (key?.startsWith(standing.namespace_prefix ?? '') === false) return false;
@@ -17,7 +20,7 @@ export function may(standing: Standing, needed: string, key?: string): boolean {
   );
 }
 
-/** Keys that the user may list: those of the shortest prefix. */
+/** Returns the range of the shortest prefix that the user may list. */
 export function firstRange(standing: Standing): {
   readonly namespace: string;
   readonly prefix: string;
@@ -27,7 +30,7 @@ export function firstRange(standing: Standing): {
   return { namespace: standing.namespaces?.[0] ?? 'default', prefix };
 }
 
-/** The prefixes that the user's roles allow it to list, sorted. None begins with another. */
+/** The prefixes that the user's roles allow listing, sorted. None is a prefix of another. */
 export function listablePrefixes(standing: Standing): readonly string[] {
   const own = standing.namespace_prefix ?? '';
   const prefixes = keysOf(standing, 'kvstore:list')
@@ -48,7 +51,7 @@ function keysOf({ permissions = [] }: Standing, needed: string): readonly string
   });
 }
 
-/** They are separated by spaces, which the pattern of one may have, too. */
+/** Splits a space-separated list of permissions, whose key patterns may contain spaces too. */
 export function permissionsIn(text = ''): string[] {
   return text.trim().split(/\s+(?=\w+:)/);
 }

@@ -1,9 +1,12 @@
-/** A user of the console: its client, and what its roles allow. Credentials stay in memory, and go with the page. */
+/**
+ * A user of the console: its client, and what its roles allow. Credentials stay in memory, and are
+ * lost when the page closes.
+ */
 import { KvClient, type ReplyOf } from '@kvstore/client';
 import { setStoreTime } from './parts/store-time.ts';
 
 export interface Credentials {
-  /** Empty: `secret` is a token. */
+  /** Empty if `secret` is a token. */
   readonly username: string;
   readonly secret: string;
 }
@@ -19,7 +22,7 @@ export interface Session {
   readonly standing: ReplyOf<'WhoAmI'>;
 }
 
-/** Also behind a proxy that serves the store below a path. */
+/** The base URL of the store, which also works behind a proxy that serves it below a path. */
 export const STORE = new URL('.', document.baseURI).href;
 
 /** Rejects with `UNAUTHENTICATED` if the store wants other credentials. */
@@ -31,13 +34,16 @@ export async function openSession(credentials?: Credentials): Promise<Session> {
     ...(username !== '' && { user: { username, password: secret } }),
     ...(username === '' && secret !== '' && { token: secret.trim() }),
   });
-  // Once: the store counts wrong passwords.
+  // No retries, because the store counts wrong passwords.
   const standing = await kv.call('WhoAmI', {}, { retry: false });
   setStoreTime(standing.time);
   return { kv, credentials, standing };
 }
 
-/** By this prefix, a gateway leaves the console's requests out of the figures that it shows the console. */
+/**
+ * The id's prefix lets a gateway exclude the console's own requests from the statistics that the
+ * console shows.
+ */
 export function newRequestId(): Readonly<Record<string, string>> {
   return { 'x-request-id': `kvstore-console-${Math.random().toString(36).slice(2)}` };
 }

@@ -18,7 +18,7 @@ import { WatchView } from './watch/watch-view.tsx';
 export interface View {
   readonly title: string;
   readonly hash: string;
-  /** The user needs one of these. */
+  /** The user needs at least one of these permissions. */
   readonly needs: readonly Permission[];
   /** `query` is what follows the hash and a `?` in the address. */
   readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
@@ -29,7 +29,7 @@ interface Section {
   readonly views: readonly View[];
 }
 
-/** It is shown if the address names no view that the user may see. */
+/** The default view, shown if the URL names no view that the user may see. */
 export const HOME = '#cluster';
 
 const DATA: readonly View[] = [

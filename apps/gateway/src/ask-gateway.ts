@@ -1,4 +1,7 @@
-/** A request of a node to the gateway that `join` names, with this node's token and trusted authority. */
+/**
+ * Sends a request from this node to the gateway that `join` names, with this node's token and
+ * trusted authority.
+ */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { urlToHttpOptions } from 'node:url';
@@ -7,10 +10,10 @@ import { exchange, LimitError, textAnswer, tlsOptions } from '@kvstore/outbound'
 import { readTokens } from '@kvstore/service';
 
 interface GatewayAnswer {
-  /** 0: there was no answer. */
+  /** The HTTP status, or 0 if there was no answer. */
   readonly status: number;
   readonly body: string;
-  /** What went wrong, if the status is not 200. */
+  /** The error message, if the status is not 200. */
   readonly problem: string;
 }
 
@@ -55,7 +58,7 @@ function detailOf(body: string, status: number): string {
     const { detail } = JSON.parse(body) as { readonly detail?: unknown };
     if (typeof detail === 'string') return detail;
   } catch {
-    // It was no answer of a gateway.
+    // The response did not come from a gateway.
   }
   return `HTTP ${status}`;
 }

@@ -1,4 +1,4 @@
-/** What a `Gateway` and its edges are made from. */
+/** The options of a `Gateway` and its protocol edges. */
 import type { FrameSecret } from '@kvstore/contract';
 import type { Leadership } from '@kvstore/features/etcd/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -18,20 +18,23 @@ export interface GatewayOptions
   readonly httpPort: number;
   /** 0 chooses a free port. */
   readonly grpcPort: number;
-  /** Undefined: there is no etcd port. */
+  /** Undefined if there is no etcd port. */
   readonly etcd?: EtcdOptions | undefined;
   readonly log: KvLogger;
-  /** Serves the control plane of the gateway and of the imported modules. Absent: another thread does. */
+  /**
+   * Serves the control plane of the gateway and of the imported modules. Absent if another thread
+   * serves it.
+   */
   readonly control?: ControlTransport;
-  /** Absent: the store has no other gateways. */
+  /** Absent if the store has no other gateways. */
   readonly exchangeProtection?: ExchangeProtection;
   readonly httpLimits?: Partial<HttpLimits>;
   readonly grpcLimits?: GrpcLimits;
-  /** Undefined: both ports speak without TLS. */
+  /** If undefined, neither port uses TLS. */
   readonly tls?: GatewayTls | undefined;
-  /** Undefined: no peer may name the address or the identity of a client. */
+  /** If undefined, no proxy is trusted to forward a client's address or identity. */
   readonly proxies?: TrustedProxies | undefined;
-  /** Origins of pages that may use the REST API. `*`: all. */
+  /** Origins of pages that may use the REST API. `*` allows all. */
   readonly corsOrigins?: readonly string[] | undefined;
   /**
    * Size limit for the bodies of unanswered requests, for each protocol. Further requests are
@@ -44,11 +47,11 @@ export interface EtcdOptions {
   /** 0 chooses a free port. */
   readonly port: number;
   readonly namespace: string;
-  /** Undefined: the address that a client has reached. */
+  /** Defaults to the address that the client connected to. */
   readonly clientUrls: readonly string[] | undefined;
   readonly leadership: Leadership;
   /** See `EtcdKeyspace`. */
   readonly revisionMemory?: SharedArrayBuffer | undefined;
-  /** Of the cluster. The key of tokens is derived from it. */
+  /** The cluster secret, from which the token key is derived. */
   readonly secret: FrameSecret;
 }

@@ -44,7 +44,7 @@ export class Gateway {
   /** Set before `listen` if other threads serve the connections. */
   threads: ServingThreads | undefined;
   readonly service: Service;
-  /** Has the providers of the imported modules. */
+  /** The HTTP application, which also holds the providers of the imported modules. */
   readonly http: HttpApp;
   readonly #options: GatewayOptions;
   readonly #grpc: GrpcServer;
@@ -130,7 +130,7 @@ export class Gateway {
     return this;
   }
 
-  /** In place of `listen`, for a gateway that gets its connections through `acceptors`. */
+  /** Replaces `listen` for a gateway that gets its connections through `acceptors`. */
   begin(): void {
     this.#prepare();
     this.#startWork();
@@ -174,27 +174,31 @@ export class Gateway {
     for (const worker of this.#options.workers ?? []) worker.start(this.service);
   }
 
-  /** It is not ready any more, so that proxies send requests elsewhere, and serves all that come until `close`. */
+  /**
+   * Reports the gateway as not ready, so that proxies send requests elsewhere. Requests that still
+   * arrive are served until `close`.
+   */
   leave(): void {
     this.service.kv.leave();
     this.threads?.leave();
   }
 
   /**
-   * Stops accepting, then waits up to `graceMs` for requests under way. `drained` resolves when the
+   * Stops accepting, then waits up to `graceMs` for requests in flight. `drained` resolves when the
    * connections that came through `acceptors` have closed.
    */
   async close(graceMs = CLOSE_GRACE_MS, drained?: Promise<void>): Promise<void> {
     this.#openGateways?.stop();
-    // Why first: a watch never ends by itself, and would keep its connection open for the whole
-    // time.
+    // Stop watches first: they never end by themselves, and would keep their connections open for
+    // the whole grace period.
     this.service.stop();
-    // Why in the same turn: a GraphQL client subscribes again after an interruption, but not after
-    // an error.
+    // Close the sockets in the same event loop turn, because a GraphQL client subscribes again
+    // after an interruption, but not after an error.
     this.#sockets.stop(graceMs);
     const closeHttp = () => this.http.close(graceMs, drained);
     await Promise.all([
-      // Why in this order: the application has the control plane, which their last requests may need.
+      // Close the threads first, because their last requests may need the control plane of the HTTP
+      // application.
       this.threads?.close().finally(closeHttp) ?? closeHttp(),
       this.#grpc.close(graceMs),
       this.#etcd?.close(graceMs, drained),
@@ -212,7 +216,10 @@ function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined 
   return exchange && new OpenGateways({ ...options, own, exchange });
 }
 
-/** A client that speaks only HTTP/2 is one of gRPC. So both have one port behind a load balancer. */
+/**
+ * A client that offers only HTTP/2 is a gRPC client. This lets HTTP and gRPC share one port behind
+ * a load balancer.
+ */
 function serveBehind(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
   http.putBehind((serve) =>
     tls.listener(

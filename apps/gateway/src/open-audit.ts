@@ -1,4 +1,4 @@
-/** The audit log of a gateway. This module is loaded only if there is one. */
+/** The audit log of a gateway. This module is loaded only if auditing is configured. */
 import { AuditRelay, openAuditLog, serveAuditRelays } from '@kvstore/audit';
 import type { ClusterClientOptions, KvClient } from '@kvstore/cluster-client';
 import { onReopenSignal } from '@kvstore/lifecycle';

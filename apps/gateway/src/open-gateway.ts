@@ -1,6 +1,6 @@
 /**
- * The only assembly of a gateway from the configuration, for the gateway process, a node and the
- * standalone node. They start what else they hold, and then call `listen`.
+ * The single place where a gateway is assembled from the configuration. The gateway process, a node
+ * and the standalone node all call it, start their other services, and then call `listen`.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, hasEncryption } from '@kvstore/config';
@@ -53,13 +53,13 @@ type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['servic
 export interface GatewayHost {
   /** How the gateway reaches the cluster. */
   readonly cluster: ClusterClientOptions;
-  /** What only the process knows. */
+  /** The parts of the identity that only the hosting process knows. */
   readonly identity: Pick<GatewayIdentity, 'nats' | 'addresses' | 'invite' | 'backups'>;
   readonly metrics: MetricRegistry;
   /** Other services on this thread, which share the application and the control plane. */
   readonly imports?: readonly DynamicModule[];
   readonly services?: ControlServices;
-  /** The memory behind `cluster.lease`, for further gateway threads. */
+  /** The shared memory that backs `cluster.lease`, for further gateway threads. */
   readonly leases?: SharedArrayBuffer;
 }
 
@@ -71,13 +71,16 @@ export interface OpenedGateway {
   /** The metrics of the host, and those of the gateway's further threads. */
   readonly allMetrics: MetricSource;
   readonly hasTls: boolean;
-  /** Undefined: this thread serves its own connections. Call `connect` when `client` starts. */
+  /** Undefined if this thread serves its own connections. Call `connect` when `client` starts. */
   readonly threads: GatewayThreads | undefined;
   /** Claims the name of the gateway among the processes on `bus`. Throws `StartError`. */
   readonly claim: (bus: Bus) => Promise<void>;
 }
 
-/** Throws `StartError`. The caller registers `gateway.close`, whose turn in the shutdown it knows. */
+/**
+ * Throws `StartError`. The caller registers `gateway.close`, because only the caller knows the
+ * shutdown order.
+ */
 export async function openGateway(start: ServiceStart, host: GatewayHost): Promise<OpenedGateway> {
   const { config, memory, log, shutdown, thread } = start;
   const { metrics, imports = [] } = host;
@@ -199,7 +202,8 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     const stop = monitorMasterKeys(client, { gateway: name, log, metrics });
     shutdown.add('key monitor', async () => stop());
   }
-  // SIGUSR2 comes some time before the process is stopped: proxies send requests elsewhere meanwhile.
+  // SIGUSR2 announces that the process will be stopped soon, which gives proxies time to send
+  // requests elsewhere.
   if (isMain && !isAlone) {
     process.on('SIGUSR2', () => {
       log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
@@ -244,7 +248,7 @@ async function openProxies(config: Config): Promise<GatewayOptions['proxies']> {
   return new TrustedProxies(config.trustedProxies, config.trustedProxyHeaders);
 }
 
-/** What is unset keeps the default of its protocol. */
+/** An unset option keeps the default of its protocol. */
 function connectionLimits(config: Config): Pick<GatewayOptions, 'httpLimits' | 'grpcLimits'> {
   const { maxConnections, maxIdleTime, keepAliveTime, keepAliveTimeout } = config;
   const connections = maxConnections === undefined ? {} : { connectionsMax: maxConnections };

@@ -1,4 +1,7 @@
-/** The attributes of a request's span, by OpenTelemetry's conventions. `url.path` is left out, because it has the key. */
+/**
+ * The attributes of a request's span, by OpenTelemetry's conventions. `url.path` is left out,
+ * because it contains the key.
+ */
 import type { Duplex } from 'node:stream';
 import type { SpanAttributes } from '@kvstore/service';
 

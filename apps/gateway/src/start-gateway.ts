@@ -32,7 +32,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
       secret,
       nodes,
       lanes,
-      // Why the time: a gateway stores nothing, so it cannot count its starts.
+      // The time serves as the incarnation, because a stateless gateway cannot count its starts.
       incarnation: Date.now(),
       home: numberOf(name),
       listenMs: MARKS_HEARD_MS,

@@ -1,6 +1,7 @@
 /**
- * The HTTP port of a node that has no store yet. It is live and not ready, carries out `kvstore init`,
- * and refuses every other request with the reason. It has the TLS and the token of the gateway that follows it.
+ * The HTTP port of a node that has no store yet. It is live and not ready, carries out `kvstore
+ * init`, and refuses every other request with the reason. It uses the same TLS settings and token
+ * as the gateway that later replaces it.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -27,9 +28,9 @@ const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
 /** A password or a JWT. */
 const LOGIN = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
 const CONNECTIONS_MAX = 256;
-/** A connection carries one short request. */
+/** The idle timeout. A connection carries only one short request. */
 const SILENCE_MS = 30_000;
-/** For answers that are on their way when it closes. */
+/** The grace period for responses that are in flight when the server closes. */
 const CLOSE_MS = 200;
 
 export class WaitingServer {
@@ -37,7 +38,7 @@ export class WaitingServer {
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #port: Server = createPort();
   readonly #sockets = new Set<Socket>();
-  /** Ends what follows the files of TLS, and leaves the process running. */
+  /** Stops the monitoring of the TLS files without exiting the process. */
   readonly #parts = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
 
   private constructor(waiting: Waiting, tokens: TokenAuthenticator | undefined) {
@@ -125,7 +126,8 @@ export class WaitingServer {
       return path !== INIT_ROUTE && LOGIN.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
-    // A page of another site can send a POST without being asked.
+    // Prevent cross-site request forgery: a page of another site can send a POST without a
+    // preflight.
     if (headers.origin !== undefined) {
       return failure(
         'PERMISSION_DENIED',

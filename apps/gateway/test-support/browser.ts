@@ -1,7 +1,6 @@
 /**
- * A real browser without a window, controlled over its DevTools protocol. `CHROME_BIN` or `PATH`
- * must name it; `browserPath` is undefined if there is none. It can reach only 127.0.0.1 of this
- * machine.
+ * A real headless browser, controlled over its DevTools protocol. `CHROME_BIN` or `PATH` must name
+ * it; `browserPath` is undefined if there is none. It can reach only 127.0.0.1 of this machine.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
@@ -70,7 +69,10 @@ export class Browser {
     socket.addEventListener('message', ({ data }) => this.#take(JSON.parse(String(data))));
   }
 
-  /** `trusts`: hashes of public keys whose certificates it accepts (SHA-256 of the SPKI, in base64). */
+  /**
+   * `trusts`: hashes of public keys whose certificates the browser accepts (SHA-256 of the SPKI, in
+   * base64).
+   */
   static async start(trusts: readonly string[] = []): Promise<Browser> {
     const profile = mkdtempSync(join(tmpdir(), 'kvstore-browser-'));
     const trusted = `--ignore-certificate-errors-spki-list=${trusts.join()}`;
@@ -101,7 +103,7 @@ export class Browser {
     await loaded;
   }
 
-  /** Evaluates an expression in the page. It may be a promise. */
+  /** Evaluates an expression in the page. If the result is a promise, it is awaited. */
   async evaluate(expression: string): Promise<unknown> {
     const { result, exceptionDetails } = await this.#call('Runtime.evaluate', {
       expression,
@@ -112,7 +114,7 @@ export class Browser {
     return (result as { readonly value?: unknown }).value;
   }
 
-  /** With the mouse, in the middle of the element that an expression gives. */
+  /** Clicks the center of the element that the expression evaluates to. */
   async click(element: string): Promise<void> {
     const middle = await this.evaluate(`{
       const element = ${element};
@@ -126,7 +128,7 @@ export class Browser {
     }
   }
 
-  /** With the mouse, over the middle third of the element that an expression gives. */
+  /** Drags the mouse across the middle third of the element that the expression evaluates to. */
   async dragAcross(element: string): Promise<void> {
     const { x, y, width, height } = (await this.evaluate(`{
       const element = ${element};
@@ -147,7 +149,7 @@ export class Browser {
     await send('mouseReleased', 2);
   }
 
-  /** Into what has the focus. */
+  /** Types text into the focused element. */
   async type(text: string): Promise<void> {
     await this.#call('Input.insertText', { text });
   }
@@ -159,7 +161,7 @@ export class Browser {
     await this.#call('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
   }
 
-  /** Ctrl+A */
+  /** Presses Ctrl+A. */
   async selectAll(): Promise<void> {
     const event = { key: 'a', windowsVirtualKeyCode: 65, modifiers: 2, commands: ['selectAll'] };
     await this.#call('Input.dispatchKeyEvent', { type: 'keyDown', ...event });
@@ -171,7 +173,7 @@ export class Browser {
     await this.#call('Emulation.setDeviceMetricsOverride', size);
   }
 
-  /** Of the whole page, as PNG. */
+  /** Captures the whole page as a PNG. */
   async screenshot(): Promise<Buffer> {
     const { data } = await this.#call('Page.captureScreenshot', { captureBeyondViewport: true });
     return Buffer.from(String(data), 'base64');

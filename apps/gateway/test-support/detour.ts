@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export class Detour {
   isOpen = true;
-  /** Number of connections that came while it was closed. */
+  /** Number of connections attempted while the proxy was closed. */
   refused = 0;
   /** A connection is cut when the server has sent this many more bytes, even within a message. */
   cutAfterBytes = Infinity;

@@ -1,4 +1,7 @@
-/** A gRPC client by the proto files of the package `etcd3`. Bytes are base64, and 64-bit numbers are strings. */
+/**
+ * A gRPC client built from the proto files of the package `etcd3`. Bytes are base64, and 64-bit
+ * numbers are strings.
+ */
 import { createRequire } from 'node:module';
 import { Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
 import { loadSync, type MethodDefinition } from '@grpc/proto-loader';
@@ -39,7 +42,7 @@ export class EtcdClient {
     return this.#client.makeBidiStreamRequest(path, encode, decode, metadataOf(token));
   }
 
-  /** Sends all, half-closes, and returns the responses. */
+  /** Sends a keep-alive for each id, half-closes the stream, and returns the responses. */
   keepAlive(ids: readonly unknown[], token?: string): Promise<EtcdAnswer[]> {
     const stream = this.stream('LeaseKeepAlive', token);
     for (const ID of ids) stream.write({ ID });

@@ -9,7 +9,7 @@ export type JsonAnswer = { readonly status: number } & Record<string, any>;
 
 export class EtcdHarness {
   readonly harness: GatewayHarness;
-  /** The test changes it. */
+  /** Tests may change this value. */
   readonly leadership: { term: number; leader: string | undefined } = { term: 2, leader: 'node-1' };
   #etcd3: Etcd3 | undefined;
 

@@ -9,7 +9,7 @@ export class JsonStream {
   readonly #request: ClientRequest;
   readonly #lines: string[] = [];
 
-  /** `route` is below `/v3/`. */
+  /** `route` is relative to `/v3/`. */
   constructor({ url }: { readonly url: string }, route: string, headers = {}) {
     const ignore = (): void => undefined;
     this.#request = request(`${url}/v3/${route}`, { method: 'POST', headers, agent: false });

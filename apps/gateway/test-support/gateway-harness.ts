@@ -1,6 +1,6 @@
 /**
- * A gateway over a `MemoryKvClient` on a free port, with helpers that check what every answer must
- * have.
+ * A gateway over a `MemoryKvClient` on a free port, with helpers that check the properties common
+ * to all responses.
  */
 import { connect } from 'node:net';
 import { MemoryBus } from '@kvstore/bus';
@@ -30,7 +30,7 @@ import { MemoryKvClient } from './memory-kv-client.ts';
 /** The edge that reads a request about a key. All other requests go to node:http. */
 export type HttpEdge = 'hot' | 'node';
 
-/** What a browser sends when it opens a page. */
+/** The Accept header that a browser sends when it opens a page. */
 export const BROWSER_ACCEPT =
   'text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8';
 
@@ -175,7 +175,7 @@ export interface Answer {
   json<T = Record<string, unknown>>(): T;
 }
 
-/** The hot edge does not handle requests that announce the end of their connection. */
+/** The hot edge does not handle requests that have `Connection: close`. */
 async function rawRequest(
   port: number,
   path: string,
@@ -196,7 +196,7 @@ async function rawRequest(
 function wholeAnswer(method: string): (chunk: Buffer) => boolean {
   let head = Buffer.alloc(0);
   let left: number | undefined;
-  /** The last bytes of a listing in lines, which has no length. */
+  /** The last bytes of a line-delimited listing, which has no Content-Length. */
   let tail: string | undefined;
   const isLastChunk = (more: Buffer): boolean => {
     tail = `${tail ?? '\n'}${more.subarray(-6).toString('latin1')}`.slice(-6);

@@ -1,4 +1,4 @@
-/** Sends GraphQL requests to a gateway, and checks what every answer must have. */
+/** Sends GraphQL requests to a gateway, and checks the properties common to all responses. */
 import { errorRow, type ErrorCode } from '@kvstore/contract';
 import type { Answer, GatewayHarness, RequestOptions } from './gateway-harness.ts';
 
@@ -45,7 +45,7 @@ export async function send(
   for (const { message, extensions } of errors) {
     expect(extensions).toMatchObject({
       type: `urn:kvstore:error:${extensions.code}`,
-      // A transaction with a conflict has another status than a failed condition of a request.
+      // A transaction conflict and a failed request condition share a code, but differ in status.
       status:
         extensions.code === 'CONDITION_FAILED' && message.startsWith('Nothing was changed')
           ? 409

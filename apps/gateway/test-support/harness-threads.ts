@@ -1,6 +1,7 @@
 /**
- * Several gateways as the threads of one node, for suites that control the store and its clock. They
- * have the real ports, transfers, messages and shared memory, but all run in the thread of the test.
+ * Simulates the threads of one node with several gateways, for suites that control the store and
+ * its clock. The gateways use real ports, transfers, messages and shared memory, but all run in the
+ * test's thread.
  */
 import type { Transferable } from 'node:worker_threads';
 import type { AccessView } from '@kvstore/cluster-client';

@@ -1,4 +1,7 @@
-/** Backups for tests of the protocol edges. Each is done before its request is answered, and is only an entry of the list. */
+/**
+ * Fake backups for tests of the protocol edges. A backup completes before its request is answered,
+ * and exists only as a list entry.
+ */
 import type {
   BackupEntry,
   BackupReport,
@@ -19,7 +22,7 @@ export class MemoryBackups {
     let [trouble, refused]: (BackupTrouble | undefined)[] = [];
     if (request.kind === 'restore') {
       const { prefix, replace } = request;
-      // No key has a prefix.
+      // In this fake, a prefix matches no keys.
       const isEmpty = revision === 0 || prefix !== undefined;
       if (isEmpty || replace) this.#restore = doneOf(request, time);
       else refused = { code: 'NOT_EMPTY', message: 'there are keys', remedy: 'Say replace.' };
@@ -51,7 +54,7 @@ export class MemoryBackups {
   }
 }
 
-/** Shows what was asked for as what was restored. */
+/** Builds a completed restore that echoes the request. */
 function doneOf({ from = '', backup = '', ...point }: RestoreRequest, time: string): RestoreState {
   const source = { clusterId: from, cluster: point.namespace ?? '', backup };
   return {

@@ -1,6 +1,6 @@
 /**
  * A `KvClient` for tests of the protocol edges: the real state machine over a store in memory. The
- * test controls its clock and can request failures. It answers everything as a cluster does.
+ * test controls its clock and can inject failures. It answers everything as a cluster does.
  */
 import {
   type AccessView,
@@ -62,18 +62,18 @@ export class MemoryKvClient implements KvClient {
   upgradePending: readonly string[] = [];
   featureLevel = FEATURE_LEVEL;
   clusterTag = 0xc1;
-  /** While this is set, it is returned instead of carrying out anything. */
+  /** While set, requests return this failure and have no effect. */
   failing: Failure | undefined;
   nodes: readonly NodeStatus[] = [];
   nowMs = START_MS;
-  /** True ends the slice of a query early. */
+  /** Return true to end the current slice of a query early. */
   isTimeUp = (): boolean => false;
   lastWrite: WriteRequest | undefined;
   lastGet: GetRequest | undefined;
   lastQuery: Query | undefined;
   lastTimeoutMs: number | undefined;
   lastMemberRequest: MemberRequest | undefined;
-  /** The one of the gateway, if a test has access rules. */
+  /** The gateway's access view, if the test has access rules. */
   access: AccessView | undefined;
   memberList: MemberList = { kind: 'members', index: 0, term: 1, leader: undefined, members: [] };
   #store = new MemoryOrderedStore();
@@ -84,7 +84,7 @@ export class MemoryKvClient implements KvClient {
   #session = 0;
   #batchNo = 0;
 
-  /** Ages pass in real time, although entries are stamped with `nowMs`. */
+  /** Ages are measured by the wall clock, although entries are stamped with `nowMs`. */
   get logTimeMs(): number {
     return Date.now();
   }
@@ -102,7 +102,10 @@ export class MemoryKvClient implements KvClient {
     this.failing = undefined;
   }
 
-  /** Returns a function that puts the present data back, as a start from an older copy of the disk does. */
+  /**
+   * Returns a function that restores the current data, to simulate a start from an older copy of
+   * the disk.
+   */
   copyDisk(): () => void {
     const [store, session] = [this.#store.copy(), this.#session];
     return () => {
@@ -245,7 +248,7 @@ export class MemoryKvClient implements KvClient {
     assert(this.#machine.retained.oldest === revision, 'history was not dropped');
   }
 
-  /** As answers of storages do. */
+  /** Notifies the gateway of changed access rules, as a response from a real storage does. */
   async #tellRules(): Promise<void> {
     const { accessRevision } = this.#machine;
     if (accessRevision > (this.access?.revision ?? accessRevision)) {
@@ -265,7 +268,7 @@ export class MemoryKvClient implements KvClient {
     });
   }
 
-  /** Removes what is past its end, as the leader's clock entries do. */
+  /** Removes expired data, as the leader's clock entries do. */
   #passTime(): void {
     if (this.nowMs > this.#machine.logTime) this.#applyEntry([]);
   }

@@ -1,4 +1,4 @@
-/** A real nginx on loopback with both blocks of docs/operate/proxy.md. `PATH` names the program. */
+/** A real nginx on loopback with both blocks of docs/operate/proxy.md. The binary must be on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ export class Nginx {
   readonly #folder = temporaryDirectory();
   #child: ChildProcess | undefined;
 
-  /** Afterwards the HTTP port of `gateway` is that of nginx. */
+  /** Starts nginx, and replaces the HTTP port in `gateway` with nginx's port. */
   async start(gateway: { httpPort: number }): Promise<void> {
     const port = await freePort();
     const [server = '', belowPath] = everyCodeOf('docs/operate/proxy.md', 'nginx');

@@ -35,7 +35,7 @@ export class PeopleHarness {
   async start(settings: PeopleSettings = {}): Promise<this> {
     this.etcd = await EtcdHarness.start(this.gateway, await this.#openAuthenticator(settings));
     await this.setRole('member', 'kvstore:*:users/${sub}/*');
-    // Only the first of these permissions may count for a guest.
+    // Only the first of these permissions may apply to a guest.
     await this.setRole(
       'visitor',
       'kvstore:*:public/*',

@@ -1,16 +1,19 @@
-/** A gateway for tests of scans: slices are short, and each may take seconds of a clock that the test moves. */
+/**
+ * A gateway for scan tests. Slices are short, and each can take seconds on a clock that the test
+ * controls.
+ */
 import { KvClient } from '@kvstore/client';
 import { GatewayHarness } from './gateway-harness.ts';
 
 export interface ScanHarness {
   readonly gateway: GatewayHarness;
   kv: KvClient;
-  /** Runs before each query, and returns how many milliseconds that takes. */
+  /** Runs before each query, and returns how many milliseconds the query takes. */
   onQuery: () => number | Promise<number>;
   queries: number;
 }
 
-/** Registers its hooks in the calling file. */
+/** Creates the harness, and registers its Jest hooks in the calling file. */
 export function scanHarness(): ScanHarness {
   const gateway = new GatewayHarness();
   const harness = { gateway } as ScanHarness;

@@ -1,4 +1,4 @@
-/** A real Traefik on loopback with the files of `deploy/proxy`. `PATH` names the program. */
+/** A real Traefik on loopback with the files of `deploy/proxy`. The binary must be on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,10 @@ export class Traefik {
   readonly #folder = temporaryDirectory();
   #child: ChildProcess | undefined;
 
-  /** Afterwards the ports of `gateway` are Traefik's, so all test clients go through it. */
+  /**
+   * Starts Traefik, and replaces the ports in `gateway` with Traefik's, so that all test clients
+   * use the proxy.
+   */
   async start(gateway: { httpPort: number; grpcPort: number }): Promise<void> {
     const port = await freePort();
     const addresses: Readonly<Record<string, string>> = {

@@ -1,4 +1,7 @@
-/** An authenticator for users of access rules, whose passwords are stored as they are: hashing would take long. */
+/**
+ * An authenticator for the users in the access rules. Passwords are stored in plain text, because
+ * hashing is slow.
+ */
 import { GatewayAuthenticator, type Verifiers, type TokenAuthenticator } from '@kvstore/service';
 import type { GatewayHarness } from './gateway-harness.ts';
 

@@ -1,4 +1,4 @@
-/** A client for `/api/v1/watch`, with the WebSocket library that is usual for Node. */
+/** A WebSocket client for `/api/v1/watch`, built on the `ws` library. */
 import { once } from 'node:events';
 import { eventually } from '@kvstore/testing';
 import { WebSocket } from 'ws';
@@ -13,7 +13,7 @@ export function openWatches({ metrics }: GatewayHarness, protocol: string): unkn
   return series && 'value' in series ? series.value : undefined;
 }
 
-/** Counts the changes from now on that watches read separately and not together. */
+/** Starts counting the changes that watches read individually instead of through a shared read. */
 export function countOwnReads({ client }: GatewayHarness): () => number {
   const query = jest.spyOn(client, 'query');
   return () => {
@@ -38,7 +38,7 @@ export class WatchClient {
     });
   }
 
-  /** `protocols` may hold the token, as those of a page do. */
+  /** `protocols` may carry the token, which is how a browser sends it. */
   static async open(port: number, protocols: readonly string[] = []): Promise<WatchClient> {
     const url = `ws://127.0.0.1:${port}/api/v1/watch`;
     const client = new WatchClient(new WebSocket(url, [...protocols]));

@@ -3,7 +3,7 @@ import { BackupDuty } from './backup-duty.ts';
 
 const ALL = ['node-1', 'node-2', 'node-3'];
 
-/** Three nodes that name a place, on a clock of their own. */
+/** Three nodes with a backup destination, on a fake clock. */
 function cluster(named?: string) {
   let nowMs = 0;
   const state = { members: ALL, reachable: ALL, blocked: [] as string[] };
@@ -39,7 +39,7 @@ function cluster(named?: string) {
       },
     });
   });
-  /** The nodes that run the service after so many seconds. */
+  /** The nodes that run the service after `seconds` have passed. */
   const after = async (seconds: number): Promise<string[]> => {
     for (let passed = 0; passed < seconds; passed += 2, nowMs += 2_000) {
       await Promise.all(duties.map((duty) => duty.review()));

@@ -5,30 +5,31 @@
  * A node that cannot use its destination comes last, and hands the service to one that can. Until then its service
  * writes nothing, but holds the log and reports the cause.
  *
- * This is no consensus: after a partition two may run for a moment, until the one with the higher name steps down.
- * Their claim on the history keeps the archive whole meanwhile.
+ * This is not a consensus protocol: after a partition two services may run for a moment, until the
+ * one with the higher name steps down. Their claim on the history keeps the archive intact
+ * meanwhile.
  */
 import type { BackupDuties } from '@kvstore/service';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Clock, NodeId } from '@kvstore/std';
 
 export interface RunningService {
-  /** It has ended by itself, and has logged why. */
+  /** Whether the service has exited on its own. It logs the cause itself. */
   readonly hasEnded: boolean;
   stop(): Promise<void>;
 }
 
 export interface OtherNodes extends BackupDuties {
-  /** A node that stands by has checked its destination, and can use it. */
+  /** Whether a standby node has checked its destination, and can use it. */
   readonly hasCheckedStandby: boolean;
 }
 
 export interface BackupDutyOptions {
   readonly node: NodeId;
-  /** `backup_node`: while it is a member, no other node runs the service. */
+  /** The option `backup_node`. While that node is a member, no other node runs the service. */
   readonly named: string | undefined;
   readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
-  /** What the other processes do. */
+  /** Fetches the backup state of the other processes. */
   readonly others: () => Promise<OtherNodes>;
   /** Whether this node cannot use its destination or its disk, or its service hangs. */
   readonly isBlocked: () => boolean;
@@ -37,23 +38,29 @@ export interface BackupDutyOptions {
   readonly log: EventLog;
 }
 
-/** A member that only restarts keeps the service: a folder of one name may be another disk on each node. */
+/**
+ * How long a restarting member keeps the service, because the same folder path may be a different
+ * disk on each node.
+ */
 const RESTART_MS = 20_000;
-/** For each node of a lower name that stands by, so that they do not all start it at once. */
+/** The delay per standby node with a lower name, so that they do not all start the service at once. */
 const RANK_MS = 4_000;
-/** After the service has ended by itself. Another node goes first. */
+/** The delay before restarting a service that has exited on its own, which lets another node go first. */
 const RETRY_MS = 60_000;
-/** By then the others have checked their destinations again, and have found an outage that concerns all. */
+/**
+ * How long a node with an unusable destination waits. By then the others have rechecked theirs, and
+ * would have noticed a shared outage.
+ */
 const BLOCKED_MS = 45_000;
-/** Between two handovers of one node, because a check may pass where backups fail. */
+/** The minimum time between two handovers by one node, because a check may pass where backups fail. */
 const HANDOVER_MS = 600_000;
 
 export class BackupDuty {
   readonly #options: BackupDutyOptions;
   #service: RunningService | undefined;
-  /** The other node that was last seen to run it. */
+  /** The other node that was last seen to run the service. */
   #lastRunner: string | undefined;
-  /** Since when no service runs. */
+  /** The time since which no node has run the service. */
   #vacantMs: number | undefined;
   #retryAtMs = -Infinity;
   #blockedSinceMs: number | undefined;

@@ -27,7 +27,7 @@ const STATUS_MS = 2_000;
 export class BackupStandby {
   readonly #options: BackupStandbyOptions;
   #probes: Probes | undefined;
-  /** Monotonic clock. Infinite while a check runs. */
+  /** When the next check is due, on the monotonic clock. Infinite while a check runs. */
   #checkAtMs = -Infinity;
   #writeAtMs = -Infinity;
 
@@ -35,7 +35,10 @@ export class BackupStandby {
     this.#options = options;
   }
 
-  /** `isSuspect`: a node has trouble with its destination, so the check also writes. Rejects for bugs only. */
+  /**
+   * `isSuspect` means that a node has trouble with its destination, so the check also writes.
+   * Rejects for bugs only.
+   */
   async checkIfDue(isSuspect: boolean): Promise<void> {
     const {
       context: { clock },
@@ -62,7 +65,7 @@ export class BackupStandby {
     await this.#probes?.copy.close();
   }
 
-  /** Undefined: the id of the cluster is not known yet. */
+  /** Returns undefined if the id of the cluster is not known yet. */
   async #open(): Promise<Probes | undefined> {
     const {
       start: { config },

@@ -9,7 +9,7 @@ const ASK_MS = 10_000;
 const PAUSE_MS = 500;
 const QUIET_MS = 10_000;
 
-/** `joined`: it has become a voter in this start. `member`: it was one before. */
+/** `joined` means that the node became a voter during this start, and `member` that it already was one. */
 export type Membership = 'joined' | 'member' | 'refused';
 
 /** Resolves when the node votes, or when it was refused permanently and the reason is logged. */
@@ -26,7 +26,8 @@ export async function becomeMember(
     const role = isFailure(list)
       ? undefined
       : list.members.find((each) => each.node === node)?.role;
-    // Why: the voter of this name may be a disk that this node has lost. Its consensus then logs that.
+    // Also check that this node takes part: the voter with its name may be a disk that it has lost.
+    // Its consensus logs that case.
     if (role === 'voter' && (await takesPart(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';
@@ -35,9 +36,9 @@ export async function becomeMember(
     if (!isFailure(list) && role === undefined) {
       const added = await client.members({ kind: 'add', node }, ASK_MS);
       if (isFailure(added)) {
-        // Its disk or its name has been a member's before.
+        // This refusal is permanent: the node's disk or name has belonged to a member before.
         const isFinal = added.code === 'INVALID_ARGUMENT';
-        // Its parts are still starting.
+        // Failures are expected while the node's services are still starting.
         const isEarly = performance.now() - beganMs < QUIET_MS;
         if (added.detail !== logged && (isFinal || !isEarly)) {
           logRefusal(log, node, added.detail, isFinal);

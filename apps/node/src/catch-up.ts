@@ -3,15 +3,18 @@
  * a moment ago. Its gateway is ready earlier, because it can use the storages of other nodes. But
  * stopping another node before this one has caught up stalls writes.
  *
- * Invariant: once it has caught up, it stays so, and nothing is asked any more. A node that lags
- * under load must not be taken out of service.
+ * Invariant: once the node has caught up, it is never checked again. A node that lags under load
+ * must not be taken out of service.
  */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Clock, NodeId } from '@kvstore/std';
 
 /** A member that is down delays the answer by this much. Probes wait for a second or two. */
 const ANSWER_MS = 750;
-/** Under load a follower is never level with the leader: it may reach what an earlier probe saw. */
+/**
+ * Under load a follower is never level with the leader: it only has to reach the index that a probe
+ * saw up to this long ago.
+ */
 const TARGET_AGE_MS_MAX = 15_000;
 
 interface Members {
@@ -31,7 +34,7 @@ export class CatchUp {
     this.#clock = clock;
   }
 
-  /** Why it has not caught up yet. Undefined: it has. */
+  /** Returns why the node has not caught up yet, or undefined if it has. */
   async failing(): Promise<string | undefined> {
     if (this.#isDone) return undefined;
     const why = this.#lagIn(await this.#members.status(ANSWER_MS));
@@ -44,7 +47,8 @@ export class CatchUp {
     if (own === undefined) return 'this node is not a member yet';
     const { consensus, storage } = own;
     if (consensus === undefined) return 'its consensus does not answer yet';
-    // Why also with a full disk: it serves reads and deletes, which make room.
+    // A storage with a full disk counts as serving, because it still serves reads, and deletes that
+    // free space.
     if (storage === undefined || (!storage.healthy && storage.flushError === undefined)) {
       return 'its storage does not serve yet';
     }
@@ -55,7 +59,7 @@ export class CatchUp {
     if (leader === undefined) return 'no leader answers';
     const nowMs = this.#clock.monotonicMs();
     if (this.#target === undefined || nowMs - this.#target.seenAtMs > TARGET_AGE_MS_MAX) {
-      // Why not the commit index: a new leader learns it only with its first entry.
+      // Use the last index, because a new leader learns the commit index only with its first entry.
       this.#target = { index: leader.lastIndex, seenAtMs: nowMs };
     }
     const reached = Math.min(consensus.commitIndex, consensus.durableIndex, storage.appliedIndex);

@@ -22,11 +22,11 @@ import type {
 const ARCHIVE_MS = 30_000;
 
 export class ConsensusProcess {
-  /** Reach every subscriber: in this thread, in the consensus thread and in other processes. */
+  /** Lanes that reach every subscriber: in this thread, in the consensus thread and in other processes. */
   readonly lanes: Lanes;
   /**
-   * Bypass this thread, so that a request to its own name reaches another process that uses the
-   * name.
+   * Lanes that bypass this thread, so that a request to its own name reaches another process that
+   * uses the name.
    */
   readonly outside: Lanes;
   readonly archive: EntryArchive = {
@@ -35,11 +35,11 @@ export class ConsensusProcess {
   readonly leases = new LeaseBoard(sharedClock);
   /** See `FrameIdentity`. The consensus thread signs what leaves the process. */
   readonly localTag = newLocalTag();
-  /** The watchdog is answered only when these have answered, too. */
+  /** The watchdog is answered only when the gateway threads have answered, too. */
   gatewayThreads: { ping(): Promise<void> } | undefined;
   readonly #thread: ServiceThread<ToThread, FromThread>;
   readonly #joined = Promise.withResolvers<void>();
-  /** Null: the nodes are connected without nats-servers. */
+  /** Null if the nodes are connected without nats-servers. */
   #nats: NatsState | null | undefined;
 
   /**

@@ -1,7 +1,8 @@
 /**
  * The thread of the consensus, which also has the connections of this node to the others. `ConsensusProcess` starts it.
  *
- * Why a thread: an answer that takes long, or a collection of the main thread's heap, delays no heartbeat.
+ * On a separate thread, heartbeats are not delayed by slow requests or by garbage collection on the
+ * main thread.
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -37,7 +38,7 @@ await runMain(async () => {
   const { ports, leases, localTag } = given;
   const start = await threadStart(given);
   const { config, log, shutdown } = start;
-  // Why never as if memory were short: those collections would pause the heartbeats.
+  // Never use the low-memory mode here, because its garbage collections would pause the heartbeats.
   limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
   const servers: PortServer[] = [];
   const onStatus = (): void => {
@@ -62,7 +63,7 @@ await runMain(async () => {
     new PortServer(ports.data, served.data),
     new PortServer(ports.control, served.control),
   );
-  // Why imported here: without nats-servers, their client is not loaded.
+  // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const archive =
     nats &&
     new (await import('@kvstore/event-log')).StreamArchive({
@@ -121,11 +122,12 @@ await runMain(async () => {
     serveControl,
   };
   follow(await serveConsensus(start, options));
-  // Why here, too: each thread has a cache of its own, and a process that is killed would compile this one again.
+  // Each thread has its own compile cache. Flush it now, or a killed process would have to compile
+  // this thread's code again.
   flushCompileCache();
 });
 
-/** Why not as a Nest application: this thread would load a second copy of Nest and RxJS for three handlers. */
+/** Does not use Nest, because this thread would load a second copy of Nest and RxJS for three handlers. */
 async function serveControl(control: ConsensusControl, options: ControlServerOptions) {
   const server = new ControlServer(options);
   for (const operation of ['hello', 'status', 'members'] as const) {

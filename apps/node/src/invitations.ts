@@ -30,7 +30,7 @@ export function createInviter(
   };
 }
 
-/** 0: it has none. */
+/** Returns 0 if the name has no number. */
 function numberOf(name: string): number {
   return Number(NUMBER.exec(name)?.[1] ?? 0);
 }

@@ -25,9 +25,9 @@ export interface JoinedNodes {
   readonly connection: ClusterConnection;
   /** The lanes to the other nodes, for frames with the local tag. */
   readonly lanes: Lanes;
-  /** Undefined: there are no nats-servers. */
+  /** Undefined if there are no nats-servers. */
   readonly nats: NatsLanes | undefined;
-  /** Called when the data directory belongs to this process. */
+  /** Called once this process owns the data directory. */
   readonly follow: (sequencer: Members) => void;
   /** Undefined with nats-servers. */
   readonly known: () => KnownNodes | undefined;
@@ -74,7 +74,8 @@ export async function joinNodes(
     name: node,
     hearsItself: false,
     onStatus,
-    // Why: it carries what all three parts ask, and every process may answer a gateway.
+    // Use the gateway's inbox: the connection carries the requests of all three services, and every
+    // process may answer a gateway.
     inbox: { role: 'gateway', name: config.gatewayName },
   });
   return {
@@ -119,7 +120,8 @@ function followPeers(
     const { voters, outgoing } = sequencer.configuration;
     peers.count([...voters, ...outgoing]);
     for (const name of sequencer.committedConfiguration?.removed ?? []) {
-      // Why not before: it learns from the others that it was removed.
+      // Drop a removed node only once it has disconnected, because it learns of its removal from
+      // the others.
       if (!lanes.data.reaches(name) && !lanes.control.reaches(name)) peers.leave(name);
     }
   };

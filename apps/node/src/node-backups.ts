@@ -1,6 +1,7 @@
 /**
- * Backups in a cluster of nodes. Each node with a destination answers at `backup.<node>.backup` whether it runs the
- * service. Its main thread answers, so a service that is busy is not taken for gone.
+ * Backups in a cluster of nodes. Each node with a destination answers at `backup.<node>.backup`
+ * whether it runs the service. Its main thread answers, so a busy service is not mistaken for a
+ * stopped one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -36,13 +37,13 @@ export interface NodeBackupsOptions {
 
 interface DutyAnswer {
   readonly isRunning: boolean;
-  /** Absent before the first check, and from 0.3.0. */
+  /** Absent before the first check, and in answers from version 0.3.0. */
   readonly trouble?: DestinationTrouble | 'none' | undefined;
 }
 
 const ANSWER_MS = 750;
 const REVIEW_MS = 2_000;
-/** Until the node is ready, so that the first service starts without delay. */
+/** The review interval until the node is ready, so that the first service starts without delay. */
 const STARTING_REVIEW_MS = 250;
 /** Half a minute, with the time that each one waits for the answer. */
 const SILENT_REVIEWS_MAX = 10;
@@ -62,10 +63,10 @@ const FAULTY_DISK: DestinationTrouble = {
 
 export class NodeBackups {
   readonly #options: NodeBackupsOptions;
-  /** Undefined: this node has no backup destination. */
+  /** Undefined if this node has no backup destination. */
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
-  /** The last word of the service, or of the check while this node stands by. */
+  /** The latest destination status, from the service or from the standby check. */
   #reported: DutyAnswer['trouble'];
   /** Reviews in a row at which the service has not answered. */
   #silentReviews = 0;
@@ -145,7 +146,7 @@ export class NodeBackups {
       : families;
   }
 
-  /** Of all members. */
+  /** Returns the backup duties of all members. */
   duties(): Promise<BackupDuties> {
     return this.#ask(this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble });
   }
@@ -187,7 +188,7 @@ export class NodeBackups {
       node === context.node
         ? own
         : askControl<DutyAnswer>(outside, frames, this.#subjectOf(node), {}, ANSWER_MS);
-    // Why also the service itself: a node of version 0.1 runs it, and does not answer for it.
+    // Also ask the service itself, because a version 0.1 node runs it without reporting that.
     const service = subjects.control(
       SenderRole.backup,
       start.config.backupName,

@@ -4,11 +4,11 @@ import { type Replacement, replaceMember } from './replace-member.ts';
 
 interface Case extends Partial<Pick<Replacement, 'lost' | 'membership'>> {
   readonly calledHere?: readonly string[];
-  /** So many removals fail first. */
+  /** The number of removal attempts that fail first. */
   readonly failures?: number;
 }
 
-/** node-4 is new, and node-1 does not answer. Returns who is left, and the problems in the log. */
+/** node-4 is new, and node-1 does not answer. Returns the remaining members and the logged problems. */
 async function replace({ lost, membership = 'joined', calledHere = [], failures = 0 }: Case) {
   const members = new Set(['node-1', 'node-2', 'node-3', 'node-4']);
   const errors: unknown[] = [];

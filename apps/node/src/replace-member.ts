@@ -4,8 +4,9 @@
  * Invariants
  *   1. Nothing is removed before this node votes, so the cluster never has fewer copies than before.
  *   2. A member that answers the leader is not removed.
- *   3. It acts only in the start in which this node has joined. The option may stay set, and at a later
- *      start that member may just be restarting, or may have swapped addresses with this one.
+ *   3. The option acts only in the start in which this node has joined. The option may stay set,
+ *      and at a later start that member may just be restarting, or may have swapped addresses with
+ *      this one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -20,7 +21,7 @@ export interface Replacement {
   /** The value of `replace_member`. */
   readonly lost: string | undefined;
   readonly membership: Membership;
-  /** Other nodes that members have called at the address of this one. */
+  /** The other node names that members have tried to reach at this node's address. */
   readonly calledHere: () => Promise<readonly string[]>;
   readonly log: EventLog;
   readonly wait?: (ms: number) => Promise<void>;
@@ -31,7 +32,7 @@ const ASK_MS = 10_000;
 const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
 /** About two minutes. */
 const ATTEMPTS_MAX = 28;
-/** About 8 s: members call for one that is down at least every 5 s. */
+/** About 8 s: members dial a member that is down at least every 5 s. */
 const CALL_ATTEMPTS_MAX = 5;
 /** About 4 s: the leader needs a moment to notice that a member is gone. */
 const HEALTHY_ATTEMPTS_MAX = 4;

@@ -1,6 +1,7 @@
 /**
- * Starts one node of a cluster in one process. Gateway and storage are on this thread; the consensus has one of its own
- * (`consensus-process.ts`), with the connections to the other nodes, and so has a backup service. Parts are stopped in the reverse order.
+ * Starts one node of a cluster in one process. Gateway and storage are on this thread; the
+ * consensus has its own thread (`consensus-process.ts`), with the connections to the other nodes. A
+ * backup service also has its own thread. Parts are stopped in the reverse order.
  */
 import { resolve } from 'node:path';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
@@ -51,7 +52,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   const node = nodeIdOf(config);
   const subjects = new Subjects(cluster, GROUP);
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
-  // Why first: it loads beside this thread.
+  // Start the consensus thread first, so that it loads in parallel with this thread.
   const consensus = new ConsensusProcess(program, start, (subject) => subjects.isShared(subject));
   const { lanes, outside } = consensus;
   const context = await openMember({
@@ -59,7 +60,8 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     group: GROUP,
     folder: node,
     part: 'storage',
-    // Why with itself: a consensus that is added asks the others, and is not on its own list.
+    // Include this node, because a node that is added later is not on its own list of initial
+    // nodes.
     nodes: [...new Set([...initialNodes(config), node])],
     secret: () => Promise.resolve(secret),
     localTag: consensus.localTag,
@@ -70,7 +72,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   });
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node, gateway: gatewayName });
-  // Why the time: a gateway stores nothing, so it cannot count its starts.
+  // The time serves as the incarnation, because a stateless gateway cannot count its starts.
   const incarnation = Date.now();
   const framesOf = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
@@ -94,7 +96,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
         addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
         backups: (): Promise<BackupDuties> => backups.duties(),
       }),
-      // The nodes of a local cluster are named by its command.
+      // Only `kvstore start` invites nodes. In a local cluster, `kvstore cluster` names them.
       ...(isStarted(process.env) && {
         invite: createInviter(node, secret, () => consensus.nodes()),
       }),
@@ -116,7 +118,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   });
   const replica = gateway.http.get<Replica>(REPLICA);
   if (config.waitForInit === 'true') {
-    // Why the client, too: the gateway of a node that is no member may serve from the other nodes.
+    // Check the client too, because the gateway of a non-member may serve from the other nodes.
     const isWaiting = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
     health.addReadiness('store', () => (isWaiting() ? NO_STORE : undefined));
   }
@@ -146,13 +148,13 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   ]);
   await threads?.connect();
   consensus.gatewayThreads = threads;
-  // Why first: it would miss the storage's first beacon.
+  // Start the client first, or it would miss the storage's first beacon.
   client.start();
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
-  // Why also without `join`: it may have ended before it was added.
+  // This runs even without `join`, because the node may have exited before it was added.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');

@@ -4,7 +4,7 @@ import type { Lanes } from '@kvstore/contract';
 import type { ThreadData } from '@kvstore/process';
 import type { LogIndex } from '@kvstore/std';
 
-/** Given to the thread with its start. */
+/** Passed to the consensus thread when it starts. */
 export interface ConsensusThreadData extends ThreadData {
   readonly ports: Readonly<Record<keyof Lanes, PortEnd>>;
   /** The memory of the `LeaseBoard`. */
@@ -24,27 +24,27 @@ export interface ArchiveRead {
   readonly maxBytes: number;
 }
 
-/** Of a cluster without nats-servers. */
+/** The known nodes of a cluster without nats-servers. */
 export interface KnownNodes {
   /** Each node's link address, as `node-1=10.0.0.1:4300`. */
   readonly peers: readonly string[];
   /**
-   * The same for operators: a wildcard host of this node is replaced by the host that the others
-   * use.
+   * The addresses as shown to operators: a wildcard host of this node is replaced by the host that
+   * the others use.
    */
   readonly addresses: ReadonlyMap<string, string>;
-  /** Those without a link from this node now. */
+  /** The nodes to which this node currently has no link. */
   readonly unreached: readonly string[];
-  /** Other nodes that members have called at the address of this one. */
+  /** The other node names that members have tried to reach at this node's address. */
   readonly calledHere: readonly string[];
-  /** All that are or were members, or may become some. */
+  /** The names of all current, former and prospective members. */
   readonly names: readonly string[];
 }
 
 export type ToThread =
   /** The answer to `ping`. */
   | { readonly kind: 'pong' }
-  /** Answered with `KnownNodes`, if it has any. */
+  /** Answered with `KnownNodes`, if the thread has any. */
   | { readonly kind: 'nodes'; readonly id: number }
   /** Another node says that `node` is at `endpoint`. */
   | { readonly kind: 'moved'; readonly node: string; readonly endpoint: LinkEndpoint }
@@ -52,5 +52,5 @@ export type ToThread =
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 
 export type FromThread =
-  /** The cluster's bus is there, and the lanes work. */
+  /** Sent once the cluster's bus exists and the lanes work. */
   { readonly kind: 'joined'; readonly nats: NatsState | null } | { readonly kind: 'ping' };

@@ -1,7 +1,7 @@
 import { VirtualTime } from '@kvstore/testing';
 import { MainThreadWatchdog } from './watchdog.ts';
 
-/** With the seconds at which it pinged, and at which it found the main thread to hang. */
+/** Creates a watchdog, and records the times (in seconds) of its pings and of its hang reports. */
 function watchdog(answers: (ping: number) => boolean) {
   const time = new VirtualTime();
   const pings: number[] = [];

@@ -2,14 +2,14 @@
  * Kills the process when its main thread hangs. Otherwise a leader would continue without its
  * storage and gateway, and nothing would replace it.
  *
- * It counts pings, not time: pausing the machine stops both threads, which is not a hang.
+ * The watchdog counts pings, not time: pausing the machine stops both threads, which is not a hang.
  */
 import type { Timer, Timers } from '@kvstore/std';
 
 export interface MainThreadWatchdogOptions {
   readonly timers: Timers;
   readonly ping: () => void;
-  /** Called once, when so many pings in a row were not answered. */
+  /** Called once, when too many consecutive pings were not answered. */
   readonly onHang: (afterMs: number) => void;
 }
 

@@ -24,7 +24,7 @@ const REMEDY =
 
 export class ChartResources implements Resources {
   readonly #api: KubernetesApi;
-  /** Of the StatefulSet and its headless Service. */
+  /** The name of the StatefulSet and of its headless Service. */
   readonly #name: string;
 
   constructor(api: KubernetesApi, name: string) {
@@ -86,7 +86,8 @@ export class ChartResources implements Resources {
   }
 
   async evictPod(pod: ObjectState): Promise<void> {
-    // Why: the Role of the released chart allows only deletion, and it may run a newer image.
+    // Fall back to deleting the pod: the Role of the released chart allows only deletion, and it
+    // may run a newer image.
     if ((await this.#api.evict(pod)) === 'forbidden') await this.deletePod(pod);
   }
 
@@ -103,7 +104,8 @@ export class ChartResources implements Resources {
     const peers = slots.map(
       ({ node }, i) => `${node}=${this.#name}-${i}.${this.#name}:${LINK_PORT}`,
     );
-    // A founder that restarts may wait for one of these, so a pod that has never started is left out.
+    // A founder that restarts may wait for any node on this list, so a pod that has never started
+    // is left out.
     const nodes = slots.flatMap(({ node, phase }) =>
       phase === 'clearing' || phase === 'starting' ? [] : [node],
     );

@@ -37,13 +37,16 @@ export class KubernetesApi {
   readonly #server: string;
   readonly #namespace: string;
 
-  /** Throws `StartError`. Why not `loadFromDefault`: it falls back to the user's current context, then to localhost:8080. */
+  /**
+   * Throws `StartError`. Avoids `loadFromDefault`, which falls back to the user's current context,
+   * then to localhost:8080.
+   */
   constructor(kubeconfig: string | undefined, namespace: string, env: NodeJS.ProcessEnv) {
     try {
       if (kubeconfig !== undefined) this.#config.loadFromFile(kubeconfig);
       else if (env['KUBERNETES_SERVICE_HOST']) this.#config.loadFromCluster();
     } catch (error) {
-      // Further lines quote the file, which has credentials.
+      // Keep only the first line. The others quote the file, which contains credentials.
       const [cause] = messageOf(error).split('\n');
       throw new StartError('CONFIGURATION', `cannot load the kubeconfig: ${cause}`, CONFIG_REMEDY);
     }
@@ -58,13 +61,16 @@ export class KubernetesApi {
     this.#namespace = namespace;
   }
 
-  /** Undefined: it does not exist. */
+  /** Returns undefined if the object does not exist. */
   async get<Found>(resource: Resource, name: string): Promise<Found | undefined> {
     const text = await this.#request('GET', resource, name);
     return text === undefined ? undefined : (JSON.parse(text) as Found);
   }
 
-  /** A merge patch of that version. `name` may end in a subresource. Rejects with `ConflictError`. */
+  /**
+   * Applies a merge patch if the object still has `resourceVersion`. `name` may end in a
+   * subresource. Rejects with `ConflictError`.
+   */
   async patch(
     resource: Resource,
     name: string,
@@ -83,8 +89,9 @@ export class KubernetesApi {
   }
 
   /**
-   * Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or `ConflictError`.
-   * Why no `resourceVersion`: Kubernetes spends the budget before it checks that, and each change of the pod's status outdates it.
+   * Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or
+   * `ConflictError`. No `resourceVersion` is sent, because Kubernetes spends the budget before
+   * checking the version, and each change of the pod's status outdates it.
    */
   async evict({ name, uid }: ObjectState): Promise<'evicted' | 'forbidden'> {
     try {

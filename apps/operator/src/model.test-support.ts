@@ -1,6 +1,7 @@
 /**
- * A model of Kubernetes and of the store, as far as the operator sees them. Controllers, pods and nodes advance by single seeded
- * events. Every effect of an operator is checked against the true state, and what breaks an invariant is put into `violations`.
+ * A model of Kubernetes and of the store, as far as the operator sees them. Controllers, pods and
+ * nodes advance by single seeded events. Every effect of an operator is checked against the true
+ * state, and broken invariants are recorded in `violations`.
  */
 import type { Dice } from '@kvstore/testing';
 import {
@@ -18,7 +19,7 @@ type Stored = { -readonly [Field in keyof ObjectState]: ObjectState[Field] };
 
 interface Pod extends Stored {
   readonly image: number;
-  /** Set when it starts. */
+  /** Set when the pod starts. */
   process?: { readonly node: string; readonly disk: string } | undefined;
   isAvailable: boolean;
 }
@@ -33,13 +34,16 @@ export const REPLICAS_MAX = 6;
 
 export class Model {
   spec: Spec = { statefulSet: 'kv', replicas: 3 };
-  /** A negative one does not start. */
+  /** The image version. A negative version fails to start. */
   image = 0;
   /** Pods from this ordinal on cannot be scheduled. */
   machines = REPLICAS_MAX;
   clusterId = 'first';
   leader = 'node-1';
-  /** Set while an effect arrives that was decided before the latest fault or election, which no operator can foresee. */
+  /**
+   * True while applying an effect that was decided before the latest fault or election, which no
+   * operator can foresee.
+   */
   isOvertaken = false;
   faults = 0;
   /** A drain has used up the disruption budget. */
@@ -51,7 +55,7 @@ export class Model {
   readonly claims: (Stored | undefined)[] = [];
   readonly members = new Map<string, Member>();
   readonly removed = new Set<string>();
-  /** Such as `remove node-3`. */
+  /** The effects so far, such as `remove node-3`. */
   readonly effects: string[] = [];
   readonly violations: string[] = [];
   readonly #assigned = new Set<string>();
@@ -102,7 +106,7 @@ export class Model {
     this.#stop(this.pods[ordinal]);
   }
 
-  /** Its pod stays ready. */
+  /** Makes a node lag while its pod stays ready. */
   lag(node: string): void {
     this.faults++;
     const member = this.members.get(node);
@@ -207,7 +211,7 @@ export class Model {
     this.effects.push(`transfer ${node}`);
   }
 
-  /** Returns the voter that it ran. */
+  /** Returns the voter that the pod was running. */
   #endPod(effect: string, target: ObjectState): string | undefined {
     const pod = this.#find(this.pods, target);
     const node = this.voters.find((each) => this.#podOf(each) === pod);
@@ -221,7 +225,7 @@ export class Model {
     const node = pod.process?.node ?? this.stored.roster.slots[ordinal]?.node;
     if (node === undefined) return;
     if (!pod.process) {
-      // A node may return just when its removal as a failed one is on the way.
+      // A failed node may come back while its removal is in flight.
       if (this.stored.roster.slots[ordinal]?.phase === 'leaving') this.faults++;
       return this.#change(pod, { process: { node, disk: claim.uid } });
     }
@@ -259,7 +263,7 @@ export class Model {
     return 2 * voters.filter((node) => this.#podOf(node)).length > voters.length;
   }
 
-  /** Undefined: the member is down. */
+  /** Returns undefined if the member is down. */
   #podOf(node: string): Pod | undefined {
     const disk = this.members.get(node)?.disk;
     return this.pods.find((pod) => pod?.process?.node === node && pod.process.disk === disk);

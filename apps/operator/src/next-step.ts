@@ -3,14 +3,15 @@
  *
  * Invariants
  *   1. A member is removed before its pod, and its claim goes last.
- *   2. A running voter is disrupted only when all others have caught up, and one at a time. The leader is upgraded last, and
- *      hands over first. Removing or restarting a node that is down is no disruption. The pod of a running member is evicted,
- *      never deleted, so the disruption budget also holds against a drain at the same moment.
- *   3. Without a majority it only reports, and keeps a pod for every node.
- *   4. A change is in the roster before it has any effect, and ends before a new spec counts. Only a new node whose pod has not
- *      started can be called off.
- *   5. A step may be repeated or arrive late: it names a node, whose name never returns, one pod, or one version of an
- *      object. So operators need no leader election.
+ *   2. A running voter is disrupted only when all others have caught up, and one at a time. The
+ *      leader is upgraded last, and hands over first. Removing or restarting a node that is down
+ *      does not count as a disruption. The pod of a running member is evicted, never deleted, so
+ *      the disruption budget also holds against a drain at the same moment.
+ *   3. Without a majority the operator only reports, and keeps a pod for every node.
+ *   4. A change is in the roster before it has any effect, and ends before a new spec counts. Only
+ *      a new node whose pod has not started can be cancelled.
+ *   5. A step may be repeated or arrive late: it names a node, whose name is never reused, one pod,
+ *      or one version of an object. So operators need no leader election.
  */
 import { assertNever } from '@kvstore/std';
 import {
@@ -35,7 +36,7 @@ export type Action =
 
 export type Step = Action | Waiting | { readonly kind: 'done' };
 
-/** All that is known of one ordinal. */
+/** Everything known about one pod ordinal. */
 interface Replica {
   readonly ordinal: number;
   readonly slot: Slot;
@@ -127,7 +128,8 @@ function start(cluster: Cluster, replica: Replica): Step {
 
 function join(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // Why even if it is no longer wanted: only its removal stops a late request from adding it.
+  // Add the node even if it is no longer wanted: only a later removal stops a delayed request from
+  // adding it.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -155,7 +157,8 @@ function restart(cluster: Cluster, replica: Replica): Step {
   if (pod === undefined || pod.uid !== slot.pod)
     return update(cluster, replica, { phase: 'member', pod: undefined });
   if (pod.isDeleting) return waitForPod(cluster, replica, 'stop');
-  // Why not evicted: with two nodes down, the budget would refuse the restart that repairs one.
+  // Delete instead of evicting: with two nodes down, the disruption budget would refuse the restart
+  // that repairs one.
   if (!member?.isUp) return { kind: 'delete-pod', target: pod };
   return beforeDisruption(cluster, replica) ?? { kind: 'evict-pod', target: pod, node: slot.node };
 }
@@ -173,7 +176,8 @@ function leave(cluster: Cluster, replica: Replica): Step {
 /** Kubernetes keeps a deleted claim until its pod is gone. Deleting the pod first would restart it on the old claim. */
 function clear(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
-  // Why only now: a pod on any later claim has read the new name.
+  // Record the claim to delete only after the rename, so that a pod on any later claim has read the
+  // new name.
   if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
   if (claim ? claim.uid !== slot.claim : pod === undefined)
     return update(cluster, replica, { phase: 'starting', claim: undefined });
@@ -189,7 +193,10 @@ function retire(cluster: Cluster, replica: Replica): Step {
   return record(withSlot(cluster.roster, ordinal), `${slot.node} is gone`);
 }
 
-/** So that correcting a bad image or option is enough. Not while the new template may be the bad one. */
+/**
+ * Restarts a failed pod with an outdated template, so that correcting a bad image or option is
+ * enough. Does nothing while the new template may itself be the cause.
+ */
 function updateFailedPod({ replicas }: Cluster): Step | undefined {
   const failed = replicas.flatMap(({ pod, member }) =>
     pod && !pod.isAvailable && !member?.isUp ? [pod] : [],
@@ -200,7 +207,10 @@ function updateFailedPod({ replicas }: Cluster): Step | undefined {
   return { kind: 'delete-pod', target };
 }
 
-/** No change is under way. Members change before an upgrade goes on, so that no pod is upgraded only to be removed. */
+/**
+ * Called when no change is in progress. Membership changes come before upgrades, so that no pod is
+ * upgraded only to be removed.
+ */
 function beginChange(cluster: Cluster): Step {
   const { spec, roster, leader, replicas } = cluster;
   const nodes = roster.slots.map(({ node }) => node);

@@ -1,4 +1,7 @@
-/** What the operator decides from. Pods, claims and members are read in this order, all under one version of the roster. */
+/**
+ * The observed state on which the operator bases its decisions. Pods, claims and members are read
+ * in this order, all under one version of the roster.
+ */
 import type { Roster } from './roster.ts';
 
 export interface Observation {
@@ -8,7 +11,7 @@ export interface Observation {
   readonly store: Membership | Waiting;
 }
 
-/** Of a KVStoreCluster. Its schema has checked each field by itself. */
+/** The spec of a KVStoreCluster. Its schema has validated each field individually. */
 export interface Spec {
   readonly statefulSet: string;
   readonly replicas: number;
@@ -19,7 +22,7 @@ export interface Spec {
 export interface Workload {
   readonly replicas: number;
   readonly resourceVersion: string;
-  /** Its controller has seen its latest template. */
+  /** Whether the StatefulSet controller has observed the latest template. */
   readonly isSynced: boolean;
   readonly pods: readonly (PodState | undefined)[];
   readonly claims: readonly (ObjectState | undefined)[];
@@ -33,14 +36,14 @@ export interface ObjectState {
 }
 
 export interface PodState extends ObjectState {
-  /** It has passed its startup probe. */
+  /** Whether the pod has passed its startup probe. */
   readonly isStarted: boolean;
-  /** It has been ready for `minReadySeconds`. */
+  /** Whether the pod has been ready for `minReadySeconds`. */
   readonly isAvailable: boolean;
   readonly isOutdated: boolean;
 }
 
-/** Confirmed by a majority. */
+/** The cluster membership, as confirmed by a majority. */
 export interface Membership {
   readonly kind: 'members';
   readonly clusterId: string;
@@ -52,7 +55,7 @@ export interface MemberState {
   readonly node: string;
   readonly isVoter: boolean;
   readonly isUp: boolean;
-  /** Its log and its storage are healthy, and have what the leader had a moment ago. */
+  /** Whether the member's log and storage are healthy, and have what the leader had a moment ago. */
   readonly isCaughtUp: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** The control loop for one KVStoreCluster. Why it polls: most of what it waits for happens in the store, where no watch of Kubernetes sees it. */
+/**
+ * The control loop for one KVStoreCluster. The loop polls, because most of what it waits for
+ * happens in the store, where no watch of Kubernetes sees it.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -26,7 +29,7 @@ export class Operator {
     this.#log = log;
   }
 
-  /** The process may end at any point. */
+  /** Runs forever. The process can safely be killed at any point. */
   async run(): Promise<never> {
     for (;;) {
       const step = await this.#round().catch((error: unknown) =>
@@ -62,7 +65,7 @@ export class Operator {
     return round.step;
   }
 
-  /** Logs it, unless it repeats the line before. */
+  /** Logs the step, unless that would repeat the previous line. */
   #report(step: Step): Step {
     const message = describe(step);
     if (message === this.#logged) return step;

@@ -15,7 +15,7 @@ class SteppedOperator {
     this.#model = model;
   }
 
-  /** Resolves with the step if that ends a round. */
+  /** Lets one request proceed. Resolves with the step if the request completes a round. */
   advance(): Promise<Step | undefined> {
     return new Promise((resolve) => {
       const request = this.#request;

@@ -16,7 +16,7 @@ import type { Roster } from './roster.ts';
 export interface Resources {
   readRoster(): Promise<StoredRoster>;
   writeRoster(roster: Roster, resourceVersion: string): Promise<void>;
-  /** With the first `count` pods and claims. */
+  /** Reads the StatefulSet with its first `count` pods and claims. */
   readWorkload(count: number): Promise<Workload | Waiting>;
   scale(replicas: number, resourceVersion: string): Promise<void>;
   /** Evicts any version of this pod. Rejects with `BudgetError`. */
@@ -28,16 +28,16 @@ export interface Resources {
 export interface StoredRoster {
   readonly roster: Roster;
   readonly resourceVersion: string;
-  /** Pods that start now read their names from this roster. False before the first write. */
+  /** Whether pods that start now read their names from this roster. False before the first write. */
   readonly isPublished: boolean;
 }
 
-/** Every change can be repeated. */
+/** The store's membership API. Every change is idempotent. */
 export interface Store {
   read(): Promise<Membership | Waiting>;
   /** The reasons of `member can-stop` against stopping a node. Empty if there is none. */
   reasonsToKeep(node: string): Promise<readonly string[]>;
-  /** False: the name or the disk has been a member's before. */
+  /** Returns false if the name or the disk has belonged to a member before. */
   add(node: string): Promise<boolean>;
   remove(node: string): Promise<void>;
   transfer(node: string): Promise<void>;
@@ -53,12 +53,12 @@ export class BudgetError extends Error {
 }
 
 export interface Round {
-  /** An action has been carried out. */
+  /** The chosen step. If it is an action, it has already been carried out. */
   readonly step: Step;
   readonly seen?: Observation | undefined;
 }
 
-/** Undefined: something has changed meanwhile, and nothing was done. */
+/** Returns undefined without acting if something has changed during the round. */
 export async function reconcile(
   spec: Spec,
   resources: Resources,

@@ -19,7 +19,7 @@ import { send } from './send.ts';
 export interface StoreOptions {
   readonly endpoint: string;
   readonly user: string | undefined;
-  /** With the password of `user`, or else the token. */
+  /** The file with the password of `user`, or with the token if there is no user. */
   readonly secretFile: string;
   readonly caFile: string | undefined;
   readonly certFile: string | undefined;
@@ -64,7 +64,7 @@ export class RemoteStore implements Store {
     try {
       return (await this.#call('MemberCanStop', { node })).reasons ?? [];
     } catch (error) {
-      // A gateway before 0.4.0 knows no more than `read` has found.
+      // A gateway before 0.4.0 lacks this route, so rely on what `read` has found.
       if (error instanceof KvError && error.code === 'ROUTE_NOT_FOUND') return [];
       throw error;
     }
@@ -88,7 +88,7 @@ export class RemoteStore implements Store {
     await this.#call('LeaderTransfer', { node });
   }
 
-  /** The list is linearizable. The status is not, but it knows the storages. */
+  /** The member list is linearizable. The status is not, but it covers the storages. */
   async #membership(): Promise<Membership> {
     const { leader, members = [] } = (await this.#call('MemberList', {})).members ?? {};
     const index = Math.max(...members.map((each) => each.match_index ?? 0));
@@ -144,7 +144,8 @@ async function connect(options: StoreOptions): Promise<KvClient> {
         ? { token: tokensIn(secret)[0] ?? '' }
         : { user: { username: user, password: decodeLine(secret) } }),
       retry: false,
-      // Why no keep-alive: through a Service, the connection would stay with a node that has been removed.
+      // No keep-alive, because through a Service, the connection would stay with a node that has
+      // been removed.
       fetch: (url, { body, ...request }) => send(url, { ...request, ...tls, agent: false }, body),
     });
   } catch (error) {

@@ -6,14 +6,14 @@
  *   shrink    member → leaving → retiring
  *   replace   member → leaving → clearing, under a new name → starting → joining → member
  *
- * Invariant: no name is assigned twice, although ordinals return (ADR 13).
+ * Invariant: no name is assigned twice, although ordinals are reused (ADR 13).
  */
 import { isNodeId } from '@kvstore/std';
 
 export interface Roster {
-  /** By the ordinal of the pod. */
+  /** Indexed by pod ordinal. */
   readonly slots: readonly Slot[];
-  /** Of the next node's name. */
+  /** The number in the next node's name. */
   readonly nextNumber: number;
   /** The latest names that are no longer in use. */
   readonly former: readonly string[];
@@ -24,7 +24,7 @@ export interface Roster {
 export interface Slot {
   readonly node: string;
   readonly phase: Phase;
-  /** The uid of the claim that has the node's data. While `clearing`: of the claim to delete. */
+  /** The uid of the claim that has the node's data. While `clearing`, this is the claim to delete. */
   readonly claim?: string | undefined;
   /** While `restarting`: the uid of the pod to delete. */
   readonly pod?: string | undefined;
@@ -49,7 +49,7 @@ export function firstRoster(nodes: readonly string[]): Roster {
   return { slots, nextNumber: Math.max(...numbers) + 1, former: [] };
 }
 
-/** Undefined: it is damaged. */
+/** Returns undefined if the text is not a valid roster. */
 export function parseRoster(text: string): Roster | undefined {
   try {
     const { slots, nextNumber, former } = JSON.parse(text) as Roster;
@@ -64,7 +64,7 @@ export function parseRoster(text: string): Roster | undefined {
   }
 }
 
-/** Without `slot`, it drops the one at `ordinal`, which is the last. */
+/** Without `slot`, removes the slot at `ordinal`, which must be the last one. */
 export function withSlot(roster: Roster, ordinal: number, slot?: Slot): Roster {
   const before = roster.slots[ordinal]?.node;
   const gone = before === undefined || before === slot?.node ? [] : [before];

@@ -1,4 +1,4 @@
-/** One HTTP request, answered as by `fetch`, which itself takes no certificates. */
+/** Sends one HTTP request with a `fetch`-like result. `fetch` itself does not accept certificates. */
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { urlToHttpOptions } from 'node:url';

@@ -14,7 +14,7 @@ export interface KvStoreCluster {
 
 interface Status {
   readonly observedGeneration: number;
-  /** Voters, as last seen. */
+  /** The number of voters, as last observed. */
   readonly replicas: number;
   readonly leader: string;
   readonly members: readonly {

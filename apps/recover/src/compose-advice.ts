@@ -1,6 +1,7 @@
 /**
- * What `recover` advises for the volume of a node of docker-compose.yml. Its services read only the
- * folder of a member: beside data in `standalone` they look empty, and a new store would be founded.
+ * The advice of `recover` for the volume of a docker-compose.yml node. The Compose services read
+ * only a member's folder. They would overlook data in `standalone`, and a new store would be
+ * founded.
  */
 import { STANDALONE } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -14,7 +15,7 @@ export function isComposeMember({
   return cluster === COMPOSE_CLUSTER && folder !== STANDALONE;
 }
 
-/** `flags`: those of `recover`, without `--member` and `--yes`. */
+/** `flags` are the flags of `recover`, without `--member` and `--yes`. */
 export function composeCommand(node: string, flags: readonly string[]): string {
   const service = `consensus-${/\d+/.exec(node)?.[0] ?? 'N'}`;
   return ['docker compose run --rm --no-deps', service, 'recover', ...flags, '--member --yes'].join(

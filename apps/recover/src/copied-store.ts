@@ -7,7 +7,7 @@ import { openLsmStore } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 
 const MIB = 1024 * 1024;
-/** Why less than a storage has: each entry is applied once, in order. */
+/** Smaller buffers than a running storage has, because each entry is applied only once, in order. */
 const SMALL = {
   memtableBytes: 32 * MIB,
   numMemtables: 2,
@@ -15,7 +15,7 @@ const SMALL = {
   indexCacheBytes: 32 * MIB,
 };
 const POLL_MS = 500;
-/** How long a flush may fail. The engine itself retries forever. */
+/** How long a flush may keep failing. The engine itself retries forever. */
 const FAILING_MS_MAX = 3_000;
 
 interface StoreCopy {
@@ -62,7 +62,8 @@ export async function withCopiedStore<Result>(
     await store.close();
     return result;
   } catch (error) {
-    // Why fenced: closing would flush again, for ever on a full disk. The copy is removed.
+    // Fence the store, because closing it would retry the flush forever on a full disk. The copy is
+    // removed.
     await store.fence(error as Error).catch(() => undefined);
     await store.close().catch(() => undefined);
     throw error;

@@ -7,7 +7,7 @@ import { DirectoryInUseError } from '@kvstore/sqlite';
 import { FeatureLevelError } from '@kvstore/state-machine';
 import { asDiskError, systemCodeOf } from '@kvstore/std';
 
-/** Other errors stay as they are. `folder` has the data of the node. */
+/** Unrecognized errors are returned unchanged. `folder` has the data of the node. */
 export function explainError(error: unknown, folder: string): unknown {
   if (error instanceof StartError) return error;
   if (error instanceof DirectoryInUseError) {

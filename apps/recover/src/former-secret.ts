@@ -1,7 +1,7 @@
 /**
- * Keeps a copy of the old cluster's secret beside the place of the new one. Without `audit.key_file`, audit
- * records are signed with a key that is derived from it, and `kvstore audit verify` looks for it there.
- * No process of the new cluster reads it.
+ * Keeps a copy of the old cluster's secret next to the path of the new one. Without
+ * `audit.key_file`, audit records are signed with a key that is derived from it, and `kvstore audit
+ * verify` looks for it there. No process of the new cluster reads it.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { copyDurably, ownAs } from './private-copy.ts';
 
 const SECRET = 'cluster-secret';
 
-/** It can be repeated, also after the secret was moved aside. The caller syncs the folder. */
+/** Idempotent, even after the secret was moved aside. The caller syncs the folder. */
 export function keepFormerSecret(dataDir: string, newClusterId: string): void {
   const secret = join(dataDir, SECRET);
   if (!existsSync(secret)) return;

@@ -5,10 +5,10 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { configureOutbound, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 
-/** Other variables are no concern of this command, and must not stop it. */
+/** Other `KVSTORE_` variables are irrelevant to this command, and must not make it fail. */
 const VARIABLES = /^(KVSTORE_(ENCRYPTION|OUTBOUND)_|KVSTORE_CONFIG$|(?!KVSTORE_))/;
 
-/** Undefined: no encryption key is set. Throws `StartError` or `KeyUnavailableError`. */
+/** Returns undefined if no encryption key is set. Throws `StartError` or `KeyUnavailableError`. */
 export async function keyringFor(argv: readonly string[]): Promise<Keyring | undefined> {
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => VARIABLES.test(name)),

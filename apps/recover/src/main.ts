@@ -1,4 +1,4 @@
-/** `kvstore recover`: the data of one node that is left becomes a new cluster of one node. */
+/** `kvstore recover` turns the data of one surviving node into a new single-node cluster. */
 import { enableCompileCache } from 'node:module';
 
 enableCompileCache();

@@ -2,8 +2,9 @@
  * Founds a single-node cluster from a storage: an identity with a new disk, and so a new cluster
  * id, and a log that begins where the storage ends.
  *
- * Why a new log: the old one names the lost nodes as voters, and its terms and votes were promises
- * to them. Frames carry the id of the cluster, so the old nodes and the new one ignore each other.
+ * The log is new, because the old one names the lost nodes as voters, and its terms and votes were
+ * promises to them. Frames carry the id of the cluster, so the old nodes and the new one ignore
+ * each other.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

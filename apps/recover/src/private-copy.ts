@@ -1,8 +1,8 @@
 /**
  * Copies of the files of a node, in which stores can be opened: opening one changes its files.
  *
- * Invariant: no file of the node changes. What a store may overwrite is copied. What it only reads
- * or deletes is linked, which takes no space.
+ * Invariant: no file of the node changes. Files that a store may overwrite are copied. Files that
+ * it only reads or deletes are hard-linked, which takes no space.
  */
 import {
   chownSync,
@@ -23,10 +23,10 @@ const STORAGE = 'storage/g0';
 const SEGMENTS = `${STORAGE}/segments`;
 const SPARE = 'spare';
 
-/** The storage of the node in `from`. Durable when the folders in `to` are synced, too. */
+/** Copies the storage of the node in `from`. The copy is durable once the folders in `to` are synced too. */
 export function copyStorage(from: string, to: string): void {
   mkdirSync(join(to, SEGMENTS), { recursive: true, mode: 0o700 });
-  // Why every file with this prefix: after a kill, the manifest needs its journal.
+  // Copy every file with this prefix, because after a kill the manifest needs its journal.
   const manifest = namesIn(join(from, STORAGE)).filter((name) => name.startsWith('manifest.db'));
   for (const name of manifest) copyDurably(join(from, STORAGE, name), join(to, STORAGE, name));
   if (existsSync(join(from, `${STORAGE}.fenced`))) {
@@ -37,7 +37,7 @@ export function copyStorage(from: string, to: string): void {
   }
 }
 
-/** The folder of a log. Only the newest of its segment files is ever written again. */
+/** Copies the folder of a log. Only the newest of its segment files is ever written again. */
 export function copyLog(from: string, to: string): void {
   mkdirSync(to, { recursive: true, mode: 0o700 });
   const names = namesIn(from).filter((name) => name !== SPARE);

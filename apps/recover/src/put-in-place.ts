@@ -5,8 +5,8 @@
  *   2. old files → before-recovery/      a copy of the secret stays, for audit files
  *   3. recovery.ready → standalone, or the name of a member
  *
- * Invariant: once `recovery.ready` exists it is complete, and knows where the old files belong. So
- * what was interrupted is finished by running it again.
+ * Invariant: once `recovery.ready` exists it is complete, and records where the old files belong.
+ * So running the command again finishes an interrupted recovery.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ export interface RecoveryNote {
   readonly cluster: string;
   readonly node: string;
   readonly cluster_id: string;
-  /** Of the new data. */
+  /** The folder for the new data. */
   readonly folder: string;
   /** The folder for the old files. */
   readonly aside: string;
@@ -33,7 +33,7 @@ export interface RecoveryNote {
 
 export type Move = (from: string, to: string) => void;
 
-/** `recovery.new` is complete and durable. */
+/** `recovery.new` must be complete and durable. */
 export async function putInPlace(
   dataDir: string,
   note: Omit<RecoveryNote, 'aside'>,

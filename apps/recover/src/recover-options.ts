@@ -2,19 +2,19 @@
 import type { Keyring } from '@kvstore/encryption';
 
 export interface RecoverOptions {
-  /** Absolute. */
+  /** An absolute path. */
   readonly dataDir: string;
   /** The folder of the node, if there are several. */
   readonly from: string | undefined;
   readonly withoutLog: boolean;
-  /** The store went on after this data was copied, which the data cannot show. */
+  /** Whether the store kept running after this data was copied, which the data itself cannot show. */
   readonly isOlderCopy: boolean;
-  /** The new data directory is that of a member of a cluster, not of one node alone. */
+  /** Whether to lay out the new data directory for a cluster member instead of a standalone node. */
   readonly isMember: boolean;
   /** The command runs in a container of docker-compose.yml. */
   readonly isInCompose?: boolean;
-  /** Opens encrypted data. With it, the new data is encrypted. */
+  /** Opens encrypted data. If set, the new data is encrypted. */
   readonly keyring?: Keyring | undefined;
-  /** Without it, nothing is changed. */
+  /** If false, the run is a preview and changes nothing. */
   readonly isConfirmed: boolean;
 }

@@ -1,4 +1,4 @@
-/** With the data of a real node, which was killed while its log was ahead of its storage. */
+/** Tests recovery on the data of a real node, which was killed while its log was ahead of its storage. */
 import { createHash } from 'node:crypto';
 import {
   cpSync,
@@ -79,7 +79,7 @@ async function refusal(options: Partial<RecoverOptions> = {}): Promise<string> {
   return `${error.message}. ${'remedy' in error ? String(error.remedy) : ''}`;
 }
 
-/** Every file with a hash of its content, but for empty files that only say who uses a folder. */
+/** Every file with a hash of its content, except the empty files that only mark who uses a folder. */
 function contentOf(folder: string): readonly string[] {
   const paths = existsSync(folder)
     ? readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -103,7 +103,7 @@ async function expectServed(keys: Readonly<Record<string, number>>): Promise<num
   return revision;
 }
 
-/** As a member of a cluster has the same data. */
+/** Converts the data directory to that of a cluster member with the same data. */
 function asMember(name = 'node-1'): void {
   const identity = readFileSync(join(dataDir, 'standalone/identity.json'));
   for (const part of ['consensus', 'storage']) {
@@ -140,7 +140,7 @@ test('recovery reports its findings without changing anything, then serves all d
   );
   expect(now?.cluster_id).not.toBe(old?.cluster_id);
   expect(done).toContain(now?.cluster_id);
-  // Nothing was lost, so the revisions simply go on.
+  // Nothing was lost, so the revisions continue without a gap.
   expect(await expectServed({ stored: 200, logged: 200 })).toBe(3);
   expect(contentOf(join(dataDir, 'before-recovery/node-1'))).toEqual(before);
 });
@@ -184,7 +184,7 @@ longTest()('of storage alone it serves what storage had', async () => {
   asMember();
   rmSync(join(dataDir, 'node-1/consensus'), { recursive: true });
   expect(await run()).toMatch(/log +not used/);
-  // Clients may remember revisions of what is missing.
+  // The revision jumps, because clients may remember revisions of the lost writes.
   expect(await expectServed({ stored: 200, logged: 404 })).toBeGreaterThanOrEqual(1_000_000_002);
 });
 

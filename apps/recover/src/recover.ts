@@ -1,6 +1,6 @@
 /**
- * Makes a new cluster of one node from the data of one node. It is built beside the old data, from
- * copies. So what it says before it changes anything is what it would do.
+ * Makes a new single-node cluster from the data of one node. The new cluster is built from copies,
+ * next to the old data, so the preview reports exactly what a confirmed run would do.
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,10 @@ import { doneText, flagsOf, type Found, foundText, interruptedText } from './rep
 import { applyRest, passOverLost } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
-/** Resolves with what to print. Rejects with `StartError` or `DiskError`, and has then changed nothing that was there. */
+/**
+ * Resolves with the text to print. Rejects with `StartError` or `DiskError`, leaving the existing
+ * files unchanged.
+ */
 export async function recover(options: RecoverOptions, move?: Move): Promise<string> {
   const { dataDir, from, isMember, isConfirmed } = options;
   const release = lockAll(dataDir);
@@ -58,7 +61,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
   }
 }
 
-/** Leaves the new data directory in `root`. */
+/** Builds the new data directory in `root`. */
 async function build(
   root: string,
   survivor: Survivor,
@@ -104,7 +107,10 @@ async function build(
   }
 }
 
-/** Below `root` at the same place as in the data directory, so that errors name it. */
+/**
+ * The copy has the same relative path below `root` as in the data directory, so that errors name a
+ * recognizable path.
+ */
 async function openCopiedLog(
   path: string,
   root: string,

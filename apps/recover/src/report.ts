@@ -23,14 +23,14 @@ interface State {
 
 export interface Found extends State {
   readonly survivor: Survivor;
-  /** Where storage ended, without the log. */
+  /** The state of the storage before the log was applied. */
   readonly stored: State;
-  /** Undefined: there was no log to use. */
+  /** Undefined if there was no log to use. */
   readonly rest: Applied | undefined;
   readonly position: LogPosition;
   /** Other voters of the old cluster. */
   readonly others: readonly string[];
-  /** Nothing can be missing. */
+  /** Whether it is certain that no write is missing. */
   readonly isWhole: boolean;
   readonly newClusterId: string;
 }

@@ -1,11 +1,11 @@
 /**
- * Applies to the storage what the log of the same node has beyond it.
+ * Applies the log entries that the storage of the same node has not applied yet.
  *
- * All entries are applied, committed or not. A replica does not store which entries are committed.
- * Those that are not may still have been acknowledged: a majority counts this disk, and the leader
- * that knew of it is gone. To leave one out could lose an acknowledged write. To apply one that was
- * never committed makes a write take effect whose client got no answer, which is what a timeout
- * always may mean.
+ * All entries are applied, committed or not, because a replica does not store which entries are
+ * committed. Any entry may have been acknowledged: this disk may have been part of a majority, and
+ * the leader that knew is gone. Skipping an entry could therefore lose an acknowledged write.
+ * Applying an uncommitted entry only makes a write take effect whose client got no answer, which is
+ * always possible after a timeout.
  */
 import { randomInt } from 'node:crypto';
 import { firstRevisionAfter } from '@kvstore/backup';
@@ -21,7 +21,7 @@ const NO_ENTRY = new Uint8Array(0);
 
 export interface Applied {
   readonly entries: number;
-  /** The epoch of the archived log: it never goes back. */
+  /** The epoch of the archived log: it never decreases. */
   readonly epoch: number;
 }
 
@@ -58,9 +58,9 @@ export async function applyRest(
 }
 
 /**
- * Ends the data with an entry that no log had. It moves the revision and the ids far ahead, because clients
- * may remember those of writes that are missing: an ETag or the position of a watch must not fit a later
- * write, nor the id of a lease a later lease.
+ * Appends a synthetic entry that moves the revision and the ids far ahead, because clients may
+ * remember those of writes that are missing: an ETag or the position of a watch must not match a
+ * later write, nor the id of a lease a later lease.
  */
 export function passOverLost(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;

@@ -11,24 +11,27 @@ import { DataDirectory, type DirectoryOwner } from '@kvstore/process';
 import { isNodeId, type NodeId } from '@kvstore/std';
 
 const PARTS = ['consensus', 'storage'];
-/** Other files of a cluster. Its secret is among them: what still has it cannot talk to the new cluster. */
+/**
+ * The other files of a cluster. They include its secret, so that processes with the old secret
+ * cannot talk to the new cluster.
+ */
 const OF_A_CLUSTER = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
-/** Made by this command. */
+/** Matches the folders that this command creates. */
 const RECOVERY = /^(recovery\.|before-recovery)/;
 
 export interface Survivor {
-  /** Below the data directory. */
+  /** Relative to the data directory. */
   readonly folder: string;
   readonly cluster: string;
   readonly node: NodeId;
   readonly clusterId: string | undefined;
   /** The nodes that founded its cluster, as far as this directory knows. */
   readonly founders: readonly NodeId[];
-  /** The folder has a log, or must have one. */
+  /** Whether the folder has a log, or is expected to have one. */
   readonly hasLog: boolean;
 }
 
-/** Rejects with `StartError`. `from`: a folder, if there are several. */
+/** Rejects with `StartError`. `from` selects a folder, if there are several. */
 export async function findSurvivor(dataDir: string, from: string | undefined): Promise<Survivor> {
   const folders = foldersWithData(dataDir);
   const folder = from ?? folders[0];
@@ -53,7 +56,7 @@ async function survivorIn(dataDir: string, folder: string): Promise<Survivor> {
     const owner = await DataDirectory.ownerOf(new NodeDisk(path), path);
     if (owner !== undefined) owners.push(owner);
   }
-  // Why the first: the consensus knows the founders, and a storage does not.
+  // Take the first identity, because the consensus records the founders, and a storage does not.
   const [owner] = owners;
   if (owner === undefined || !isNodeId(owner.node)) {
     throw new StartError(
@@ -79,7 +82,7 @@ export function foldersWithData(dataDir: string): readonly string[] {
   return namesIn(dataDir).filter((name) => !RECOVERY.test(name) && hasData(join(dataDir, name)));
 }
 
-/** Everything that belongs to what was served from this directory. */
+/** Returns all files and folders of the store that was served from this directory. */
 export function formerNames(dataDir: string): readonly string[] {
   const withData = foldersWithData(dataDir);
   return namesIn(dataDir).filter((name) => OF_A_CLUSTER.test(name) || withData.includes(name));

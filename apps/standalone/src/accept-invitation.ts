@@ -28,12 +28,12 @@ const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_MS = 60_000;
 /**
- * Counts from the first answer. A standalone node first restarts as a member, and a session that it
- * has left open then holds back the feature level for another minute.
+ * The timeout, counted from the first answer. A standalone node first restarts as a member, and a
+ * session that it has left open then holds back the feature level for another minute.
  */
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
-/** No answer, unavailable, timed out. */
+/** The statuses that are retried: no answer, unavailable and timed out. */
 const RETRIED = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
 const QUIET_MS = 3_000;
@@ -111,13 +111,13 @@ export async function tryToJoin(
     }),
   );
   endpoints.set(node, await linkEndpoint());
-  // Why again: a restore may have ended while this node asked.
+  // Check again, because a restore may have finished during the request.
   refuseOtherData(dataDir);
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
   if (config.clusterSecret === undefined) {
     writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });
   }
-  // Why last: this file marks the join as complete for the next start.
+  // Write this file last, because it marks the join as complete for the next start.
   await writePeers(new NodeDisk(join(dataDir, node)), { cluster, endpoints });
   return undefined;
 }
@@ -140,7 +140,10 @@ function refuseOtherData(dataDir: string): void {
   );
 }
 
-/** The others would look for it on their own machines. */
+/**
+ * Rejects a loopback address when joining a remote cluster, whose nodes would look for this node on
+ * their own machines.
+ */
 function refuseLoopback({ linkHost, host }: Config, address: string): void {
   const own = linkHost ?? host;
   if (!isLoopback(own) || isLoopback(withoutBrackets(new URL(address).hostname))) return;
@@ -152,8 +155,8 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
 }
 
 /**
- * Refuses early, so that a wrong key costs no name and leaves no file. Without an answer the consensus
- * makes the check, before the node is added.
+ * Checks the master key early, so that a wrong key does not use up a name or leave files. If the
+ * gateway does not answer, the consensus checks the key before the node is added.
  */
 async function refuseOtherKey(
   config: Config,
@@ -167,7 +170,10 @@ async function refuseOtherKey(
   }
 }
 
-/** None if it is not the answer of a gateway. The request for the invitation then says so. */
+/**
+ * Returns an empty list if the body is not a gateway's answer. The invitation request then reports
+ * the problem.
+ */
 function processesIn(body: string): readonly { node: string; master_key?: string | null }[] {
   try {
     return [...(JSON.parse(body) as { processes: [] }).processes];

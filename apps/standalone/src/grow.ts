@@ -10,7 +10,10 @@ import { nodeIdOf, writePeers } from '@kvstore/process';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { ownEndpoint } from './own-endpoint.ts';
 
-/** Why this node cannot grow with its data where it is; undefined: it can. */
+/**
+ * Returns why this node cannot become a cluster member in its current data directory, or undefined
+ * if it can.
+ */
 export function obstacleTo(config: Config): string | undefined {
   const dataDir = resolve(config.dataDir);
   const other = ['cluster', nodeIdOf(config)].find((name) => existsSync(join(dataDir, name)));

@@ -13,7 +13,7 @@ import { type NodeData, nodeDataIn } from './node-data.ts';
 import { GROWS, replaceBy, restartAtExit, wordsOf } from './replace-process.ts';
 import { withOptions } from './with-options.ts';
 
-/** Returns if this node is alone. Throws `StartError`. */
+/** Returns only if this node is standalone. Throws `StartError`. */
 export async function runMember(start: ServiceStart): Promise<Alone> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
@@ -28,7 +28,7 @@ export async function runMember(start: ServiceStart): Promise<Alone> {
     data = await nodeDataIn(dataDir);
     assert(data !== undefined, 'a node that has joined knows its peers');
   }
-  // What the cluster has decided overrides the options of earlier starts.
+  // The values that the cluster has assigned override these options from earlier starts.
   const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
   const none = Object.fromEntries(decided.map((name) => [name, undefined]));
   return replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
@@ -41,7 +41,7 @@ function warnOfPeers({ config, log }: ServiceStart): void {
   });
 }
 
-/** Before the data is moved nothing has changed, and the node goes on alone. */
+/** If this fails before the data is moved, nothing has changed, and the node continues standalone. */
 async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
   try {
     await grow(config);
@@ -91,7 +91,7 @@ function variablesOf(
       ...kept.map((each) => withOwnHost(each, node, linkHost ?? host)),
       ...given,
     ].join(','),
-    // The founders, this node among them; or else the nodes that it asks.
+    // The founders, if this node is one of them. Otherwise, the nodes that it contacts.
     KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : others).join(','),
   };
 }

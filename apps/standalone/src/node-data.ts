@@ -1,10 +1,12 @@
 /**
- * Data of a node that `kvstore start` runs as a member of a cluster. It was alone before, or was started to join others.
+ * Data of a node that `kvstore start` runs as a member of a cluster. The node was standalone
+ * before, or was started to join others.
  *
  *   <data>/<node>/peers.json          all nodes that it knows, itself included
- *   <data>/<node>/consensus, storage  as of every member
+ *   <data>/<node>/consensus, storage  the same as for any member
  *
- * A cluster on this machine has a folder `cluster` beside its nodes, and is run by its own command.
+ * A cluster on this machine has a folder `cluster` next to its nodes, and is run by its own
+ * command.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -7,7 +7,7 @@ import type { LinkEndpoint } from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 
-/** The first free port from here is used, so nodes on separate machines all get the same. */
+/** The first free port from this one up is used, so nodes on separate machines all get the same port. */
 const FIRST_PORT = 4_300;
 const TRIES_MAX = 100;
 

@@ -26,7 +26,7 @@ export function restartAtExit(variables: Variables, words = wordsOf(process)): v
   });
 }
 
-/** Throws `StartError` on a system that cannot. */
+/** Throws `StartError` on a system without `process.execve`. */
 export function replaceBy(app: string, variables: Variables, options: readonly string[]): never {
   if (process.execve === undefined) {
     const remedy = `Set ${Object.entries(variables)

@@ -139,8 +139,9 @@ export async function startStandalone(start: ServiceStart, alone: Alone): Promis
     metrics: metricsPort,
   };
   await Promise.race([untilReady(client, threads), lateNotice(client, log)]);
-  // Why only for new data: older data keeps its feature level until a request needs the next one.
-  // Until then the earlier version can still open it. Encryption needs the new level at once.
+  // Raise the level only for new or encrypted data. Older data keeps its feature level until a
+  // request needs the next one. Until then the earlier version can still open it. Encryption needs
+  // the new level at once.
   if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
@@ -186,7 +187,7 @@ function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
   return status.appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
 }
 
-/** The first request of a new node makes this one the first member of a cluster. */
+/** The first join request from a new node turns this node into the first member of a cluster. */
 function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
   let isAsked = false;
   return async (): Promise<Failure> => {
@@ -196,7 +197,7 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
     if (!isAsked && ports !== undefined) {
       isAsked = true;
       growAtExit(ports);
-      // Why later: the answer has to leave first.
+      // Delay the restart, so that the response is sent first.
       setTimeout(
         () => void shutdown.run('it becomes a member of a cluster', 0).catch(crash),
         RESTART_DELAY_MS,
@@ -207,14 +208,14 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
   };
 }
 
-/** Undefined: the configuration names no place for backups. */
+/** Returns undefined if no backup destination is configured. */
 async function openBackups(
   start: ServiceStart,
   context: NodeContext,
 ): Promise<BackupThread | undefined> {
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
-  // Nothing listens outside: this node is the only process.
+  // The `outside` bus is empty, because this node is the only process.
   const backups = new BackupThread(start, { ...context, clusterId, outside: new MemoryBus() });
   await backups.untilOpened();
   return backups;
@@ -259,7 +260,8 @@ async function startServices(
     );
   }
   await directory.establish();
-  // Why first: it would miss the storage's first beacon, and wait a second for the next one.
+  // Start the client first, or it would miss the storage's first beacon, and wait a second for the
+  // next one.
   client.start();
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));

@@ -1,6 +1,6 @@
 /**
- * Without `node_id`, a node that is alone runs as the member that its data directory holds. After
- * `kvstore recover` that may be a name which a cluster gave it, and which its command never had.
+ * Without `node_id`, a standalone node takes the name stored in its data directory. After `kvstore
+ * recover`, that may be a name which a cluster assigned, and which was never on its command line.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';

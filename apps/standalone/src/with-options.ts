@@ -1,8 +1,8 @@
 /** Overrides options in a command line. */
 
 /**
- * `words`: as `--http-port 8080` or `--http-port=8080`. `others` replace them; undefined removes
- * the option.
+ * `words` may have the form `--http-port 8080` or `--http-port=8080`. The values in `others`
+ * replace them, and undefined removes the option.
  */
 export function withOptions(
   words: readonly string[],

@@ -17,7 +17,7 @@ export function observeEngine(
   observeCaches(metrics, read, labels);
 }
 
-/** Level 0 has what was flushed. Compactions merge it into the deeper ones. */
+/** Level 0 holds the flushed memtables. Compactions merge it into the deeper levels. */
 function observeLevels(
   metrics: MetricRegistry,
   read: () => ReplicaStoreStatistics,

@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path';
 import { BEFORE_RECOVERY, REMOVED } from '@kvstore/config';
 import type { NodeContext } from '@kvstore/process';
 
-/** Absolute paths: what a rebuild, `kvstore recover` or `kvstore cluster remove` has set aside. */
+/**
+ * Returns the absolute paths of the folders that a rebuild, `kvstore recover` or `kvstore cluster
+ * remove` has set aside.
+ */
 export function leftoversOf({
   dataPath,
   group,

@@ -1,15 +1,15 @@
 /**
  * Spreads the flushes of the storages over time. All storages apply the same log. With the same
  * limits they would flush in the same second, and none would answer as fast as before. So each one
- * seals its memtables at a different fraction of the limits, which depends on its place among the
- * members.
+ * seals its memtables at a different fraction of the limits, which depends on its position among
+ * the members.
  */
 import type { NodeId } from '@kvstore/std';
 
 /** With many members, the smallest fraction is this much below 1. */
 const SPREAD = 0.4;
 
-/** In (0.6, 1]. It is 1 for the first member and for a single one. */
+/** Returns a fraction in (0.6, 1], which is 1 for the first member and for a single one. */
 export function sealShare(node: NodeId, nodes: readonly NodeId[]): number {
   const place = Math.max(0, nodes.toSorted().indexOf(node));
   return 1 - (SPREAD * place) / Math.max(1, nodes.length);

@@ -63,7 +63,8 @@ export class StorageController {
     const diskFault = this.#diskFault();
     const status: StorageStatus = {
       ...own,
-      // Why here: gateways of earlier versions read only `healthy`.
+      // Include the disk fault in `healthy`, because gateways of earlier versions read only that
+      // field.
       healthy: own.healthy && diskFault === undefined,
       diskFault,
       host: hostname(),

@@ -42,7 +42,7 @@ export interface StorageOptions {
   readonly memory: MemoryBudget;
   readonly config: ServiceStart['config'];
   readonly metrics: MetricRegistry;
-  /** Read if no consensus process has an entry any more. */
+  /** The fallback source for log entries that no consensus process has any more. */
   readonly archive?: EntryArchive;
 }
 
@@ -124,7 +124,7 @@ async function openReplica(
       label: `${cluster}/${group}/${node}`,
       timers,
       clock,
-      // Why not for a single node: no other one has the data to rebuild it from.
+      // A single node never sets its data aside, because there is no other node to rebuild from.
       setsAside: nodes.length > 1,
       onGarbage: () => void collectConcurrently().catch(crash),
       keys: KEY_RULES,
@@ -142,7 +142,8 @@ async function openReplica(
         compression: Compression[config.compression],
         segmentBytes: memory.segmentBytes,
         valueThreshold: Math.max(1, config.valueThreshold),
-        // Why: the file is built in memory, as that of a flush is.
+        // Capped at the memtable size, because a value file is built in memory, like a flushed
+        // segment.
         valueFileBytes: Math.min(config.valueLogFileSize, memory.memtableBytes),
       },
       openSegmentBytes: memory.openSegmentBytes,
@@ -194,7 +195,7 @@ async function openReplica(
   }
 }
 
-/** Why at the start: the first merge that needs it may come days later. */
+/** Checks the codec at startup, because the first compaction that needs it may come days later. */
 function requireCodec(name: keyof typeof Compression): void {
   try {
     loadCodec(Compression[name]);
@@ -229,7 +230,7 @@ async function openOnSoundStore(
 /** Makes the first release refuse data that it cannot read, instead of reporting it as damaged. */
 function refuseRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
-  // Why no failure: the data is as safe without it, and the next start tries again.
+  // Ignore a failure: the data is just as safe without this, and the next start retries.
   directory.refuseRelease().catch(() => undefined);
 }
 
@@ -289,7 +290,8 @@ function handleNotice(
       });
       return;
     case 'level-raised':
-      // Why not for an empty state: there is nothing that an earlier version could fail to read.
+      // Skip the notice for an empty state, which has nothing that an earlier version could fail to
+      // read.
       if (notice.isEmpty) return;
       log.event(
         'info',

@@ -1,6 +1,7 @@
 /**
- * Remembers the log entries at which this storage has died, so that its next start can say why. An entry is
- * noted when it turns out to be heavy or fails, and forgotten when it is durable. Ordinary entries write nothing.
+ * Remembers the log entries at which this storage has crashed, so that its next start can say why.
+ * An entry is noted when it turns out to be heavy or fails, and forgotten when it is durable.
+ * Ordinary entries write nothing.
  *
  * Invariant: the notes are only advice. No entry is skipped, and a file that cannot be read or written stops nothing.
  */
@@ -14,18 +15,21 @@ import { isCount, sizeText } from '@kvstore/std';
 
 const FILE = 'unfinished-entries.json';
 const FORMAT = 1;
-/** One end may be a coincidence, such as a power cut. */
+/** A single crash may be a coincidence, such as a power cut. */
 const DEATHS_MIN = 2;
-/** An entry is in a memtable, in the file that is built from it, and in garbage. Caches grow with the limit, too. */
+/**
+ * Memory needed per byte of work. An entry is held in a memtable, in the file that is built from
+ * it, and in garbage. Caches grow with the limit, too.
+ */
 const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;
 const MIB = 1024 ** 2;
 
 interface Unfinished {
   readonly index: number;
-  /** The processes that began the entry. */
+  /** The number of processes that started to apply the entry. */
   readonly attempts: number;
-  /** The highest count or estimate of its work. */
+  /** The highest measured or estimated work of the entry. */
   readonly work: number;
   /** The memory limit of the last attempt. */
   readonly memoryBytes: number;
@@ -51,7 +55,7 @@ export class UnfinishedEntries implements EntryMonitor {
     this.#entries = new Map(load(this.#path).map((entry) => [entry.index, entry]));
   }
 
-  /** Called at the start. Logs the last entry at which the storage has died repeatedly. */
+  /** Called at startup. Logs the last entry at which the storage has crashed repeatedly. */
   report(node: string, durableIndex: number): void {
     this.durable(durableIndex);
     const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= DEATHS_MIN);
@@ -102,7 +106,7 @@ export class UnfinishedEntries implements EntryMonitor {
     this.#save();
   }
 
-  /** Why without fsync: the file has to outlive the process, not the machine. */
+  /** No fsync, because the file only has to outlive the process, not the machine. */
   #save(): void {
     const entries = [...this.#entries.values()];
     try {

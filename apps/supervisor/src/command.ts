@@ -1,5 +1,5 @@
 /**
- * What the command does for each command line. Errors that a person can correct are one line
+ * Dispatches the subcommands of `kvstore cluster`. Errors that a person can correct are one line
  * and exit code 1; anything else is a bug and shows its stack.
  */
 import { join } from 'node:path';
@@ -119,7 +119,7 @@ const RESTART_MS = 120_000;
 const NOT_READY = 2;
 const NO_CLUSTER = 3;
 
-/** Exit codes tell scripts what came of it. */
+/** Returns the exit code, which tells scripts the outcome. */
 async function wait({ names, timeoutMs, dataDir }: WaitCommand): Promise<number> {
   const { waitUntilReady } = await import('./commands/wait.ts');
   const outcome = await waitUntilReady({ names, timeoutMs }, () => runningCluster(dataDir));
@@ -150,7 +150,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // It keeps no copy, and starts what is built in its checkout.
+  // A supervisor of the release keeps no copy of the programs, and starts whatever is built in its
+  // checkout.
   let isOfRelease = false;
   await upgradeCluster({
     processes: services,
@@ -182,7 +183,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   });
 }
 
-/** Undefined when there is none, or it is just ending. */
+/** Returns undefined if no cluster is running, or if it is shutting down. */
 async function runningCluster(dataDir: string): Promise<ClusterState | undefined> {
   const reply = await askSupervisor(join(dataDir, 'cluster'), { kind: 'status' }).catch(
     () => undefined,
@@ -255,7 +256,7 @@ async function admin(dataDir: string): Promise<AdminClient> {
   return new AdminClient((await ask(dataDir, { kind: 'status' })).gateways);
 }
 
-/** The running cluster after the request. */
+/** Sends the request, and returns the resulting cluster state. */
 async function ask(dataDir: string, request: ControlRequest): Promise<ClusterState> {
   return (await control(dataDir, request)).state;
 }
@@ -286,7 +287,8 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
       import('./nats/choose-layout.ts'),
     ]);
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
-  // Why not in node_modules: `npm ci` would remove the program of a running cluster.
+  // The cache is outside node_modules, where `npm ci` would remove the program of a running
+  // cluster.
   const cache = isInCheckout(ROOT)
     ? join(ROOT, '../cache')
     : join(command.options.dataDir, 'cluster/cache');

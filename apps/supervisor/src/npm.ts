@@ -1,6 +1,6 @@
 /**
- * What `npm run cluster` runs. It builds before a cluster is started or upgraded, and only then: any other command
- * leaves the checkout as it is.
+ * The entry point of `npm run cluster`. It builds before a cluster is started or upgraded, and only
+ * then: any other command leaves the checkout as it is.
  */
 import { spawnSync } from 'node:child_process';
 import { enableCompileCache } from 'node:module';
@@ -13,12 +13,12 @@ function needsBuild(): boolean {
   try {
     return ['run', 'upgrade'].includes(parseCommand(process.argv.slice(2), process.env).kind);
   } catch {
-    // It is told by the command itself, and needs no build.
+    // The command itself reports the usage error, which needs no build.
     return false;
   }
 }
 
-/** Ends the process when it fails; the bundler has said why. */
+/** Exits the process if the build fails. The bundler has already printed the cause. */
 function build(): void {
   const bundle = join(import.meta.dirname, '../../../scripts/bundle.mjs');
   const { status, error } = spawnSync(process.execPath, [bundle], { stdio: 'inherit' });

@@ -20,11 +20,11 @@ Certificates last a year. A later run keeps those that have their hosts and last
 
 const OPTIONS: Options = { to: { value: 'FOLDER' } };
 
-/** It is also used as a file name. X.509 allows a common name 64 characters. */
+/** A certificate name is also used as a file name. X.509 limits a common name to 64 characters. */
 const NAME = /^\w[\w.@-]{0,63}$/;
 const HOST = /^[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/i;
 
-/** Returns what to print. Throws `UsageError` before it writes anything, and `CommandError`. */
+/** Returns the text to print. Throws `UsageError` before it writes anything, and `CommandError`. */
 export function certificates(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);
@@ -47,7 +47,7 @@ function subjectsOf(words: readonly string[]): readonly Subject[] {
     throw new UsageError('name a certificate, as in `kvstore certificates node-1=10.0.0.1`');
   }
   const subjects = words.map(subjectOf);
-  // Why in lower case: some file systems ignore case.
+  // Compare in lower case, because some file systems ignore case.
   const names = subjects.map(({ name }) => name.toLowerCase());
   if (names.includes('ca')) throw new UsageError('ca is the authority: choose another name');
   const twice = names.find((name, place) => names.indexOf(name) !== place);

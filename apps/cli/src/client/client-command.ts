@@ -13,23 +13,23 @@ import { warnOfInvalidVariables } from '../invalid-utf8.ts';
 import { securityOf, webSocketWith } from './security.ts';
 import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
 
-/** An operation of the API: a unary call, or the stream. */
+/** The API operations: all unary calls, and the watch stream. */
 export const DECLARED = [...operationNames, 'Watch'] as const;
 export type Declared = (typeof DECLARED)[number];
 
 export interface ClientCommand {
   /** One word, or two: `member list`. */
   readonly name: string;
-  /** What follows the name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. */
+  /** The arguments after the command name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. */
   readonly usage: string;
-  /** The operations that it calls. The comment of the first one is the default help text. */
+  /** The API operations that the command calls. The first operation's comment is the default help text. */
   readonly operations: readonly Declared[];
   readonly summary?: string;
   readonly details?: string;
   readonly options?: Options;
-  /** False: it prints JSON, or leaves the output to a program. */
+  /** False if the command prints only JSON, or leaves the output to a child program. */
   readonly printsTables?: false;
-  /** The words of `usage` that mean something when they are empty, as a prefix of all keys does. */
+  /** The arguments in `usage` that may be empty. An empty prefix, for example, matches all keys. */
   emptyWords?(given: Arguments): readonly string[];
   run(session: Session, given: Arguments): Promise<void>;
 }
@@ -46,7 +46,7 @@ export function commentOf(name = ''): string {
   return texts.comments[name] ?? '';
 }
 
-/** One without operations of its own works on keys. */
+/** A command that declares no operations works on keys, so it has a namespace. */
 function hasNamespace({ operations }: ClientCommand): boolean {
   return operations.length === 0 || operations.some(takesNamespace);
 }

@@ -53,7 +53,7 @@ const written: readonly ClientCommand[] = [
   ...activeCommands,
 ];
 
-/** Built lazily: most invocations need none of them. */
+/** Built lazily, because most invocations do not need the generated commands. */
 let declared: readonly ClientCommand[] | undefined;
 
 export function allClientCommands(): readonly ClientCommand[] {
@@ -64,7 +64,7 @@ export function allClientCommands(): readonly ClientCommand[] {
   return [...written, ...declared];
 }
 
-/** `words`: with the name, which is one word or two. */
+/** `words` starts with the command name, which is one or two words long. */
 export function clientCommandOf(words: readonly string[]): ClientCommand | undefined {
   const [name = '', second = ''] = words;
   const single = written.find((each) => each.name === name);

@@ -1,6 +1,7 @@
 /**
- * Completion of command lines: a script for each shell, which asks `kvstore completion words -- WORDS…` for candidates. That is
- * silent and quick whatever happens: a key is not worth waiting for.
+ * Completion of command lines: a script for each shell, which asks `kvstore completion words --
+ * WORDS…` for candidates. That command is always silent and fast, because completing a key is not
+ * worth a wait.
  */
 import { KvClient } from '@kvstore/client';
 import { checkWords, type Options, UsageError } from '@kvstore/config';
@@ -18,7 +19,7 @@ Prints the script that completes commands, options and keys in that shell.
 `;
 
 const SCRIPTS: Readonly<Record<string, string>> = {
-  // Why no colon: bash would take a key with one for several words.
+  // Remove the colon from the word breaks, or bash would split keys that contain one.
   bash: `COMP_WORDBREAKS=\${COMP_WORDBREAKS//:}
 _kvstore() {
   local word
@@ -56,7 +57,8 @@ export async function completion(
   const [shell = ''] = line;
   if (shell === 'words') {
     const words = await wordsFor(line.slice(line[1] === '--' ? 2 : 1), names, commandOf);
-    // Why: a shell shows them as they are, and takes a line break for the end of a word.
+    // Drop words with control characters: a shell prints them unescaped, and treats a line break as
+    // the end of a word.
     const printable = words.filter((word) => escapeControls(word) === word);
     process.stdout.write(printable.map((word) => `${word}\n`).join(''));
     return;

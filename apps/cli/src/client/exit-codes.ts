@@ -14,7 +14,7 @@ export const ExitCode = {
   lockLost: 6,
   notExecutable: 126,
   noProgram: 127,
-  /** Plus the number of the signal that terminated the program. */
+  /** Base to which the number of the terminating signal is added. */
   signal: 128,
 } as const;
 

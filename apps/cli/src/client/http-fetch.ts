@@ -1,10 +1,13 @@
-/** `fetch` as far as the client needs it, over `node:http`: that of Node.js takes longer to load than a whole command may take. */
+/**
+ * The subset of `fetch` that the client needs, built on `node:http`. The built-in `fetch` takes
+ * longer to load than a whole command should take.
+ */
 import type { Fetch, FetchAnswer } from '@kvstore/client';
 import type { IncomingMessage } from 'node:http';
 import { HttpClient, readBody } from '@kvstore/outbound';
 import type { Security } from './security.ts';
 
-/** What an import writes waits here instead of opening a connection for each key. */
+/** The connection limit. An import queues its writes instead of opening a connection for each key. */
 const CONNECTIONS = 64;
 
 export function httpFetch(security: Security): Fetch {

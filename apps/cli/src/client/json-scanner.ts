@@ -20,7 +20,7 @@ export class JsonError extends Error {
 }
 
 export interface ScanOptions {
-  /** Also refuses what `JSON.parse` would change. */
+  /** Also reject input that `JSON.parse` would not preserve exactly. */
   readonly refusesLoss?: boolean;
   /** The receiver keeps all digits of an integer, so none is lost. */
   readonly keepsIntegers?: boolean;
@@ -30,7 +30,7 @@ export class JsonScanner {
   readonly #text: string;
   readonly #refusesLoss: boolean;
   readonly #keepsIntegers: boolean;
-  /** Whether it is inside of a member `json`, whose numbers are sent with their digits. */
+  /** Whether the scanner is inside a `json` member, whose numbers are sent with all their digits. */
   #isExact = false;
   at = 0;
 
@@ -60,13 +60,13 @@ export class JsonScanner {
     return this.#text.slice(start, this.at);
   }
 
-  /** Of the object that comes next: names, and the source text of their values. */
+  /** Yields the name and the value's source text for each member of the next object. */
   *members(): Generator<readonly [name: string, source: string]> {
     this.peek();
     for (const _ of this.#elements('}')) yield [this.#name(), this.value()];
   }
 
-  /** The positions and the source texts of the items of the array that comes next. */
+  /** Yields the index and the source text of each item of the next array. */
   *items(): Generator<readonly [position: string, source: string]> {
     this.peek();
     let position = 0;
@@ -88,7 +88,7 @@ export class JsonScanner {
     }
   }
 
-  /** Starts at the opening bracket, and pauses before each element. */
+  /** Starts at the opening bracket, and yields before each element. */
   *#elements(close: string): Generator<void> {
     this.at++;
     if (this.#takes(close)) return;
@@ -137,7 +137,7 @@ function endOf(pattern: RegExp, text: string, at: number): number {
   throw new JsonError(at);
 }
 
-/** Whether a number has other significant digits once it is parsed. */
+/** Whether parsing the number changes its significant digits. */
 export function isRounded(source: string): boolean {
   const digitsOf = (number: string): string =>
     /[1-9](?:\d*[1-9])?/.exec(number.split(/e/i)[0]?.replace('.', '') ?? '')?.[0] ?? '';
@@ -156,7 +156,7 @@ export function compacted(source: string): Uint8Array {
   return bytes.subarray(0, length);
 }
 
-/** For a message: in quotes, and not too long. */
+/** Quotes and truncates a text for use in a message. */
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);
 }
@@ -166,7 +166,7 @@ export interface Position {
   readonly column: number;
 }
 
-/** Where a text ends that begins at `start`. */
+/** Returns the line and column at the end of a text that begins at `start`. */
 export function positionAfter(text: string, start: Position = { line: 1, column: 1 }): Position {
   let [line, lineStart] = [start.line, 1 - start.column];
   for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {

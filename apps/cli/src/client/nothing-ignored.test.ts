@@ -1,4 +1,4 @@
-/** Every option and word of every client command is carried out, or refused before a request is sent. */
+/** Every option and argument of every client command is carried out, or refused before a request is sent. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -19,7 +19,10 @@ const passwordFile = join(folder.path, 'password');
 writeFileSync(passwordFile, 'correct horse battery\r\n');
 
 let requests: string[] = [];
-/** It answers listings, and refuses all else: that ends each command after its first request. */
+/**
+ * The server answers listings and refuses everything else, which ends each command after its first
+ * request.
+ */
 const server = createServer((request, response) => {
   text(request)
     .then((body) => {
@@ -52,7 +55,7 @@ async function run(command: ClientCommand, line: readonly string[]) {
   return { refusal: isRefused ? error?.message : undefined, error, requests, out };
 }
 
-/** The least that its usage asks for. */
+/** The minimal arguments that the command's usage requires. */
 function wordsOf({ name, usage }: ClientCommand): readonly string[] {
   if (name === 'call') return ['List'];
   if (name === 'import') return ['300'];
@@ -127,10 +130,13 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
   }
 });
 
-/** Their effect comes after the first request, or on standard error. The end-to-end tests have them. */
+/**
+ * Options that take effect after the first request, or on standard error. The end-to-end tests
+ * cover them.
+ */
 const LATER =
   /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count)$/;
-/** What the second one asks for is part of the first. */
+/** Combinations in which the first option implies the second. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 
 test.each(commands)(
@@ -158,7 +164,7 @@ test.each(commands)(
   },
 );
 
-/** `''` is an empty word. */
+/** `''` stands for an empty argument. */
 function typed(line: string) {
   const words = line.split(' ').map((word) => (word === "''" ? '' : word));
   const command = clientCommandOf(words) as ClientCommand;

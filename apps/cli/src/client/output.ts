@@ -1,4 +1,7 @@
-/** What commands print: lines of JSON for programs, a table for people, or bytes as they are. A terminal gets no control characters. */
+/**
+ * Command output: JSON lines for programs, a table for people, or raw bytes. Control characters are
+ * never written to a terminal.
+ */
 import { once } from 'node:events';
 import { UsageError } from '@kvstore/config';
 import { escapeControls, escapeControlsInLines, notice } from '../terminal.ts';
@@ -19,13 +22,13 @@ export class Output {
     this.isJson = form === 'json';
   }
 
-  /** Of a value: a terminal gets the line break that the value lacks. */
+  /** Prints a value. On a terminal, adds a trailing line break if the value has none. */
   async value(bytes: Uint8Array): Promise<void> {
     const isOpen = process.stdout.isTTY && bytes.at(-1) !== 10;
     await this.write(isOpen ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);
   }
 
-  /** Of a large value. The next part is read when this one is written. */
+  /** Prints a large value, reading each part only after the previous one is written. */
   async valueInParts(parts: AsyncIterable<Uint8Array>): Promise<void> {
     let last: Uint8Array = new Uint8Array();
     for await (const part of parts) {
@@ -49,7 +52,7 @@ export class Output {
     await this.write(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
   }
 
-  /** More rows with the same columns continue the table. */
+  /** Further calls with the same columns continue the table. */
   async rows(rows: readonly Row[], columns?: readonly string[]): Promise<void> {
     if (this.isJson) return this.json(...rows);
     if (rows.length === 0) return;
@@ -76,12 +79,12 @@ export class Output {
     for await (const part of partsOf(items)) await this.rows(part.map(rowOf));
   }
 
-  /** In every output format. */
+  /** Prints JSON lines, whatever the output format. */
   async jsonLines<Item>(items: AsyncIterable<Item>, of: (item: Item) => unknown): Promise<void> {
     let text = '';
     for await (const item of items) {
       text += `${JSON.stringify(of(item))}\n`;
-      // Why not a number of lines: some have 16 MiB.
+      // Flush by size, not by line count, because one line can have 16 MiB.
       if (text.length < TEXT_PART) continue;
       await this.write(text);
       text = '';
@@ -89,7 +92,10 @@ export class Output {
     await this.write(text);
   }
 
-  /** Keys, each followed by `end`. A pipe gets them as they are, with a warning if its reader would take one for several. */
+  /**
+   * Prints keys, each followed by `end`. A pipe gets them unescaped, with a warning if a key
+   * contains the separator.
+   */
   async keys(keys: AsyncIterable<string>, end: '\n' | '\0'): Promise<void> {
     const { isTTY } = process.stdout;
     let isWarned = false;
@@ -106,7 +112,7 @@ export class Output {
     }
   }
 
-  /** One answer with all that it holds: its plain fields first, then a table for each list. */
+  /** Prints a whole reply: its plain fields first, then a table for each list. */
   async document(reply: Row): Promise<void> {
     if (this.isJson) return this.json(reply);
     const flat = flattened(reply);
@@ -133,10 +139,10 @@ export class Output {
 }
 
 const PART = 500;
-/** Characters that are written at once. */
+/** The number of characters to buffer before writing. */
 const TEXT_PART = 65_536;
 
-/** Many lines are written at once, and the columns of a table fit all of them. */
+/** Batches items, so that many lines are written at once and the table columns fit all of them. */
 async function* partsOf<Item>(items: AsyncIterable<Item>): AsyncGenerator<readonly Item[]> {
   let part: Item[] = [];
   for await (const item of items) {
@@ -148,7 +154,7 @@ async function* partsOf<Item>(items: AsyncIterable<Item>): AsyncGenerator<readon
   if (part.length > 0) yield part;
 }
 
-/** On a terminal. */
+/** The maximum length of a table cell on a terminal. */
 const CELL_MAX = 100;
 
 function cellOf(value: unknown): string {
@@ -162,7 +168,7 @@ function isTable(value: unknown): value is readonly Row[] {
   return Array.isArray(value) && typeof value[0] === 'object';
 }
 
-/** Fields of an object within it as `log.bytes`. */
+/** Flattens nested objects to dotted field names, such as `log.bytes`. */
 function flattened(row: Row): Row {
   return Object.fromEntries(
     Object.entries(row).flatMap(([name, value]): (readonly [string, unknown])[] => {

@@ -19,19 +19,19 @@ export class Progress {
     this.report(() => this.toString());
   }
 
-  /** Shows the text, unless the last one was shown just now. */
+  /** Shows the text, at most once per `EVERY_MS`. */
   report(formatText: () => string): void {
     const now = performance.now();
     if (!this.#isShown || now - this.#shownAt < EVERY_MS) return;
     this.#shownAt = now;
     this.#isOpen = process.stderr.isTTY;
     const text = formatText();
-    // Why spaces: the line before may have been longer.
+    // Pad with spaces, because the previous line may have been longer.
     process.stderr.write(this.#isOpen ? `\r${text.padEnd(this.#width)}` : `${text}\n`);
     this.#width = text.length;
   }
 
-  /** Before something else is printed there. */
+  /** Ends the progress line. Call it before printing anything else to standard error. */
   end(): void {
     if (this.#isOpen) process.stderr.write('\n');
     this.#isOpen = false;

@@ -1,6 +1,6 @@
 /**
- * The trusted authority and the client certificate of a command. Without options, certificates are
- * trusted as Node.js does.
+ * The trusted authority and the client certificate of a command. Without options, the default trust
+ * store of Node.js applies.
  */
 import type { Arguments, Options } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -47,7 +47,7 @@ export async function readSecurity(
   if ((cert === undefined) !== (key === undefined)) {
     throw new CommandError('a certificate and its key belong together: name both', ExitCode.usage);
   }
-  // Why here: most commands need none of it.
+  // Imported lazily, because most commands do not need the TLS library.
   const { readAuthorities, readIdentity } = await import('@kvstore/tls');
   try {
     if (cert !== undefined && key !== undefined) return await readIdentity({ ca, cert, key });
@@ -58,7 +58,7 @@ export async function readSecurity(
   }
 }
 
-/** For watches. Undefined: the built-in WebSocket is enough. */
+/** Returns the WebSocket implementation for watches, or undefined if the built-in one is enough. */
 export async function webSocketWith({
   ca,
   cert,

@@ -1,4 +1,4 @@
-/** What a client command works with: the store that its options name, and where it prints. */
+/** The context of a client command: the store that its options select, and its output. */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';
 import {
@@ -49,7 +49,10 @@ export class Session {
   readonly kv: KvClient;
   readonly output: Output;
   readonly namespace: string;
-  /** Rejects when nothing listens at any address: a user should not wait for what was never started. */
+  /**
+   * Rejects when nothing listens at any address: a user should not wait for a server that was never
+   * started.
+   */
   readonly noServer: Promise<never>;
   readonly #endpoints: readonly string[];
   readonly #options: KvClientOptions;
@@ -78,7 +81,10 @@ export class Session {
     this.kv = new KvClient(endpoints, this.#options);
   }
 
-  /** For commands that do not use `kv`, which checks this by itself. Other failures are left to their own requests. */
+  /**
+   * Rejects endpoints that belong to different stores. Only commands that bypass `kv` need this,
+   * since `kv` checks it itself. Other failures are left to the command's own requests.
+   */
   async refuseUnrelatedEndpoints(): Promise<void> {
     if (this.#endpoints.length === 1) return;
     await this.kv.call('WhoAmI', {}, { retry: false }).catch((error: unknown) => {
@@ -86,7 +92,10 @@ export class Session {
     });
   }
 
-  /** For what each gateway knows only of itself. Of several, none is retried: the others should not wait. */
+  /**
+   * Returns one client per gateway, for data that is local to a gateway. With several gateways,
+   * retries are off, so that one does not delay the others.
+   */
   clientOfEachEndpoint(): readonly (readonly [endpoint: string, kv: KvClient])[] {
     const retry = this.#endpoints.length === 1;
     return this.#endpoints.map((each) => [each, new KvClient(each, { ...this.#options, retry })]);
@@ -100,7 +109,7 @@ function endpointsOf(given: Arguments): readonly string[] {
   return endpoints;
 }
 
-/** Variables are not checked: they are set for many commands and stores. */
+/** Environment variables are not checked: they are set for many commands and stores. */
 export function refuseUnusedCredentials(given: Arguments): void {
   if (given.has('password-file') && !given.has('user') && !process.env['KVSTORE_USER']) {
     throw new UsageError('--password-file needs a user: add --user, or set KVSTORE_USER');
@@ -165,14 +174,14 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
   );
 }
 
-/** For the fields of the API that have whole seconds. */
+/** Parses a duration for an API field that takes whole seconds. */
 export function secondsOf(text: string, what: string): number {
   const seconds = millisecondsOf(durationOf(text)) / 1_000;
   if (Number.isInteger(seconds)) return seconds;
   throw new UsageError(`${what} is a whole number of seconds, not ${text}`);
 }
 
-/** `30s`, or a number of seconds. */
+/** Parses a duration such as `30s`, or a plain number of seconds. */
 export function durationOf(text: string): Duration {
   // Why: a time to live that is rounded to 0 would never expire.
   if (/^\d+\.\d{3,}[1-9]0*$/.test(text)) {

@@ -3,7 +3,7 @@ import { UsageError } from '@kvstore/config';
 
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i;
 
-/** Units are powers of 1024, as in the configuration. It also reads what `sizeText` prints. */
+/** Units are powers of 1024, as in the configuration. Also accepts the output of `sizeText`. */
 export function parseSize(size: string, argument: string): number {
   const [, amount, unit] = SIZE.exec(size) ?? [];
   const power = unit === undefined ? 0 : 1 + 'KMGT'.indexOf(unit.toUpperCase());

@@ -1,6 +1,6 @@
 /**
- * The credentials of a command: a token, or a user with its password, from files that its user
- * or the configuration of the store names.
+ * The credentials of a command: a token, or a user name and password. They are read from files
+ * named by the user or by the store's configuration.
  */
 import { readFile } from 'node:fs/promises';
 import type { Arguments } from '@kvstore/config';
@@ -8,10 +8,16 @@ import { clientTokenIn, DecodeError, decodeLine } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 import { ExitCode } from './exit-codes.ts';
 
-/** In their order: the second one is that of the server, which is set on its machine. */
+/**
+ * Token file variables in order of precedence. The second is the server's own, which is set on its
+ * machine.
+ */
 const VARIABLES = ['KVSTORE_TOKEN_FILE', 'KVSTORE_AUTH_TOKEN_FILE'];
 
-/** Undefined: the store is asked without credentials. Named on the command line, each wins over variables. */
+/**
+ * Returns undefined if there are no credentials. Command-line options take precedence over
+ * environment variables.
+ */
 export function tokenSource(given: Pick<Arguments, 'text'>): (() => Promise<string>) | undefined {
   const path = given.text('token-file');
   const user = given.text('user') ?? (path === undefined ? variable('KVSTORE_USER') : undefined);
@@ -27,7 +33,7 @@ function variable(name: string): string | undefined {
   return process.env[name] || undefined;
 }
 
-/** The client takes it in place of a token. */
+/** Builds Basic credentials, which the client accepts in place of a token. */
 function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }

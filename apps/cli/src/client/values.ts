@@ -13,7 +13,7 @@ export const VALUE_HELP =
 
 const LARGER = `is larger than ${Limits.valueBytesMax} bytes`;
 
-/** `what` is for the error if it is too large. */
+/** `what` names the value in the error if it is too large. */
 export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
   const tooLong = `${what} ${LARGER}`;
   if (word === '-') return readWhole(process.stdin, tooLong);
@@ -28,7 +28,7 @@ export async function readValue(word: string, what = 'the value'): Promise<strin
   }
 }
 
-/** Stops where it is too large: a pipe may have no end. */
+/** Stops reading at the size limit, because a pipe may never end. */
 async function readWhole(
   stream: AsyncIterable<Buffer>,
   tooLong = `the value ${LARGER}`,
@@ -44,7 +44,10 @@ async function readWhole(
   return Buffer.concat(chunks);
 }
 
-/** JSON of the command line: an object. A file may be UTF-8, or UTF-16 with a byte-order mark. */
+/**
+ * Reads a JSON object from a command-line argument. A file may be UTF-8, or UTF-16 with a
+ * byte-order mark.
+ */
 export async function readObject(word: string, what: string): Promise<object> {
   const source = jsonIn(await readValue(word, what), what, { refusesLoss: true });
   if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
@@ -84,7 +87,10 @@ export async function plainBytes(entry: Entry): Promise<Uint8Array> {
   return plain;
 }
 
-/** The same in parts, of any size. Also reads a value that was left out of its entry. */
+/**
+ * Like `plainBytes`, but streams a value of any size in parts. Also reads a value that was left out
+ * of its entry.
+ */
 export async function* plainParts(entry: Entry): AsyncGenerator<Uint8Array, void> {
   const stream = entry.stream() as unknown as AsyncIterable<Buffer, void>;
   if (entry.contentEncoding === undefined) return yield* stream;
@@ -92,7 +98,7 @@ export async function* plainParts(entry: Entry): AsyncGenerator<Uint8Array, void
 }
 
 async function* decompressed(entry: Entry, coding: string, stored: Uint8Array) {
-  // Zeros may pad gzip.
+  // A gzip stream may be padded with zeros.
   const afterFrame = (rest: Uint8Array): void => {
     if (rest.some((byte) => byte !== 0 || coding !== 'gzip'))
       throw new Error('bytes after its end');

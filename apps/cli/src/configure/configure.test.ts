@@ -18,7 +18,7 @@ const THREE = ['node-1=10.0.0.1', 'node-2=10.0.0.2', 'node-3=10.0.0.3'];
 const run = (...words: readonly string[]): string => configure(['--to', to, ...words]);
 const read = (path: string): string => readFileSync(join(to, path), 'utf8');
 
-/** As the process reads it that is started in the folder of its machine. */
+/** Loads the configuration as a process started in that machine's folder would. */
 async function configOf(address: string, app: string) {
   const outcome = await loadConfig({
     argv: ['--config', `${app}.yaml`],
@@ -30,7 +30,7 @@ async function configOf(address: string, app: string) {
   return outcome.config;
 }
 
-/** Of its configuration: exit code and message. */
+/** The exit code and message of nats-server's configuration check. */
 function natsVerdict(path: string): readonly [number | null, string] {
   const words = ['-t', '-c', path];
   const { status, stderr } = spawnSync(needsNatsServer(), words);
@@ -163,7 +163,7 @@ test('with --tls each machine has a certificate for its address, reissued by eac
   expect(certificateOf('10.0.0.2').serialNumber).not.toBe(before.serialNumber);
 
   const path = join(to, '10.0.0.2/nats.conf');
-  // Where it is on the machine.
+  // Replace the paths of the target machine with local ones.
   writeFileSync(path, read('10.0.0.2/nats.conf').replaceAll('/etc/kvstore', join(to, '10.0.0.2')));
   expect(natsVerdict(path)).toEqual([0, expect.stringContaining('is valid')]);
 });

@@ -1,13 +1,13 @@
 /**
- * `kvstore configure`: writes what each machine of a cluster needs, into a folder for each. What it has written before
- * it knows by `cluster.json`, and secrets are made once.
+ * `kvstore configure`: writes one folder of files for each machine of a cluster. `cluster.json`
+ * records earlier runs, and secrets are generated only once.
  *
  *   cluster.json                   what runs where
  *   secrets/cluster-secret, cluster-secret-also, auth-token, nats/<user>
  *   secrets/tls/                   the authority, and a certificate for a client
- *   10.0.0.1/                      what belongs into /etc/kvstore of that machine
+ *   10.0.0.1/                      the files for /etc/kvstore on that machine
  *
- * The folder `secure` has the cluster without NATS.
+ * The code for a cluster without NATS is in the folder `secure`.
  */
 import { join } from 'node:path';
 import {
@@ -75,7 +75,7 @@ const NATS_OPTIONS: Options = {
   'nats-port': VALUE,
   'route-port': VALUE,
 };
-/** HELP describes them. */
+/** The options are described in `HELP`. */
 const OPTIONS: Options = {
   to: VALUE,
   cluster: VALUE,
@@ -85,7 +85,7 @@ const OPTIONS: Options = {
   ...NATS_OPTIONS,
 };
 
-/** Returns what to print. Throws `UsageError` and `CommandError`. */
+/** Returns the text to print. Throws `UsageError` and `CommandError`. */
 export function configure(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);

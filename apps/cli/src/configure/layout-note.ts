@@ -1,4 +1,7 @@
-/** What `kvstore configure` says about the layout. Nothing, unless it is or was another one than `services`. */
+/**
+ * The note that `kvstore configure` prints about the layout. The note is empty unless the current
+ * or previous layout differs from `services`.
+ */
 import type { Layout } from './machines.ts';
 
 const UNITS: Readonly<Record<Layout, string>> = {

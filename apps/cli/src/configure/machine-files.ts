@@ -12,23 +12,26 @@ import { type Machine, type Machines, machinesOf } from './machines.ts';
 
 const GROUP = 'g0';
 const ROUTES = 'route';
-/** Twice the `event_log_size` of the processes, which have the default. */
+/** Twice the default `event_log_size`, which the processes use. */
 const FILE_STORE_BYTES = 1024 ** 3;
 const WRITTEN_BY = '`kvstore configure`, which overwrites it';
 
 export interface Secrets {
-  /** Generated when there is none yet. */
+  /** Returns the user's password, generating it on first use. */
   password(user: string): string;
 }
 
-/** Where the files of a machine are on it, for its nats-server: that is started in another folder. */
+/**
+ * Where the files are installed on a machine. nats-server needs this path, because it starts in
+ * another folder.
+ */
 const PLACE = '/etc/kvstore';
-/** Of a machine: all of its processes have one certificate. */
+/** The TLS files of a machine. All its processes share one certificate. */
 export const TLS_FILES = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' } as const;
 
 type Process = Pick<BusIdentity, 'role' | 'name' | 'gateway'>;
 
-/** By their names. */
+/** Returns the contents of a machine's files, by file name. */
 export function filesOf(
   machine: Machine,
   machines: Machines,
@@ -58,14 +61,17 @@ function processesOf({ node, gateway, backup }: Machine, { layout }: Machines): 
   ];
 }
 
-/** Of a machine: the names of those that another layout has written there. */
+/** Returns the names of the files that another layout would have written for this machine. */
 export function filesOfOtherLayout(files: ReadonlyMap<string, string>): readonly string[] {
   return ['node', 'consensus', 'storage', 'gateway']
     .flatMap((command) => [`${command}.yaml`, `${command}.password`])
     .filter((name) => !files.has(name));
 }
 
-/** Of `kvstore`, and of the unit that starts it: each starts its process with the file of its name. */
+/**
+ * The names of the `kvstore` commands and of their systemd units. Each process starts with the
+ * configuration file of the same name.
+ */
 const COMMANDS = {
   node: 'node',
   consensus: 'consensus',
@@ -87,7 +93,7 @@ const METRICS_PORTS = {
   storage: 2114,
   backup: 2115,
 } as const;
-/** Where the consensus of one node takes the messages of the others. */
+/** The port on which a node's consensus receives messages from the other nodes. */
 const LINK_PORT = 4300;
 
 function optionsOf(process: Process, { address }: Machine, machines: Machines): string {
@@ -95,7 +101,7 @@ function optionsOf(process: Process, { address }: Machine, machines: Machines): 
   const { role, name } = process;
   const isGateway = role === SenderRole.gateway || role === 'node';
   const hasConsensus = role === SenderRole.consensus || role === 'node';
-  // The nearest one first.
+  // List this machine's own server first.
   const servers = Object.values(nodes).toSorted(
     (a, b) => Number(b === address) - Number(a === address),
   );
@@ -121,12 +127,15 @@ function optionsOf(process: Process, { address }: Machine, machines: Machines): 
 }
 
 export function yamlOf(options: object): string {
-  // Values of JSON are values of YAML.
+  // JSON values are valid YAML.
   const lines = Object.entries(options).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
   return [`# Written by ${WRITTEN_BY}.`, ...lines, ''].join('\n');
 }
 
-/** Founders always use the same list. A node that is added asks the others, and is never on its list. */
+/**
+ * Founders always use the same list. A node added later contacts the other nodes, and is never on
+ * its own list.
+ */
 function asked(node: string, { founders, nodes }: Machines): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);
 }
@@ -145,7 +154,7 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
     host,
     client: natsPort,
     route: isAlone ? undefined : routePort,
-    // Below the folder in which it is started.
+    // Relative to the working directory of nats-server.
     storeDir: 'nats',
     tls: machines.tls === true ? NATS_TLS : undefined,
   }));

@@ -1,4 +1,4 @@
-/** What runs on which machine of a cluster, and how that may change. */
+/** The assignment of processes to the machines of a cluster, and the allowed changes to it. */
 import { isIP } from 'node:net';
 import { UsageError } from '@kvstore/config';
 
@@ -8,20 +8,20 @@ export type Layout = (typeof LAYOUTS)[number];
 
 export interface Machines {
   readonly cluster: string;
-  /** Of each nats-server. */
+  /** The client port of each nats-server. */
   readonly natsPort: number;
   readonly routePort: number;
   /** The founding nodes. The list never changes. */
   readonly founders: readonly string[];
-  /** Address of each, in the order in which they came. */
+  /** The address of each node, in the order in which they were added. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** Of machines without a node. A node has one beside it. */
+  /** The addresses of standalone gateways. Each node also has a gateway on its own machine. */
   readonly gateways: Readonly<Record<string, string>>;
-  /** The node, or the gateway without one, on whose machine backups are made. */
+  /** The node or standalone gateway whose machine runs the backup service. */
   readonly backup?: string;
-  /** Absent: `services`. */
+  /** Defaults to `services`. */
   readonly layout?: Layout;
-  /** Whether the gateways ask for a token. */
+  /** Whether the gateways require a token. */
   readonly token?: boolean;
   /** Whether gateways and nats-servers speak TLS. */
   readonly tls?: boolean;
@@ -37,12 +37,15 @@ export interface Machine {
   readonly backup: string | undefined;
 }
 
-/** The name under which gateways ask it. */
+/** The name by which gateways address the backup service. */
 const BACKUP = 'backup-1';
 const PROCESS = /^(node|gateway)-[a-z0-9][a-z0-9-]{0,23}$/;
 const FOUNDERS: readonly number[] = [1, 3, 5, 7];
 
-/** `words`: `node-4=10.0.0.4`. Throws `UsageError`, one line that says what to correct. */
+/**
+ * Applies assignments such as `node-4=10.0.0.4`. Throws a one-line `UsageError` that says what to
+ * correct.
+ */
 export function placed(machines: Machines, words: readonly string[]): Machines {
   const nodes = { ...machines.nodes };
   const gateways = { ...machines.gateways };
@@ -70,7 +73,7 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
   return checked({ ...machines, founders, nodes, gateways });
 }
 
-/** Without these nodes and gateways. */
+/** Removes the named nodes and gateways. */
 export function without(machines: Machines, names: readonly string[]): Machines {
   const known = [...Object.keys(machines.nodes), ...Object.keys(machines.gateways)];
   const unknown = names.find((name) => !known.includes(name));

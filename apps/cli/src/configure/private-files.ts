@@ -21,7 +21,7 @@ export function authorityIn(folder: string, cluster: string): Authority {
   }
 }
 
-/** Reissued at every run, so they are valid for another year. */
+/** Certificates are reissued on every run, which makes them valid for another year. */
 export function certificatesOf(
   name: string,
   address: string,
@@ -54,7 +54,7 @@ export function contentOf(path: string): string | undefined {
   }
 }
 
-/** Only its owner may read it. */
+/** Replaces the file, making it readable only by its owner. */
 export function replace(path: string, content: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

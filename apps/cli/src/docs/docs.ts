@@ -11,7 +11,7 @@ const HELP = `Usage: kvstore docs [PAGE]
 Prints a page of the manual as Markdown. PAGE is a name, such as security, or the path that a message shows.
 Without PAGE, lists the pages and names their folder.
 `;
-/** Pages of the package that lie beside the manual's folder. The image does not have them. */
+/** Pages of the npm package that are outside the manual's folder. The container image does not have them. */
 const OUTER_PAGES = new Map([
   ['readme', '../README'],
   ['changelog', '../CHANGELOG'],

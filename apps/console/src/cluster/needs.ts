@@ -1,4 +1,4 @@
-/** What a cluster needs of its operator, the most urgent first. */
+/** Lists the problems that need an operator's attention, the most urgent first. */
 import type { ReplyOf } from '@kvstore/client';
 
 export interface Need {
@@ -10,7 +10,7 @@ type Status = ReplyOf<'Status'>;
 type Capacity = NonNullable<Status['capacity']>[number];
 export type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
 
-/** A threshold that is this near is reported before it is reached. */
+/** A threshold is reported this many days before it is expected to be reached. */
 const SOON_DAYS = 30;
 
 export function faultOf({

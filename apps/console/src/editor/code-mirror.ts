@@ -1,7 +1,8 @@
 /**
  * CodeMirror with the console's colours.
  *
- * Why a shadow root: there CodeMirror uses constructed style sheets, so the page's policy need not allow inline styles.
+ * The editor lives in a shadow root, where CodeMirror uses constructed style sheets, so the page's
+ * policy need not allow inline styles.
  */
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { json } from '@codemirror/lang-json';
@@ -41,7 +42,10 @@ const THEME = EditorView.theme({
   '.cm-gutters': { color: 'var(--faint)', background: 'var(--panel)', border: 'none' },
 });
 
-/** Chromium keeps the colour of text that is typed over with an inline style, which the page's policy refuses and reports. */
+/**
+ * When the user types over a selection, Chromium keeps its colour with an inline style, which the
+ * content security policy blocks and reports.
+ */
 const TYPE_OVER_SELECTION = EditorView.domEventHandlers({
   beforeinput({ inputType, data }, view) {
     const { state } = view;
@@ -52,7 +56,7 @@ const TYPE_OVER_SELECTION = EditorView.domEventHandlers({
   },
 });
 
-/** `onInput` is called for what the user changes, not for `show`. */
+/** `onInput` is called for the user's edits, not for `show`. */
 export function createEditor(host: HTMLElement, onInput: (text: string) => void): Editor {
   const root = host.attachShadow({ mode: 'open' });
   const mode = new Compartment();

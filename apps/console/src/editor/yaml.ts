@@ -10,7 +10,7 @@ export function yamlError(text: string): string | undefined {
   return error?.message.replace(/:?\n.*/s, '');
 }
 
-/** Of valid YAML. Comments stay. */
+/** The text must be valid YAML. Comments are kept. */
 export function formatYaml(text: string): string {
   const formatted = documentsOf(text).map((document) => document.toString({ lineWidth: 0 }));
   return formatted.join('') || text;

@@ -1,4 +1,4 @@
-/** A search in an index, as its form and the page's address have it. */
+/** An index search, as represented in the search form and in the page URL. */
 
 export const EMPTY_SEARCH = {
   namespace: '',

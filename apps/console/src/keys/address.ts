@@ -1,16 +1,16 @@
-/** What the key browser shows, as the fragment of the page's address: `#keys?key=config/app.json`. */
+/** The state of the key browser, stored in the URL fragment: `#keys?key=config/app.json`. */
 
 export interface Address {
   readonly namespace: string;
-  /** Of the keys in the list. */
+  /** The prefix of the listed keys. */
   readonly prefix: string;
-  /** It ends the name of a folder. Empty: the list has no folders. */
+  /** The folder separator. If empty, the list has no folders. */
   readonly separator: string;
   /** The key that is open. */
   readonly key?: string | undefined;
 }
 
-/** `home` is what the user sees first. */
+/** `home` is the default location, used for an empty query. */
 export function addressOf(query: string, home: Pick<Address, 'namespace' | 'prefix'>): Address {
   if (query === '') return { ...home, separator: '/' };
   const fields = new URLSearchParams(query);
@@ -31,7 +31,7 @@ export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): 
   return `#keys?${fields.toString().replaceAll(/%2F|%3A/g, decodeURIComponent)}`;
 }
 
-/** Up to and with the last separator. */
+/** Returns `name` up to and including its last separator. */
 export function folderOf(name: string, separator: string): string {
   const at = separator === '' ? -1 : name.lastIndexOf(separator);
   return at < 0 ? '' : name.slice(0, at + separator.length);

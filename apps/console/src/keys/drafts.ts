@@ -1,8 +1,9 @@
 /**
- * Edits that are not saved. They are kept in memory, apart from the views.
+ * Unsaved edits, kept in memory independently of the views.
  *
- * Invariant: a draft is dropped only when it is saved, or after a question. It outlasts navigation and an expired login, and
- * the browser asks before it leaves the page. Only its author sees it. What was typed before any login goes to the first one.
+ * Invariant: a draft is dropped only when it is saved, or after the user confirms. It survives
+ * navigation and an expired login, and the browser asks before leaving the page. Only its author
+ * sees it. Drafts typed before any login belong to the first user who logs in.
  */
 import type { Entry } from '@kvstore/client';
 import { useLayoutEffect, useState } from 'preact/hooks';
@@ -11,7 +12,7 @@ import type { Changes } from './editable.ts';
 import type { Place } from './versions.ts';
 
 export interface Draft extends Place {
-  /** What the changes are based on. Undefined: there was no such key. */
+  /** The entry that the changes are based on, or undefined if the key did not exist. */
   readonly opened: Entry | undefined;
   readonly changes: Changes;
 }
@@ -39,7 +40,7 @@ class Drafts {
 }
 
 const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, key]);
-/** Undefined: no user has logged in. */
+/** Returns undefined if no user has logged in. */
 const userOf = ({ credentials, standing }: Session): string | undefined =>
   credentials && (credentials.username || standing.principal);
 const byUser = new Map<string | undefined, Drafts>();
@@ -55,7 +56,7 @@ export function othersWithDrafts(session: Session): readonly string[] {
   );
 }
 
-/** Those of the session's user. The component is rendered again when one changes. */
+/** Returns the drafts of the session's user, and re-renders the component when one changes. */
 export function useDrafts(session: Session): Drafts {
   const [, render] = useState({});
   useLayoutEffect(() => {

@@ -1,7 +1,8 @@
 /**
- * Values as the text of an editor.
+ * Converts values to and from the text of an editor.
  *
- * Invariant: what is not changed in the editor is written as it was. A value for which that cannot hold is not editable.
+ * Invariant: parts that the user has not edited are written back unchanged. If that cannot be
+ * guaranteed, the value is not editable.
  */
 import type { Duration, Entry, PutOptions } from '@kvstore/client';
 import { bytes } from '../parts/format.ts';
@@ -10,12 +11,12 @@ import { compactJson, indentJson, jsonError, languageOf } from './formats.ts';
 interface Text {
   readonly kind: 'text';
   readonly stored: string;
-  /** What the editor shows. It has line feeds alone. */
+  /** The text in the editor, always with LF line endings. */
   readonly text: string;
   readonly lineEnd: string;
-  /** A JSON object or array, whatever its content type says. */
+  /** Whether the value is a JSON object or array, regardless of its content type. */
   readonly isJson: boolean;
-  /** JSON on one line: it is shown indented, and written on one line again. */
+  /** Whether the JSON is stored on one line. It is then shown indented, and saved on one line again. */
   readonly isOneLine: boolean;
 }
 
@@ -68,20 +69,23 @@ export function bytesOf(text: string, opened: Text): Uint8Array<ArrayBuffer> {
   return encode(compactJson(text) + opened.stored.slice(opened.stored.trimEnd().length));
 }
 
-/** As the editor shows it. Empty for a deleted or expired key, undefined if the value is not text. */
+/**
+ * Returns the value as the editor shows it. Empty for a deleted or expired key, undefined if the
+ * value is not text.
+ */
 export function textOf(entry: Entry | undefined): string | undefined {
   const editable = editableOf(entry?.removed === undefined ? entry : undefined);
   return editable.kind === 'text' ? editable.text : undefined;
 }
 
-/** For a cell of a table. */
+/** Returns a short preview of the value for a table cell. */
 export function previewOf(entry: Entry): string {
   const isText = entry.hasValue && !entry.contentEncoding && entry.toJSON().encoding !== 'base64';
   const text = isText ? entry.text() : `(${bytes(entry.size)})`;
   return text.length > PREVIEW_MAX ? `${text.slice(0, PREVIEW_MAX)}…` : text;
 }
 
-/** The stored bytes, also of a large value. */
+/** Returns the stored bytes, even of a large value. */
 export function blobOf(entry: Entry): Promise<Blob> {
   return new Response(entry.stream()).blob();
 }
@@ -92,13 +96,19 @@ export function tagsOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
   return Object.fromEntries(tags);
 }
 
-/** What the user has opened, and what a write would replace. They differ after a conflict. Undefined: there is no such key. */
+/**
+ * `opened` is the entry that the user opened, and `base` is the entry that a write would replace.
+ * They differ after a conflict. Each is undefined if the key does not exist.
+ */
 export interface Edit {
   readonly opened: Entry | undefined;
   readonly base: Entry | undefined;
 }
 
-/** Of a write that replaces just `base`, and keeps its tags. An empty `ttl` keeps its expiry, too. */
+/**
+ * Returns the options for a write that replaces exactly `base`, and keeps its tags. An empty `ttl`
+ * keeps its expiry, too.
+ */
 export function replacing({ opened, base }: Edit, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;
   const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
@@ -108,13 +118,13 @@ export function replacing({ opened, base }: Edit, ttl: string): PutOptions {
   return base?.expiresAt ? { ...kept, ttl: 'keep' } : kept;
 }
 
-/** The key has or had an expiry that a write cannot keep, so the user has to name one. */
+/** Whether the user must enter a TTL, because the key has or had an expiry that a write cannot keep. */
 export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
   return base.expiresAt !== undefined && !base.lease && !isInUrl(base.key);
 }
 
-/** A URL has no segments `.` and `..`, so some routes cannot name these keys. */
+/** A URL cannot have the path segments `.` and `..`, so some routes cannot name these keys. */
 export function isInUrl(key: string): boolean {
   return key !== '.' && key !== '..';
 }

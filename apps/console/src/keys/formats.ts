@@ -1,4 +1,4 @@
-/** JSON and YAML: which values are written in them, and the layout of JSON. */
+/** Detects JSON and YAML values, and formats JSON. */
 
 export type Language = 'JSON' | 'YAML';
 
@@ -7,7 +7,7 @@ const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 /** Without a limit, the text would grow with the square of its depth. */
 const INDENT_MAX = 32;
 
-/** By its content type, or else by the extension of its key. */
+/** Detects the language from the content type, or else from the key's extension. */
 export function languageOf(contentType: string, key: string): Language | undefined {
   const [, name] =
     /^[^;]*[/+-](json|ya?ml)\s*(;|$)/i.exec(contentType) ?? /\.(json|ya?ml)$/i.exec(key) ?? [];
@@ -31,7 +31,10 @@ export function jsonError(text: string): string | undefined {
   }
 }
 
-/** Of valid JSON. Only white space changes: parsing it would round large numbers and reorder members. */
+/**
+ * Indents valid JSON. Only white space changes, because parsing would round large numbers and
+ * reorder members.
+ */
 export function indentJson(text: string): string {
   let depth = 0;
   const newLine = (): string => `\n${'  '.repeat(Math.min(depth, INDENT_MAX))}`;
@@ -50,7 +53,7 @@ export function indentJson(text: string): string {
   return pieces.join('');
 }
 
-/** Of valid JSON. Only white space changes. */
+/** Compacts valid JSON. Only white space changes. */
 export function compactJson(text: string): string {
   return tokensOf(text).join('');
 }

@@ -5,9 +5,9 @@ import type { Address } from './address.ts';
 export interface Page {
   readonly folders: readonly string[];
   readonly entries: readonly Entry[];
-  /** False: the user may list the keys but not read them, so entries have only their names. */
+  /** False if the user may list the keys but not read them, so entries have only their names. */
   readonly hasDetails: boolean;
-  /** The first name of the next page. Why no cursor: a page that is read again shows the present. */
+  /** The first name of the next page. Unlike a cursor, a name lets a reloaded page show current data. */
   readonly next: string | undefined;
 }
 

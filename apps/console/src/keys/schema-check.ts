@@ -10,7 +10,7 @@ export interface SchemaCheck {
 const UNKNOWN: SchemaCheck = { hasSchema: false, violation: undefined };
 const TYPING_PAUSE_MS = 300;
 
-/** Without `text` nothing is checked. A key without a schema is asked about only once. */
+/** Without `text` nothing is checked. A key without a schema causes only one request. */
 export function useSchemaCheck(
   { session, place }: KeyProps,
   text: string | undefined,
@@ -21,7 +21,8 @@ export function useSchemaCheck(
   useEffect(() => {
     if (text === undefined || check?.hasSchema === false) return undefined;
     const ask = async (): Promise<void> => {
-      // The first request only asks whether there is a schema, so other values are not sent.
+      // The first request only asks whether there is a schema, so the value of a key without one is
+      // never sent.
       const request = {
         namespace: place.namespace,
         key: place.key,

@@ -11,7 +11,7 @@ export interface Place {
 export interface Versions {
   /** The newest first. */
   readonly entries: readonly Entry[];
-  /** Undefined: there are no older ones. */
+  /** Undefined if there are no older versions. */
   readonly cursor: string | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Numbers and times as people read them. What the store does not know is undefined here, and null in its answers. */
+/**
+ * Formats numbers and times for display. Unknown values are null in the store's replies, and
+ * undefined here.
+ */
 import { secondsUntil } from './store-time.ts';
 
 type Amount = number | null | undefined;
@@ -47,7 +50,7 @@ export function rounded(amount: number): string {
   });
 }
 
-/** The store lists members in any order. */
+/** Sorts by node name, because the store lists members in no particular order. */
 export function byNode<Row extends { readonly node?: string | undefined }>(
   rows: readonly Row[] | undefined,
 ): readonly Row[] | undefined {

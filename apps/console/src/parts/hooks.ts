@@ -1,16 +1,17 @@
-/** Asking the store from a view. */
+/** Hooks with which a view loads data from the store and runs actions. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 export interface Loaded<Value> {
-  /** The last one that came: it stays when a later question fails. */
+  /** The last value loaded. It is kept when a later request fails. */
   readonly value: Value | undefined;
   readonly error: unknown;
   readonly again: () => void;
 }
 
 /**
- * Asks whenever `inputs` change. With `everyMs` it asks again so long after each answer, while the page is visible,
- * unless `isFinal` says that an error before the first answer will not pass.
+ * Calls `load` whenever `inputs` change. With `everyMs`, polls again that long after each reply
+ * while the page is visible. Polling stops if `isFinal` says that an error before the first reply
+ * is permanent.
  */
 export function useLoaded<Value>(
   load: () => Promise<Value>,
@@ -51,15 +52,15 @@ export function useLoaded<Value>(
 }
 
 export interface Action {
-  /** What came of the last one, in words. */
+  /** The result message of the last action. */
   readonly notice: string | undefined;
   readonly error: unknown;
   readonly isRunning: boolean;
-  /** One at a time: a second click sends nothing. */
+  /** Runs one action at a time: a second click is ignored. */
   readonly run: (work: () => Promise<string | void>) => void;
 }
 
-/** `after` is called when one has ended, however. */
+/** `after` is called when an action has finished, whether it succeeded or failed. */
 export function useAction(after?: () => void): Action {
   const [state, setState] = useState<{ notice?: string | undefined; error?: unknown }>({});
   const isRunning = useRef(false);

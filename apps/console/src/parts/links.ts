@@ -1,4 +1,4 @@
-/** The settings of a view as a part of the page's address, so that they can be shared and the Back button works. */
+/** Stores the settings of a view in the page URL, so that they can be shared and the Back button works. */
 
 export type Fields = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 /** Large parts of the console are scripts of their own, which are loaded when they are first needed. Each sets one global. */
 import { STORE } from '../session.ts';
 
-/** Why as an inline script: the page's policy has its hash, and allows no script by its address. */
+/** Runs the script inline, because the content security policy allows scripts only by hash, not by URL. */
 export async function loadScript<Module>(name: 'editor' | 'plot'): Promise<Module> {
   const loaded = () => (globalThis as Record<string, unknown>)[`kv_${name}`] as Module | undefined;
   if (loaded() === undefined) {

@@ -1,6 +1,6 @@
-/** The time that a plot shows. Numbers are seconds, and points of time are Unix time. */
+/** The time range of a plot. Durations are in seconds, and instants are Unix time. */
 
-/** A range as an address names it. It ends at `until` or now, and begins at `from` or one `period` earlier. */
+/** A range as written in the URL. It ends at `until` or now, and begins at `from` or one `period` earlier. */
 export type TimeRange = Readonly<Record<'period' | 'from' | 'until', string>>;
 export type Span = readonly [from: number, until: number];
 
@@ -43,7 +43,7 @@ export function stepOf([from, until]: Span): number {
   return STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
 }
 
-/** Why the pattern: `Date.parse` guesses, and takes "1" for the year 2001. */
+/** Checks the pattern first, because `Date.parse` guesses, and reads "1" as the year 2001. */
 function isTime(text: string): boolean {
   return /^\d{4}-\d\d-\d\d/.test(text) && !Number.isNaN(Date.parse(text));
 }

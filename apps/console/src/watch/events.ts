@@ -22,7 +22,7 @@ const WAIT_SECONDS = 10;
 const PAUSE_MS = 200;
 const RETRY_MS = 1_000;
 
-/** The component has to be made again for another `watched`. */
+/** The component must be remounted when `watched` changes. */
 export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Events {
   const [events, setEvents] = useState<Events>({ rows: [], total: 0 });
   const cursor = useRef(watched.after);
@@ -44,7 +44,8 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
           rows: [...added, ...rows].slice(0, ROWS_MAX),
           total: total + changes.length,
         }));
-        // Why a hidden page does not wait: a browser has only six connections to a server for all of its tabs.
+        // A hidden page does not long-poll, because all tabs of a browser share only six
+        // connections to a server.
         if (more) readLater(0, 0);
         else if (document.hidden) readLater(RETRY_MS, 0);
         else readLater(PAUSE_MS, WAIT_SECONDS);

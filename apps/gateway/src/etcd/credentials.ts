@@ -1,4 +1,7 @@
-/** Where etcd's clients send their credentials, and the refusals that they expect. */
+/**
+ * Extracts credentials from where etcd clients send them, and produces the errors that those
+ * clients expect.
+ */
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import {
   basicOf,
@@ -35,7 +38,7 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
   if (credentials === undefined) return EtcdErrors.noUser;
-  // The authenticator takes every unknown token for a JWT, and its advice would mislead.
+  // The authenticator treats every unknown token as a JWT, and its advice would mislead.
   const isOpaqueToken =
     credentials.startsWith('Bearer ') && credentials.split('.').length !== JWT_PARTS;
   return isOpaqueToken ? UNKNOWN_TOKEN : why;
@@ -46,7 +49,7 @@ function loginOf(exchange: Exchange): Credentials {
     const login = exchange.request(layoutOf(methods.Authenticate.request));
     return credentialsFrom(exchange, basicOf(login as RequestOf<'Authenticate'>));
   } catch (error) {
-    // The pipeline refuses and records it.
+    // The pipeline rejects and records the malformed request.
     if (error instanceof FailureException) return undefined;
     throw error;
   }

@@ -28,14 +28,14 @@ import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
 
 const MiB = 1024 * 1024;
-/** As etcd's default: its largest request, and some room. */
+/** The same as etcd's default: its largest request, plus some overhead. */
 const MESSAGE_BYTES_MAX = 2 * MiB;
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 const BUFFERED_BYTES_MAX = 256 * MiB;
 const CONNECTIONS_MAX = 10_000;
 const FIRST_BYTES_MS_MAX = 10_000;
 const KEEP_ALIVE_MS = 72_000;
-/** After that, a gateway that is not ready serves what it can, such as reads on a full disk. */
+/** After this time, a gateway that is not ready serves what it can, such as reads on a full disk. */
 const STARTING_MS_MAX = 60_000;
 const PROBE_MS = 1_000;
 const PREFACE = 'PRI ';
@@ -45,7 +45,7 @@ export class EtcdServer {
   readonly #port: number;
   readonly #streams: OpenStreams;
   readonly #grpc: RpcServer;
-  /** It also listens, because only then does it enforce its time limits. */
+  /** The HTTP server is also the listener, because node:http enforces its timeouts only while it listens. */
   readonly #http: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -99,7 +99,7 @@ export class EtcdServer {
     };
     const json = new JsonEdge(routes, pages, bufferedBytesMax, log);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
-    // Why no `requestTimeout`: the request of a stream has no end.
+    // `requestTimeout` is off, because the request of a stream never ends.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };
     const probes = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#http = createServer({ ...limits, ...probes }, (request, response) =>
@@ -129,13 +129,13 @@ export class EtcdServer {
     return (socket) => void this.#http.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_MS));
   }
 
-  /** Ends the streams, stops accepting, and waits up to `graceMs` for calls under way. */
+  /** Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     this.#streams.stop();
     const cut = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
     }, graceMs);
-    // Why repeated: a connection is idle again when its last answer is sent.
+    // Sweep repeatedly, because a connection becomes idle only when its last response is sent.
     const sweep = setInterval(() => this.#http.closeIdleConnections(), 50);
     await Promise.all([
       new Promise((resolve) => this.#http.close(resolve)),
@@ -155,12 +155,13 @@ export class EtcdServer {
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.inspect(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < endMs;
-      // Why: gRPC clients spread their calls over all open connections, and do not retry writes.
+      // Refuse gRPC connections during startup: gRPC clients spread their calls over all open
+      // connections, and do not retry writes.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of ofHttp) Reflect.apply(listener, http, [socket]);
     };
-    // Why h2 last: a client that offers both, such as curl, wants JSON.
+    // h2 is last, because a client that offers both, such as curl, wants JSON.
     const secure = tls?.listener(['http/1.1', 'h2'], serve);
     http.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
@@ -171,7 +172,7 @@ export class EtcdServer {
   }
 }
 
-/** What it has read is read again by the server that gets the socket. */
+/** The bytes read for detection are put back for the server that gets the socket. */
 function detectProtocol(socket: Socket, serve: (socket: Socket, protocol: Protocol) => void): void {
   let head = Buffer.alloc(0);
   const drop = (): void => void socket.destroy();

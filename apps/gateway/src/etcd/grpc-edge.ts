@@ -90,7 +90,7 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
     return decode(layout, this.#message);
   }
 
-  /** etcd's words replace ours, which are kept in a trailer. */
+  /** Uses etcd's error message, and keeps ours in a trailer. */
   protected statusOf(why: Failure): Status {
     const metadata = { [REQUEST_ID_HEADER]: this.requestId, 'kv-detail': why.detail };
     const status = etcdStatusOf(why);
@@ -137,7 +137,7 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
 }
 
 class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
-  /** Of each of its steps. The deadline of the client ends the stream. */
+  /** The timeout of each step. Only the client's deadline limits the whole stream. */
   readonly timeoutMs = Limits.timeoutMsDefault;
   onDrain: (() => void) | undefined;
   onEnd: (() => void) | undefined;

@@ -11,7 +11,7 @@ import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
 import { type PageSources, servePage } from './pages.ts';
 
-/** A request of 1.5 MiB in base64, and some room. */
+/** Fits a 1.5 MiB request in base64, plus some overhead. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 const BODY_MS_MAX = 60_000;
 const STREAM_MESSAGE_BYTES_MAX = 64 * 1024;
@@ -24,7 +24,7 @@ export class JsonEdge {
   readonly #routes = new Map<string, Route>();
   readonly #log: EventLog;
   readonly #pages: PageSources;
-  /** For bodies that are arriving or not answered yet. */
+  /** The memory budget for bodies that are arriving or not answered yet. */
   readonly #room: BodyRoom;
 
   constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number, log: EventLog) {
@@ -71,7 +71,7 @@ export class JsonEdge {
     route.serve(exchange);
   }
 
-  /** `then` is called once, unless the client leaves. */
+  /** `then` is called once, unless the client disconnects. */
   #readBody(
     request: IncomingMessage,
     response: ServerResponse,

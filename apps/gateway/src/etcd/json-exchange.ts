@@ -27,7 +27,7 @@ import { originOfRequest } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import { httpAttributes } from '../span-attributes.ts';
 
-/** By gRPC status (google/rpc/code.proto). */
+/** HTTP statuses, indexed by gRPC status code (google/rpc/code.proto). */
 const HTTP_STATUSES = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ];
@@ -46,7 +46,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   readonly target: string | undefined;
   readonly forwardedFor: string | undefined;
   credentials: Credentials;
-  /** The only request. */
+  /** The body of a call that has a single request. */
   body = '';
   onDrain: (() => void) | undefined;
   onEnd: (() => void) | undefined;
@@ -121,7 +121,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     const response = this.#response;
     if (!response.headersSent) response.writeHead(200, JSON_TYPE);
     if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
-    // Why one write: some clients take each chunk for a message.
+    // Use a single write, because some clients treat each chunk as a message.
     return response.write(`{"result":${encodeJson(layout, message)}}\n`);
   }
 
@@ -144,7 +144,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     if (this.#kind === 'single' && !response.headersSent)
       return answerError(response, status, why.detail);
     if (this.#kind === 'watch' && why.code === 'UNAUTHENTICATED' && !response.headersSent) {
-      // etcd sends only this. The error follows for clients that ignore it, such as Patroni.
+      // etcd sends only this response. The error follows for clients that ignore it, such as
+      // Patroni.
       this.send(layoutOf(methods.Watch.response), {
         header: {},
         watch_id: -1n,
@@ -154,7 +155,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
       });
     }
     const httpCode = HTTP_STATUSES[status.code] ?? 500;
-    // Why both: clients read one or the other, by the version of etcd that they were written for.
+    // Send both forms, because clients read one or the other, depending on the etcd version they
+    // were written for.
     const error = {
       ...status,
       grpc_code: status.code,
@@ -166,7 +168,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 }
 
-/** `detail`: our words, if etcd's have replaced them. Patroni 3.0 reads `error`. */
+/** `detail` is our own message, if `message` is etcd's. Patroni 3.0 reads `error`. */
 export function answerError(
   response: ServerResponse,
   { code, message }: EtcdStatus,

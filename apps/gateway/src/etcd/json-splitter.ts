@@ -1,4 +1,4 @@
-/** Cuts the body of a stream into its JSON objects, which follow each other with or without space. */
+/** Splits the body of a stream into its JSON objects, which may or may not be separated by white space. */
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = Buffer.from('"\\{}');
 
 export class JsonSplitter {
@@ -8,12 +8,12 @@ export class JsonSplitter {
   #isInString = false;
   #isEscaped = false;
 
-  /** Of what has begun and is not complete. */
+  /** The size of the buffered, incomplete object. */
   get pendingBytes(): number {
     return this.#bytes;
   }
 
-  /** The texts that end in `chunk`. Their syntax is not checked. */
+  /** Returns the JSON texts that `chunk` completes. Their syntax is not checked. */
   push(chunk: Buffer): string[] {
     const texts: string[] = [];
     let start = 0;
@@ -28,7 +28,7 @@ export class JsonSplitter {
     return texts;
   }
 
-  /** Takes what is pending. */
+  /** Returns and clears the buffered text. */
   rest(): string {
     const text = Buffer.concat(this.#parts).toString();
     this.#parts = [];

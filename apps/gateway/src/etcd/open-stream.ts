@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. Its receiver gets the requests in order, one at a time, and none after the end.
- *   2. Requests that wait for their turn are bounded. A client that sends more is cut off.
+ *   2. The queue of pending requests is bounded. A client that sends more is cut off.
  */
 import type { Failure } from '@kvstore/contract';
 import {
@@ -18,7 +18,7 @@ import { assert } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
-/** What a waiting request takes besides its bytes. */
+/** The memory that a queued request uses in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
 
 export interface StreamParts {
@@ -29,7 +29,7 @@ export interface StreamParts {
 }
 
 interface Waiting {
-  /** Undefined: the client has half-closed. */
+  /** Undefined if the client has half-closed the stream. */
   readonly request: Message | undefined;
   readonly bytes: number;
 }
@@ -41,7 +41,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly #over = new AbortController();
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
-  /** Undefined while it is busy, too. */
+  /** Also undefined while the receiver is busy. */
   #receiver: StreamReceiver<object> | undefined;
   readonly #waiting: Waiting[] = [];
   #waitingBytes = 0;
@@ -66,7 +66,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     return this.#over.signal;
   }
 
-  /** Resolves only if this side ends it with an error. */
+  /** Resolves only if the server ends the stream with an error. */
   get failed(): Promise<Failure> {
     return this.#failed.promise;
   }
@@ -84,7 +84,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     return !this.signal.aborted && this.exchange.send(this.#parts.response, response);
   }
 
-  /** Ends it with its only response. */
+  /** Sends the only response, and ends the stream. */
   answer(response: object): void {
     if (this.signal.aborted) return;
     this.exchange.answer(this.#parts.response, response);
@@ -117,7 +117,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.#add({ request: undefined, bytes: 0 });
   }
 
-  /** For an exception while the stream is being ended. */
+  /** Handles an exception that is thrown while the stream is being ended. */
   #abandon(error: unknown): void {
     this.failureOf(error);
     this.exchange.cut();

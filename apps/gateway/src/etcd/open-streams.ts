@@ -1,5 +1,5 @@
 /**
- * Ends the streams of the etcd port that must not go on.
+ * Ends the streams of the etcd port that must not continue.
  *
  * Invariant: a stream ends at most a minute after the authenticator begins to refuse its credentials.
  */
@@ -10,7 +10,7 @@ import { crash } from '@kvstore/std';
 import type { OpenStream } from './open-stream.ts';
 
 const TICK_MS = 1_000;
-/** An election does not end streams. */
+/** Long enough that an ordinary election does not end streams. */
 const LEADERLESS_TICKS_MAX = 3;
 const VERIFY_TICKS = 60;
 const STOPPING = failure('UNAVAILABLE', 'the gateway is stopping');
@@ -66,7 +66,10 @@ export class OpenStreams {
     if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyAgain().catch(crash);
   }
 
-  /** One after another: there may be thousands. The authenticator revokes callers that are refused. */
+  /**
+   * Verifies the credentials sequentially, because there may be thousands. The authenticator
+   * revokes callers that are refused.
+   */
   async #verifyAgain(): Promise<void> {
     const all = new Set([...this.#open].map(({ exchange }) => exchange.credentials));
     for (const credentials of all) await this.#authenticator.verify(credentials);

@@ -11,11 +11,11 @@ import { answerError, answerJson } from './json-exchange.ts';
 export interface PageSources {
   readonly metrics: MetricSource;
   readonly notReady: () => string | undefined;
-  /** Why a serializable read fails. Never rejects. */
+  /** Resolves to the reason why a serializable read fails, if it does. Never rejects. */
   readonly notReadable: () => Promise<string | undefined>;
 }
 
-/** A damaged storage serves no reads, so `data_corruption` is a read, too. */
+/** A damaged storage serves no reads, so `data_corruption` is also checked with a read. */
 const CHECKS = new Map([
   ['livez', ['serializable_read']],
   ['readyz', ['data_corruption', 'serializable_read', 'linearizable_read']],

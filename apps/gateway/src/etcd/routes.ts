@@ -1,4 +1,4 @@
-/** Puts each handler of etcd's API behind the pipeline of calls, for gRPC and JSON alike. */
+/** Runs each handler of etcd's API through the call pipeline, for gRPC and JSON alike. */
 import { type Failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
   EtcdErrors,
@@ -37,7 +37,7 @@ import type { OpenStreams } from './open-streams.ts';
 
 export type Route =
   | { readonly kind: 'unary'; serve(exchange: UnaryExchange): void }
-  /** One request. `waiting` has one response, too. */
+  /** Both kinds have a single request. `waiting` also has a single response. */
   | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
 

@@ -1,5 +1,5 @@
 /**
- * The JSON text of one HTTP answer, within the memory of that answer.
+ * Builds the JSON text of one HTTP answer within that answer's memory budget.
  *
  * Aliases and escaping multiply what was read, so the text is counted while it is written. Most values are
  * not copied into it: a placeholder stands for each, and is expanded piece by piece while the answer is sent.
@@ -16,9 +16,9 @@ interface DeferredValue {
   readonly encoding: 'utf8' | 'base64';
 }
 
-/** Encloses the number of a deferred value. JSON text never has this character unescaped. */
+/** Encloses the index of a deferred value. JSON text never has this character unescaped. */
 const MARK = '\0';
-/** Values are copied into the text up to this total, and short ones always. */
+/** Values are copied into the text up to this total. Short values are always copied. */
 const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
 /** A character takes up to two bytes, and joining copies it. */
@@ -50,7 +50,7 @@ export class AnswerText implements TextMeter {
     else this.isFull = true;
   }
 
-  /** After a refusal, every later call rejects with it. */
+  /** Once a reservation is refused, every later call rejects with the same error. */
   waitForRoom(): Promise<void> {
     const bytes = this.#unreservedBytes;
     return (this.#waiting ??= this.#reserve(bytes).then(() => {
@@ -68,7 +68,10 @@ export class AnswerText implements TextMeter {
     return new RawJson(`${MARK}${this.#deferred.push({ bytes, encoding }) - 1}${MARK}`);
   }
 
-  /** Runs `work` in a turn of its own, with `bytes` of temporary memory. Rejects with `FailureException`. */
+  /**
+   * Runs `work` in its own event loop turn, with `bytes` of temporary memory. Rejects with
+   * `FailureException`.
+   */
   longStep<Result>(bytes: number, work: () => Result): Promise<Result> {
     return (this.#longSteps ??= new Semaphore(1)).run(async () => {
       if (this.isFull) await this.waitForRoom();

@@ -2,8 +2,8 @@
  * Decodes a GraphQL request over HTTP (graphql.github.io/graphql-over-http): JSON in a POST, or a
  * query in the URL of a GET. The JSON may be a batch: a list of requests.
  *
- * A POST must be JSON, because browsers send other types for any page without asking. For the same
- * reason a GET may only read. Throws `FailureException`, which says what to send instead.
+ * A POST must be JSON, because browsers let any page send other types without a CORS preflight. For
+ * the same reason a GET may only read. Throws `FailureException`, which says what to send instead.
  */
 import { FieldError } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
@@ -21,19 +21,19 @@ import { opened } from './resolvers/json-scalar.ts';
 import { urlParameters } from './url-parameters.ts';
 
 export interface GraphqlRequest {
-  /** What `decodeCall` takes, or a list of them. */
+  /** One input for `decodeCall`, or a list of them. */
   readonly body: unknown;
-  /** Time limit for all its documents. */
+  /** Time limit for all documents of the request. */
   readonly timeoutMs: number;
   readonly mayWrite: boolean;
 }
 
 interface DecodedCall extends GraphqlCall {
-  /** The client will name the document by its hash from now on. */
+  /** Whether the client will refer to the document by its hash from now on. */
   readonly persists: boolean;
 }
 
-/** As many as Apollo Client puts into a batch by default. */
+/** The default batch size of Apollo Client. */
 const BATCH_MAX = 10;
 const POST_PARAMETERS: ParameterTable = { timeout: 'single' };
 const GET_PARAMETERS: ParameterTable = {
@@ -44,7 +44,7 @@ const GET_PARAMETERS: ParameterTable = {
   timeout: 'single',
 };
 const MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
-/** Some clients label each request with an id of their own. It does not change what is asked. */
+/** Some clients label each request with an id of their own. The id does not affect the request. */
 const IGNORED_MEMBER = 'id';
 const EXAMPLE = '{"query": "{ status { version } }"}';
 
@@ -117,7 +117,8 @@ function callOf(
 ): DecodedCall {
   const { query, operationName = null, extensions } = members;
   const variables = opened(members.variables ?? null);
-  // The body lives until it is answered, and the tree of its variables may have many times its size.
+  // Release the parsed variables: the body is kept until it is answered, and they may take many
+  // times its size.
   members.variables = undefined;
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
   const hasText = (query ?? '') !== '';

@@ -3,8 +3,8 @@
  * (`GraphqlController`), together with everything that GraphQL needs.
  *
  * A request that is refused before it runs has the HTTP status of its error. Once a document runs,
- * the status is 200, and `errors` lists the fields that failed. So does a batch, with an answer
- * for each of its requests, and a stream of events.
+ * the status is 200, and `errors` lists the fields that failed. The status is also 200 for an event
+ * stream, and for a batch, which has one answer per request.
  */
 import { failure, FailureException, refuse } from '@kvstore/contract';
 import type { RequestCode } from '@kvstore/metrics';
@@ -49,9 +49,9 @@ const NEEDS_STREAM = `A subscription needs a WebSocket to /graphql that speaks g
 
 interface Outcome {
   readonly status: number;
-  /** Undefined: a subscription has begun, and writes to its stream. */
+  /** Undefined if a subscription has begun, and writes to its stream. */
   readonly json: string | undefined;
-  /** The code of its first error. */
+  /** The code of the first error. */
   readonly code: RequestCode;
 }
 
@@ -99,7 +99,10 @@ export class GraphqlEdge {
     return this.#calls.group('graphql document', exchange, () => this.#answer(exchange, body));
   }
 
-  /** For a client that accepts server-sent events. If it accepts JSON too, only a subscription gets events. */
+  /**
+   * Answers a client that accepts server-sent events. If it accepts JSON too, only a subscription
+   * gets events.
+   */
   answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
     const stream = new GraphqlStream(exchange, this.#subscriptions);
     return this.#calls.group('graphql document', exchange, () =>
@@ -121,9 +124,9 @@ export class GraphqlEdge {
       if (type === undefined && stream === undefined) requireJson(accept);
       const request = decodeRequest(exchange, body);
       exchange.timeoutMs = request.timeoutMs;
-      // The first requests have waited for this code to load, which is not taken from their time.
+      // Time spent waiting for this code to load does not count against the timeout.
       const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedMs) + request.timeoutMs;
-      // A batch shares it, and so the limits of time, values and memory.
+      // All requests of a batch share one context, and so its limits on time, values and memory.
       const context = new GraphqlContext(this.#endpoints, exchange, deadlineMs, memory);
       const outcome = Array.isArray(request.body)
         ? await this.#runBatch(request, exchange, context)
@@ -142,7 +145,7 @@ export class GraphqlEdge {
     }
   }
 
-  /** One after another, so that each request sees the writes of those before it. */
+  /** Runs the requests sequentially, so that each request sees the writes of those before it. */
   async #runBatch(
     batch: GraphqlRequest,
     exchange: KeyExchange,

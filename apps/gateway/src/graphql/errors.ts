@@ -10,7 +10,7 @@ import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 
 /** Limits the answer: a listing could have an error for each entry. */
 const ERRORS_MAX = 20;
-/** Limit for one error. A repeated name is reported with all its places. */
+/** The maximum number of locations per error. A repeated name would be reported with every occurrence. */
 const LOCATIONS_MAX = 20;
 /** GraphQL repeats the whole invalid value in its message, which can be as long as the request. */
 const MESSAGE_MAX = 1_000;
@@ -69,8 +69,8 @@ function answeredError(error: unknown, calls: Calls, requestId: string): Answere
 }
 
 /**
- * An error of GraphQL itself means that the document or the variables are wrong, unless it contains
- * one of our errors.
+ * An error raised by graphql-js means that the document or the variables are wrong, unless it
+ * contains one of our errors.
  */
 function graphqlFailureOf(error: unknown): Failure | undefined {
   if (!(error instanceof GraphQLError)) return undefined;
@@ -85,6 +85,7 @@ function shortened(message: string): string {
   if (message.length <= MESSAGE_MAX) return message;
   const half = MESSAGE_MAX / 2;
   const cut = `${message.slice(0, half)} … ${message.slice(-half)}`;
-  // Why converted: the cut may leave half of a surrogate pair, which some clients refuse.
+  // Round-trip through UTF-8, because the cut may leave half of a surrogate pair, which some
+  // clients refuse.
   return Buffer.from(cut).toString('utf8');
 }

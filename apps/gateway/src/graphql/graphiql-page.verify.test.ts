@@ -43,7 +43,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await run();
     const item = `[...document.querySelectorAll('[role=menuitem]')].find((each) => each.textContent === '${operation}')`;
     await until(item);
-    // Not with the mouse: the menu moves to its place after it appears.
+    // Click by script, not with the mouse, because the menu moves after it appears.
     await browser.evaluate(`${item}.click()`);
   }
   const says = (text: string) => until(`document.body.innerText.includes('${text}')`);
@@ -103,7 +103,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       expect(stored).not.toContain(token);
       await browser.click(element('#account button'));
       const isLoggedOut = `${element('#login')}?.hidden === false`;
-      // It fails while the page loads again.
+      // The evaluation fails while the page reloads.
       await eventually(
         isLoggedOut,
         async () => (await browser.evaluate(isLoggedOut).catch(() => false)) === true,
@@ -131,7 +131,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       const kv = new KvClient(originOf(store));
       await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
       await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
-      // With status 200, as from a gateway that has not yet learned of the user.
+      // Answer with status 200, like a gateway that has not yet learned of the user.
       await browser.evaluate(`{
         const real = fetch;
         fetch = async (...request) => {

@@ -13,7 +13,7 @@ import { AnswerText } from './answer-text.ts';
 import { requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 
-/** How many fields of a document call the store at a time, because an answer may have 4 MiB. */
+/** How many fields of a document may call the store concurrently. Each answer may have 4 MiB. */
 const RUNNING_MAX = 16;
 
 const LATE = 'The document timed out before this field ran.';
@@ -58,7 +58,8 @@ export class GraphqlContext {
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
     const request = requestOf(name, args);
-    // Other answers must not wait behind one that waits for a lock.
+    // Settle the memory reservation now, so that other answers do not queue behind a request that
+    // waits for a lock.
     if (name === 'LockAcquire') this.#memory.settle();
     const answer = await this.#running.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#document;

@@ -1,4 +1,4 @@
-/** The options of `/graphql`, apart from the code that is loaded with its first request. */
+/** The options of `/graphql`, kept separate from the code that is loaded with the first request. */
 export interface GraphqlOptions {
   /** The option `graphql_strict_inputs`. */
   readonly hasStrictInputs?: boolean;

@@ -1,6 +1,6 @@
 /**
- * `/graphql`. The code that answers it is loaded with the first request, so that unused processes
- * save the memory.
+ * `/graphql`. The code that answers it is loaded with the first request, which saves memory in
+ * processes that never serve GraphQL.
  */
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Service } from '@kvstore/service';

@@ -27,7 +27,8 @@ test('a large value is returned when its key is queried, and elsewhere only its 
   expect(data).toMatchObject({ keys: { nodes: [left] }, key: { omittedBytes: null } });
   const { key } = data as { readonly key: { readonly value: string } };
   expect(Buffer.from(key.value, 'base64').equals(value)).toBe(true);
-  // More than the values of one answer may have, and what is sent makes room again.
+  // Each request exceeds the value limit of one answer. Repeating it shows that sent answers free
+  // their memory.
   for (let i = 0; i < 6; i++) {
     const twice = await ask(gateway, '{ a: key(key: "a") { value } b: key(key: "a") { value } }');
     expect([twice.code, twice.errors.length]).toEqual(['INVALID_ARGUMENT', 1]);

@@ -15,7 +15,10 @@ export function withGraphqlRoute(
   { calls, audit }: Service,
   controller: GraphqlController,
 ): HotRoutes {
-  /** It authenticates first, as `refusalBeforeRoute` does: introspection makes no call. */
+  /**
+   * Authenticates first, as `refusalBeforeRoute` does, because introspection makes no call that
+   * would check credentials.
+   */
   async function answer(exchange: HotExchange): Promise<void> {
     try {
       const caller = await calls.authenticate(exchange.credentials);

@@ -22,7 +22,7 @@ const WARNINGS_MAX = 20;
 const UNCHECKED = 'the write does not check this condition';
 const UNBOUNDED = 'the delete is not limited by this member';
 
-/** By mutation, the members that restrict its write, and the effect if one has no value. */
+/** Maps each mutation to the members that restrict its write, and the effect if one has no value. */
 const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   transaction: { compare: UNCHECKED },
   schemaSet: { ifVersion: UNCHECKED },
@@ -52,7 +52,7 @@ function* checkInput(mutation: string, input: Input): Generator<Finding> {
   yield* checkItem(input, 'input');
   for (const name of LISTS) {
     if (isMissing(input[name])) continue;
-    // GraphQL takes a single item for a list.
+    // GraphQL accepts a single item in place of a list.
     for (const [at, item] of [input[name]].flat().entries()) {
       yield* checkItem((item ?? {}) as Input, `input.${name}[${at}]`);
     }

@@ -29,7 +29,7 @@ export function watchRequestOf(args: Fields): StreamRequestOf<'Watch'> {
   return messageOf(streamOf('Watch').request, args) as unknown as StreamRequestOf<'Watch'>;
 }
 
-/** The resolver of a field of a reply. A value that is a function is called for the value. */
+/** The resolver of a field of a reply. If the field holds a function, the resolver returns its result. */
 export function replyField(name: string): (reply: Fields) => unknown {
   const declared = protoName(name);
   return (reply) => {
@@ -50,7 +50,7 @@ export interface Tag {
 /** In Unicode mode a pair is one code point, so this matches only half of a pair. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** Half of a pair has no UTF-8 form, and another character would be stored instead. */
+/** Rejects a lone surrogate: it has no UTF-8 form, and another character would be stored instead. */
 export function checkedText(text: string): string {
   return LONE_SURROGATE.test(text) ? refuse('A text holds half of a surrogate pair.') : text;
 }
@@ -86,7 +86,7 @@ function mapOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
   return Object.fromEntries(tags.map(({ name, value }) => [checkedText(name), checkedText(value)]));
 }
 
-/** Has only names of declared fields, so it is bounded. */
+/** This cache is bounded, because it holds only the names of declared fields. */
 const schemaNames = new Map<string, string>();
 
 function schemaName(declared: string): string {

@@ -1,4 +1,7 @@
-/** The resolvers of `schema.ts`. They are listed apart from it, so that scripts can read the schema without Nest. */
+/**
+ * The resolvers of `schema.ts`. They are in a separate file, so that scripts can read the schema
+ * without Nest.
+ */
 import { AnalyticsResolver } from './features/analytics/analytics-resolver.ts';
 import { GraphResolver } from './features/indexes/graph-resolver.ts';
 import { IndexResolver } from './features/indexes/index-resolver.ts';

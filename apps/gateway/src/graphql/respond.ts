@@ -14,7 +14,7 @@ const EVENT_LINES = `content-type: ${EVENT_STREAM}\r\ncache-control: no-store, n
 interface Result {
   readonly status: number;
   readonly json: string;
-  /** Expands the placeholders of `json`. Undefined: the request was refused. */
+  /** Expands the placeholders of `json`. Undefined if the request was refused. */
   readonly text: AnswerText | undefined;
 }
 

@@ -2,7 +2,7 @@
  * The query string of `/graphql`. Clients label requests there, as in `?op=Board`, to tell them apart in logs.
  *
  * Invariant: a parameter is ignored as a label only if it does not look like an option. Ignoring
- * `?namespace=` or `?variabels=` would run another request than the one that was meant.
+ * `?namespace=` or `?variabels=` would run a different request from the intended one.
  */
 import { orThrow } from '@kvstore/contract';
 import { editDistance } from '@kvstore/std';
@@ -22,7 +22,7 @@ const OPTIONS = [
   'if_version',
   'ttl',
 ];
-/** A name with at most one typo in this many characters counts as the option. */
+/** A name counts as a misspelt option if it has at most one typo per this many characters. */
 const CHARACTERS_PER_TYPO = 3.5;
 const LABELS_MAX = 8;
 const LABEL_NAME = /^[\w.-]{1,128}$/;

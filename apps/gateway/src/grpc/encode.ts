@@ -14,22 +14,22 @@ interface Times {
   readonly expiresAt: LogTimeMs | undefined;
 }
 
-/** Shared, because a message is written without interruption. */
+/** One writer can be shared, because each message is written synchronously. */
 const shared = new ProtoWriter();
 
-/** PutResponse. */
+/** Encodes a `PutResponse`. */
 export function encodePut({ namespace, key }: KeyName, done: PutOutcome): Buffer {
   const writer = shared.clear().text(1, namespace).bytes(2, key);
   writer.uint(3, done.version).uint(4, done.revision).uint(5, done.createRevision);
   return times(writer, 6, done).finish();
 }
 
-/** GetResponse. */
+/** Encodes a `GetResponse`. */
 export function encodeFound(name: KeyName, found: Found): Buffer {
   return writeFound(name, found).finish();
 }
 
-/** GetResponse without the bytes of its value, which must follow it. */
+/** Encodes a `GetResponse` without the bytes of its value, which must follow it. */
 export function encodeFoundBefore(name: KeyName, found: Found, valueBytes: number): Buffer {
   return writeFound(name, found).bytesToFollow(3, valueBytes).finish();
 }
@@ -47,12 +47,12 @@ function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): Pr
   return writer.text(15, storedChecksumOf(entry));
 }
 
-/** DeleteResponse. */
+/** Encodes a `DeleteResponse`. */
 export function encodeDeleted({ revision, existed }: DeletedOutcome): Buffer {
   return shared.clear().uint(1, revision).bool(2, existed).finish();
 }
 
-/** Writes created_at, updated_at and expires_at, which have consecutive numbers. */
+/** Writes created_at, updated_at and expires_at, which have consecutive field numbers. */
 function times(writer: ProtoWriter, field: number, of: Times): ProtoWriter {
   timestamp(writer, field, of.createdAt);
   timestamp(writer, field + 1, of.updatedAt);
@@ -60,7 +60,7 @@ function times(writer: ProtoWriter, field: number, of: Times): ProtoWriter {
   return writer;
 }
 
-/** google.protobuf.Timestamp. */
+/** Writes a `google.protobuf.Timestamp`. */
 function timestamp(writer: ProtoWriter, field: number, time: LogTimeMs): void {
   const millis = time % 1_000;
   writer.message(field, (inner) =>

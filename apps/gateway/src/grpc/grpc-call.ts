@@ -1,4 +1,4 @@
-/** A unary call of gRPC as a call of the service. */
+/** Adapts a unary gRPC call to the service's call interface. */
 import type { Duplex } from 'node:stream';
 import { FieldError } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits, refuse } from '@kvstore/contract';
@@ -45,7 +45,7 @@ export class GrpcCall implements TraceableCall {
     this.timeoutMs = timeoutOf(call);
   }
 
-  /** Made when it is needed: most calls about one key need none. */
+  /** Generated lazily, because most single-key calls need no request id. */
   get requestId(): string {
     return (this.#requestId ??= requestIdOf(this.field(REQUEST_ID_HEADER)));
   }
@@ -78,7 +78,7 @@ export class GrpcCall implements TraceableCall {
     this.#call.trailing = { [TRACE_RESPONSE]: value };
   }
 
-  /** Throws `FailureException` if the message is invalid, or has come too late. */
+  /** Throws `FailureException` if the message is invalid, or the deadline has passed. */
   read<Message>(decode: (message: Buffer) => Message): Message {
     if (this.timeoutMs < 1) {
       throw new FailureException(failure('DEADLINE_EXCEEDED', 'The deadline has passed.'));
@@ -90,13 +90,13 @@ export class GrpcCall implements TraceableCall {
     this.#call.respond(message);
   }
 
-  /** Sends one message that ends with a large value. Throws what its parts throw. */
+  /** Sends one message that ends with a large value. Propagates errors from reading the parts. */
   async respondParts(before: Uint8Array, { bytes, parts }: OutgoingValue): Promise<void> {
     this.#stream = this.#call.stream();
     await this.#stream.writeInParts(before.length + bytes, joined(before, parts));
   }
 
-  /** A caller does not use a part of a message whose status is an error. */
+  /** Safe after a partial message, because clients discard the message if the status is an error. */
   fail(why: Failure): void {
     const status = grpcFailure(why, this.requestId);
     this.#statusCode = status.code;
@@ -128,9 +128,9 @@ async function* joined(
 }
 
 /**
- * The time that the caller's deadline leaves, within our limits. Why not all of it: an answer right
- * at the deadline arrives too late, and the caller would not learn that the outcome of its write is
- * unknown.
+ * Returns the time left until the caller's deadline, within our limits. A margin is subtracted,
+ * because an answer right at the deadline arrives too late, and the caller would not learn that the
+ * outcome of its write is unknown.
  */
 export function timeoutOf({ timeoutMs, arrivedMs }: UnaryCall): number {
   if (timeoutMs === undefined) return Limits.timeoutMsDefault;

@@ -96,7 +96,7 @@ export class GrpcServer {
     this.#server.accept(socket);
   }
 
-  /** Stops accepting, and waits up to `graceMs` for calls under way. */
+  /** Stops accepting, and waits up to `graceMs` for calls in flight. */
   async close(graceMs: number): Promise<void> {
     await this.#server.close(graceMs);
     this.#listener?.cut();
@@ -112,13 +112,14 @@ export class GrpcServer {
   }
 
   /**
-   * Everything but the health of the port needs credentials. If it takes time to check them, the method
-   * waits for it. Reflection does not: it shows what is in the package, too.
+   * Every method except health checks needs credentials. If checking them is asynchronous, the
+   * method itself awaits the result. Reflection does not wait, because it reveals only what the
+   * published package contains.
    */
   #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
     const origin = originOfCall({ metadata, socket });
     const caller = this.#service.calls.authenticate(origin.credentials);
-    // The method reports it if the check fails.
+    // If the check fails, the method reports the error.
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
     const target = metadata.get(':path');

@@ -8,7 +8,7 @@ import type { RpcServer, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { readRequest } from './read-request.ts';
 
 export const HEALTH_SERVICE = 'grpc.health.v1.Health';
-/** All methods of the service begin with it. */
+/** The path prefix of all health methods. */
 export const HEALTH_PATHS = `/${HEALTH_SERVICE}/`;
 
 /** `HealthCheckResponse.ServingStatus`. */
@@ -48,7 +48,7 @@ export class HealthService {
     for (const watcher of this.#watchers) watcher.write(answer);
   }
 
-  /** An unknown service stays unknown, but the protocol requires that the call goes on. */
+  /** An unknown service stays unknown, but the protocol requires that the call stays open. */
   #watch(service: string, call: StreamCall): void {
     if (!this.#services.includes(service)) {
       call.write(encode(Serving.unknownService));
@@ -63,7 +63,7 @@ export class HealthService {
     return this.#serving ? Serving.yes : Serving.no;
   }
 
-  /** HealthListResponse: a map from each service to the answer of Check. */
+  /** Encodes a `HealthListResponse`: a map from each service to the answer of Check. */
   #list(): Buffer {
     for (const service of this.#services) {
       shared.message(1, (entry) =>
@@ -74,15 +74,15 @@ export class HealthService {
   }
 }
 
-/** Shared, because a message is written without interruption. */
+/** One writer can be shared, because each message is written synchronously. */
 const shared = new ProtoWriter();
 
-/** HealthCheckResponse. */
+/** Encodes a `HealthCheckResponse`. */
 function encode(status: number): Buffer {
   return shared.uint(1, status).finish();
 }
 
-/** HealthCheckRequest. Throws `DecodeError`. */
+/** Decodes a `HealthCheckRequest`. Throws `DecodeError`. */
 export function readService(message: Buffer): string {
   const reader = new ProtoReader(message);
   let service = '';

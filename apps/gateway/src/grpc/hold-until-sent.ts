@@ -1,4 +1,7 @@
-/** Keeps the memory of a gRPC response reserved while it waits for the client's window or the socket. */
+/**
+ * Keeps the memory of a gRPC response reserved while it waits for the client's flow-control window
+ * or the socket.
+ */
 import type { UnaryCall } from '@kvstore/grpc';
 import type { AnswerMemory } from '@kvstore/service';
 

@@ -1,7 +1,7 @@
 /**
- * Our protobuf decoders beside protobufjs, on random and mutated bytes: the one that follows a schema,
- * for every message, and those that are written by hand. Ours may refuse more, and never read
- * another value. What we have read, protobufjs also reads from our encoding of it.
+ * Compares our protobuf decoders with protobufjs on random and mutated bytes: the schema-driven
+ * decoder for every message, and the specialized ones. Ours may reject more input, but must never
+ * decode a different value. protobufjs must also read the same value from our encoding of it.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const PROTO = join(import.meta.dirname, '../../../../proto/kvstore/v1/kvstore.pr
 const root = new protobuf.Root().loadSync('google/protobuf/timestamp.proto');
 protobuf.parse(readFileSync(PROTO, 'utf8'), root, { keepCase: true });
 
-// Why none without fields: protobufjs refuses a valid group in such a message.
+// Messages without fields are left out, because protobufjs refuses a valid group in such a message.
 const SCHEMAS = [...operationNames.map((name) => operationOf(name)), streamOf('Watch')]
   .flatMap(({ request, reply }): MessageSchema[] => [request, reply])
   .filter(({ fields }) => fields.length > 0);
@@ -36,7 +36,7 @@ const NUMBERS = [0n, 1n, 2n, 3n, 127n, 128n, 999_999_999n, 10n ** 9n];
 const POWERS = [31n, 32n, 53n, 63n, 64n];
 const TEXTS = ['', 'a', 'b', 'é', '😀', '\uFEFFa', '\0', '__proto__', 'constructor'];
 
-/** Sometimes longer than it needs to be. */
+/** Encodes a varint, sometimes with more bytes than necessary. */
 function varint(dice: Dice, value: bigint | number): Buffer {
   const bytes: number[] = [];
   let rest = BigInt(value);
@@ -83,7 +83,7 @@ function inputFor(dice: Dice, { fields }: MessageSchema): Buffer {
   return dice.oneIn(2) ? bytes : dice.mutated(bytes, [Buffer.of(0x80), Buffer.of(0xff)]);
 }
 
-/** A message of either side, in one form. */
+/** Normalizes a message from either decoder for comparison. */
 function plain({ fields }: MessageSchema, message: Fields): Fields {
   const shown = ({ name, rule, type }: FieldSchema): unknown => {
     const value = message[name] ?? undefined;
@@ -115,7 +115,7 @@ function reference(schema: MessageSchema, bytes: Buffer): Fields | string {
   }
 }
 
-/** Undefined: it refuses. */
+/** Returns undefined if the decoder rejects the input. */
 function attempt(decode: () => unknown): Fields | undefined {
   try {
     return decode() as Fields;
@@ -153,7 +153,7 @@ test.each([
   await forSeeds(seeds, (dice) => {
     const bytes = inputFor(dice, schema);
     const read = attempt(() => decode(bytes));
-    // Their callers refuse what is no value of an enum, and numbers that are not exact.
+    // The callers of these decoders reject unknown enum values and inexact numbers.
     if (read === undefined || hasLargeNumber(read) || Number(read['consistency']) > 4) return;
     const input = bytes.toString('hex');
     expect([input, plain(schema, read)]).toEqual([input, reference(schema, bytes)]);

@@ -13,7 +13,7 @@ import { Limits } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 
 export interface Conditions {
-  /** Undefined: not set. */
+  /** Undefined if the condition is not set. */
   readonly exists: boolean | undefined;
   readonly version: number | undefined;
   readonly mod_revision_in: readonly number[];
@@ -67,8 +67,8 @@ interface OpenConditions extends Mutable<Conditions> {
 
 const NONE = new Uint8Array(0);
 /**
- * A list may exceed its limit by this factor, so that the error can tell its length. A longer one
- * is refused at once, to limit the memory.
+ * A list is decoded up to this multiple of its limit, so that the error can report its length. A
+ * longer list is rejected immediately, to bound memory.
  */
 const SLACK = 64;
 const TAGS_MAX = Limits.tagsMax * SLACK;
@@ -180,7 +180,7 @@ function noConditions(): OpenConditions {
   return { exists: undefined, version: undefined, mod_revision_in: [], mod_revision_not_in: [] };
 }
 
-/** Adds to `earlier` if there is one. */
+/** Merges the conditions into `earlier`, if given. */
 function readConditions(reader: ProtoReader, earlier: Conditions | undefined): Conditions {
   const into = (earlier as OpenConditions | undefined) ?? noConditions();
   for (let field = reader.next(); field !== 0; field = reader.next()) {

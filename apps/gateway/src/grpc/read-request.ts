@@ -1,4 +1,7 @@
-/** Reads messages of the standard services for tools, whose errors are plain statuses. */
+/**
+ * Reads requests of the standard tool services (health and reflection), whose errors are plain gRPC
+ * statuses.
+ */
 import { GrpcStatus } from '@kvstore/contract';
 import type { Status } from '@kvstore/grpc';
 import { DecodeError } from '@kvstore/std';
@@ -8,7 +11,7 @@ const NO_MESSAGE: Status = {
   message: 'The message is not a valid request for this method.',
 };
 
-/** Undefined: the message was invalid and the call was refused. */
+/** Returns undefined if the message was invalid and the call was refused. */
 export function readRequest<Request>(
   message: Buffer,
   read: (message: Buffer) => Request,

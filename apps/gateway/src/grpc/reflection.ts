@@ -25,7 +25,7 @@ const Told = { request: 2, files: 4, services: 6, error: 7 } as const;
 
 interface Question {
   readonly request: Buffer;
-  /** Field number of the question. */
+  /** The number of the request field that is set. */
   readonly field: number;
   readonly name: string;
 }
@@ -68,7 +68,7 @@ function answerTo({ request, field, name }: Question, services: readonly string[
     .finish();
 }
 
-/** The last one counts, as in every oneof. Throws `DecodeError`. */
+/** The last field wins, as in every oneof. Throws `DecodeError`. */
 export function readQuestion(request: Buffer): Question {
   const reader = new ProtoReader(request);
   let question: Question = { request, field: 0, name: '' };

@@ -65,7 +65,8 @@ class StreamOutput implements WatchOutput, WatchConnection {
   }
 
   progress(revision: Revision): void {
-    // Waiting data also shows the client that the connection is alive.
+    // Skip this message if data is buffered, which also shows the client that the connection is
+    // alive.
     if (this.#call.bufferedBytes === 0) this.#call.write(encodeMessage(reply, { revision }));
   }
 

@@ -13,7 +13,7 @@ interface MediaRange {
 
 /**
  * Whether a GET of a key asks for the entry view instead of the value. A value may have any type,
- * so no other range is refused, except types of this API that do not exist.
+ * so no media range is refused, except types of this API that do not exist.
  */
 export function wantsEntry(accept: string | undefined): boolean {
   if (accept === undefined || !accept.toLowerCase().includes('vnd.kvstore')) return false;
@@ -25,7 +25,7 @@ export function wantsEntry(accept: string | undefined): boolean {
   return entry >= other && entry > 0;
 }
 
-/** For answers that exist only as JSON. */
+/** Throws unless the client accepts JSON, for answers that have no other representation. */
 export function requireJson(accept: string | undefined): void {
   if (!acceptsJson(accept)) throw notAcceptable('application/json');
 }
@@ -39,7 +39,7 @@ export function acceptsJson(accept: string | undefined): boolean {
 }
 
 /**
- * Whether a browser opens a page. Only then does the field name XHTML. Scripts in a page accept
+ * Whether a browser opens a page. Only then does `Accept` name XHTML. Scripts in a page accept
  * anything by default, and some HTTP libraries name `text/html`.
  */
 export function isPageRequest(accept: string | undefined): boolean {
@@ -67,7 +67,7 @@ function prefersToJson(accept: string | undefined, type: string): boolean {
   return namedType(accept, [type, ...GRAPHQL_TYPES]) === type;
 }
 
-/** The type in `types` that the client names with the highest weight. Of equal ones, the first. */
+/** The type in `types` that the client names with the highest weight. On a tie, the first wins. */
 export function namedType<T extends string>(
   accept: string | undefined,
   types: readonly T[],

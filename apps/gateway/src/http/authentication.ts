@@ -1,6 +1,6 @@
 /**
- * Which HTTP requests are served without credentials. Everything else is refused before its route
- * is looked up, so a new route is protected by itself.
+ * Decides which HTTP requests are served without credentials. Everything else is refused before its
+ * route is looked up, so a new route is protected by default.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -9,12 +9,16 @@ import { wantsPage } from './accept.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
 
-/** Whole targets. `/readyz?verbose` is not one of them, because it names the members. */
+/**
+ * Matched against the whole request target. `/readyz?verbose` is not public, because it names the
+ * members.
+ */
 const HEALTH: ReadonlySet<string> = new Set(['/livez', '/readyz']);
 
 /**
- * Pages for browsers, which cannot send a token with an address, and what they load. They are the
- * same for every store, but for its name and version. The token is entered in them.
+ * Pages and their assets are public, because a browser cannot send a token when it opens a URL.
+ * They are the same for every store, except for its name and version. The user enters the token on
+ * the page.
  */
 const PAGES: ReadonlySet<string> = new Set([
   '/',
@@ -25,12 +29,12 @@ const PAGES: ReadonlySet<string> = new Set([
   '/openapi.json',
 ]);
 
-/** With the ticket of a restore, which the operation checks. */
+/** This path is public only with a restore ticket, which the operation checks. */
 const BACKUPS = '/api/v1/admin/backups';
 
 const EVENT_STREAM_ROUTE = '/api/v1/watch/*';
 
-/** Undefined: the request may go on to `route`. */
+/** Returns undefined if the request may proceed to `route`. */
 export async function refusalBeforeRoute(
   { calls, stores, audit }: Service,
   request: IncomingMessage,
@@ -44,7 +48,8 @@ export async function refusalBeforeRoute(
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;
-  // That route authenticates again, and reports an outage so that an EventSource reconnects.
+  // The event stream route authenticates again, and reports an outage so that an EventSource
+  // reconnects.
   if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';

@@ -351,7 +351,7 @@ const statusOf: Partial<Record<ErrorCode, number>> = {
   VALUE_TOO_LARGE: 413,
 };
 
-// Why mapped: if a case has no fifth element, jest would pass its own callback instead.
+// Fill in the default: if a case has no fifth element, jest would pass its own callback instead.
 const complete = cases.map(
   ([what, path, code, detail, init = {}]) => [what, path, code, detail, init] as const,
 );

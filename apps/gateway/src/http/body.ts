@@ -1,6 +1,6 @@
 /**
- * Reads the body of a PUT: the value, byte for byte. A small one is read whole. One that is large, or
- * of unknown length, is given on in parts, and not read faster than it is stored.
+ * Reads the body of a PUT: the value, byte for byte. A small body is read whole. A body that is
+ * large, or of unknown length, is streamed in parts, and not read faster than it is stored.
  *
  * A body that is too large is refused as soon as that is known. The rest is read and dropped, within
  * the server's time limit for a request, so that the client can read the answer.
@@ -13,7 +13,7 @@ import { verifiedByTrailers } from './digests.ts';
 
 const EMPTY = new Uint8Array(0);
 
-/** A client that sends nothing for so long has lost its connection. */
+/** A client that sends nothing for this long is treated as disconnected. */
 const STALLED_MS = 30_000;
 
 export type ReadValue = Uint8Array | IncomingValue | Failure;
@@ -28,7 +28,7 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }
 
-/** Reads a body that has the size of a small value at most. */
+/** Reads a body that is no larger than a small value. */
 export function readSmall(
   request: IncomingMessage,
 ): Promise<Uint8Array | Failure> | Uint8Array | Failure {
@@ -45,20 +45,20 @@ export function readSmall(
 }
 
 async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
-  // Why not destroyed: the client must get the answer.
+  // Do not destroy the request, because the client must still get the answer.
   const parts = request.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
   try {
     for (let next = await inTime(parts); next.done !== true; next = await inTime(parts)) {
       yield next.value;
     }
   } finally {
-    // Why not awaited: it waits behind the `next` of a client that has stalled.
+    // Do not await `return`, which would queue behind the pending `next` of a stalled client.
     const drop = (): void => void request.resume();
     parts.return?.().then(drop, drop);
   }
 }
 
-/** The next part. Throws `FailureException` if none comes any more. */
+/** Returns the next part. Throws `FailureException` if the client has stalled or disconnected. */
 async function inTime(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
   let timer: NodeJS.Timeout | undefined;
   const stalled = new Promise<never>((_resolve, reject) => {
@@ -103,7 +103,7 @@ class BodyReader {
     else this.#resolve(Buffer.concat(this.#chunks, this.#length));
   };
 
-  /** The client has gone. The answer cannot be sent, but the handler must end. */
+  /** The client has disconnected. The answer cannot be sent, but the handler must end. */
   readonly #onError = (): void => {
     this.#stop(CUT);
   };

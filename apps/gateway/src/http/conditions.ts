@@ -7,7 +7,7 @@
  * all of them as 12. `If-Match` compares strongly, so only `"12"` can match.
  *
  * A write refuses a tag that is not a revision: with `If-None-Match`, it would silently pass. For a
- * read such a tag only does not match, because a cache may have kept it from another server.
+ * read such a tag simply does not match, because a cache may have kept it from another server.
  */
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
 import type { Condition } from '@kvstore/state-machine';
@@ -16,16 +16,16 @@ import type { KeyFields } from './keys/key-exchange.ts';
 
 export interface EntityTag {
   readonly revision: Revision;
-  /** Whether this is a tag of this API, for the stored bytes. */
+  /** Whether the tag is exactly as this API issued it, and so stands for the stored bytes. */
   readonly strong: boolean;
 }
 
 export type EntityTags = '*' | readonly EntityTag[];
 
 const NO_CONDITIONS: readonly Condition[] = [];
-/** Perhaps `W/`, then a revision, and perhaps a coding that a proxy has added. */
+/** An optional `W/`, a revision, and an optional coding suffix added by a proxy. */
 const ENTITY_TAG = /^(W\/)?"([1-9]\d{0,15})((?:--?|;)[a-z]{2,10})?"$/;
-/** Of any server (RFC 9110, 8.8.3). It may contain a comma. */
+/** Matches an entity tag of any server (RFC 9110, 8.8.3), which may contain a comma. */
 const ANY_TAG = /(?:W\/)?"[!#-~\u0080-\u00ff]*"/g;
 const TAG_LIST = new RegExp(`^${ANY_TAG.source}(?:[ \\t]*,[ \\t]*${ANY_TAG.source})*$`);
 
@@ -33,7 +33,7 @@ export function entityTag(modRevision: Revision): string {
   return `"${modRevision}"`;
 }
 
-/** `foreign`: what to do with a well-formed tag that this API never gives. */
+/** `foreign` says what to do with a well-formed tag that this API never issues. */
 function parseEntityTags(
   header: string | undefined,
   name: string,
@@ -99,7 +99,7 @@ export function readConditions(fields: KeyFields): ReadConditions {
   };
 }
 
-/** For an existing key, in the order of RFC 9110, 13.2.2. */
+/** Evaluates the conditions for an existing key, in the order of RFC 9110, 13.2.2. */
 export function evaluateRead(
   conditions: ReadConditions,
   modRevision: Revision,
@@ -110,8 +110,7 @@ export function evaluateRead(
 }
 
 /**
- * If a tag of `If-Match` could never match, adds that to the failed condition, with the tag to send
- * instead.
+ * If a tag of `If-Match` could never match, says so in the failure, with the tag to send instead.
  */
 export function explainCondition(fields: KeyFields, failed: Failure): Failure {
   const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
@@ -124,7 +123,7 @@ export function explainCondition(fields: KeyFields, failed: Failure): Failure {
   return { ...failed, detail: `${failed.detail} ${reason}` };
 }
 
-/** The present tag of the key, for another try. */
+/** The current entity tag of the key, for a retry. */
 export function presentTag({ extra }: Failure): string | undefined {
   const modRevision = extra?.['mod_revision'];
   if (typeof modRevision !== 'number' || modRevision === 0) return undefined;

@@ -18,7 +18,7 @@ import { acceptsToken } from './accept.ts';
 
 const DECOMPRESSED_BYTES_MAX = 4 * 1024 * 1024;
 const TOO_LARGE = 'is larger than 4 MiB unpacked';
-/** Each costs a turn of the thread pool, and may be empty. */
+/** Frames are limited, because each costs a thread pool task, and may be empty. */
 const ZSTD_FRAMES_MAX = 1_024;
 
 /** The coding of a new value, from `Content-Encoding`. Undefined if it is not compressed. */

@@ -11,7 +11,7 @@ type Fields = Record<string, string>;
 
 const EDGES = ['hot', 'node'] as const;
 const PATH = '/api/v1/keys/a';
-/** Empty; for the hot edge; too long for it; in chunks. */
+/** Value sizes: empty, small enough for the hot edge, too large for the hot edge, and chunked. */
 const SIZES = [0, 100, 100_000, 600_000];
 
 const hash = (name: string, body: Uint8Array): string =>

@@ -37,11 +37,14 @@ const ALGORITHMS: ReadonlyMap<string, () => Hash> = new Map([
   ['crc32c', createCrc32c],
 ]);
 const MD5 = /^[A-Za-z0-9+/]{22}(==)?$/;
-/** Of a dictionary (RFC 9651, 3.2). Parameters have no meaning for a digest. */
+/**
+ * Matches a member of a structured field dictionary (RFC 9651, 3.2). Parameters have no meaning for
+ * a digest.
+ */
 const MEMBER = /^([a-z*][a-z0-9_.*-]*)=:([A-Za-z0-9+/]*={0,2}):(;.*)?$/;
 const ANNOUNCED = new RegExp(DIGEST_FIELDS.join('|'), 'i');
 
-/** Undefined: the request names none. */
+/** Returns undefined if the request has no digest. */
 export function digestsIn(fields: DigestFields): readonly Digest[] | undefined {
   const md5 = fields.field('content-md5');
   const content = fields.field('content-digest');
@@ -60,13 +63,16 @@ export function verifyBody(body: Uint8Array, digests: readonly Digest[]): void {
   hashes.verify(digests);
 }
 
-/** For headers or trailers as node:http has them. */
+/** Verifies a body against node:http headers or trailers. */
 export function verifyBodyBy(headers: Headers, body: Uint8Array): void {
   const digests = digestsInHeaders(headers);
   if (digests !== undefined) verifyBody(body, digests);
 }
 
-/** The same parts. It throws in place of their end, so a wrong value is never complete. */
+/**
+ * Passes the parts through. On a mismatch, throws instead of finishing, so a wrong value is never
+ * complete.
+ */
 export async function* verifiedParts(
   parts: AsyncIterable<Uint8Array>,
   digests: readonly Digest[],
@@ -76,7 +82,10 @@ export async function* verifiedParts(
   hashes.verify(digests);
 }
 
-/** As `verifiedParts`, for digests that follow a chunked body. Their algorithm is not known before. */
+/**
+ * Like `verifiedParts`, for digests in the trailers of a chunked body. Their algorithm is not known
+ * in advance.
+ */
 export async function* verifiedByTrailers(
   parts: AsyncIterable<Uint8Array>,
   request: {

@@ -1,4 +1,4 @@
-/** `KV-Store-Id` at each edge of the HTTP port. `StoreIdentity` decides. */
+/** Handles `KV-Store-Id` at each edge of the HTTP port. `StoreIdentity` decides whether it matches. */
 import type { IncomingMessage } from 'node:http';
 import type { Failure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';
@@ -6,7 +6,10 @@ import { STORE_ID_HEADER, type StoreIdentity } from '@kvstore/service';
 import { HotExchange } from './keys/key-exchange.ts';
 import { answerProblem } from './keys/key-replies.ts';
 
-/** A page cannot add a header to a WebSocket, so it offers a protocol: this prefix, and ids separated by dots. */
+/**
+ * A page cannot add a header to a WebSocket, so it offers a subprotocol: this prefix, and ids
+ * separated by dots.
+ */
 const PROTOCOL = 'kvstore.store.';
 
 export function withStoreCheck(routes: HotRoutes, store: StoreIdentity): HotRoutes {
@@ -37,7 +40,7 @@ export function storeRefusalOfSocket(
   return storeRefusalOf(request, store) ?? store.refusalOf(expected?.replaceAll('.', ','));
 }
 
-/** What `/livez` adds to its answer. Clients ask it before their first request. */
+/** The extra headers of `/livez`, which clients fetch before their first request. */
 export function storeFields({ ids }: StoreIdentity): Readonly<Record<string, string>> {
   return { 'cache-control': 'no-store', ...(ids !== undefined && { [STORE_ID_HEADER]: ids }) };
 }

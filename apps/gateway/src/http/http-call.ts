@@ -1,4 +1,4 @@
-/** A request that came through node:http, Fastify and Nest, as a call of the service. */
+/** Adapts a request from node:http, Fastify and Nest to the service's call interface. */
 import type { Socket } from 'node:net';
 import type { ValueForm } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';

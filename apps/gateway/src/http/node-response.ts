@@ -7,7 +7,10 @@ export function isBackedUp({ socket }: ServerResponse): boolean {
   return socket === null || socket.writableLength > 0;
 }
 
-/** Waits until the client has read what was written. False: it has gone, or stalled and was cut off. */
+/**
+ * Waits until the client has read what was written. Returns false if the client has disconnected,
+ * or stalled and was cut off.
+ */
 export function isDrained(response: ServerResponse, stallMsMax: number): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (result: boolean): void => {
@@ -25,7 +28,10 @@ export function isDrained(response: ServerResponse, stallMsMax: number): Promise
   });
 }
 
-/** Writes the parts as fast as the client reads, and ends the response. If `parts` throws, cuts the connection and throws the same. */
+/**
+ * Writes the parts as fast as the client reads, and ends the response. If `parts` throws, closes
+ * the connection and rethrows.
+ */
 export async function writeParts(
   response: ServerResponse,
   parts: AsyncIterable<Uint8Array>,

@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Semaphore } from '@kvstore/std';
 
-/** Each answer waits here at most once at a time. */
+/** The queue holds at most one waiter per answer. */
 const turns = new Semaphore(1);
 
-/** Resolves for one caller in each turn, in order of arrival. */
+/** Resolves for one caller per event loop turn, in order of arrival. */
 export function ownTurn(): Promise<void> {
   return turns.run(() => nextTurn());
 }

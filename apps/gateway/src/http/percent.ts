@@ -26,7 +26,7 @@ export function percentDecode(text: string, plusIsSpace = false): Buffer | undef
   return bytes.subarray(0, length);
 }
 
-/** -1 if it is not a digit. Also for NaN, after the end. */
+/** Returns -1 for a non-hexadecimal character, and for the NaN that is read past the end of the text. */
 function hexDigit(code: number): number {
   if (code >= 0x30 && code <= 0x39) return code - 0x30;
   const letter = code | 0x20;

@@ -18,13 +18,13 @@ const PREFIX_SLASHES = 4;
 export interface KeyTarget {
   readonly kind: 'target';
   readonly key: Uint8Array;
-  /** Without the `?`. Empty if there is none. */
+  /** The query string without the `?`, or empty if there is none. */
   readonly query: string;
 }
 
 /**
  * `url` must have been routed to `/api/v1/keys/*`, or to another route with this number of slashes
- * before its key. `field` is what the route calls its key.
+ * before its key. `field` is the route's name for its key.
  */
 export function parseKeyTarget(
   url: string,
@@ -60,7 +60,10 @@ export function queryOf(url: string): string {
   return question === -1 ? '' : url.slice(question + 1);
 }
 
-/** For targets in absolute form (RFC 9112, 3.2.2), or with percent-encoded letters before the key. */
+/**
+ * Finds the start of the key in targets in absolute form (RFC 9112, 3.2.2), or with percent-encoded
+ * letters before the key.
+ */
 function keyStart(url: string, count: number): number {
   let at = url.startsWith('/') ? 0 : url.indexOf('/', url.indexOf('://') + 3);
   for (let slashes = 1; slashes < count; slashes++) at = url.indexOf('/', at + 1);

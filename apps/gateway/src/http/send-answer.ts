@@ -1,6 +1,6 @@
 /**
- * Sends answers within their memory, on either HTTP edge. These functions resolve when the socket has taken
- * the answer, so its memory stays reserved until then.
+ * Sends answers within their memory budget, on either HTTP edge. These functions resolve when the
+ * socket has taken the answer, so its memory stays reserved until then.
  *
  * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by piece, as
  * fast as the client reads.
@@ -32,10 +32,10 @@ interface Resources {
 
 /** The hot edge joins pipelined answers up to this size into one write. */
 const JOINED_BYTES_MAX = 8 * 1024;
-/** A document is encoded only once if it fits this share of the limit for one answer. */
+/** A document is encoded only once if it fits in this fraction of the limit for one answer. */
 const KEPT_SHARE = 1 / 32;
 
-/** `memory` covers the body. */
+/** The caller has reserved the body's size in `memory`. */
 export function sendBytes(
   exchange: KeyExchange,
   { status, fields }: Head,
@@ -83,7 +83,7 @@ async function sendWhenReserved(
 
 interface Measured {
   readonly bytes: number;
-  /** Undefined: the pieces were dropped. */
+  /** Undefined if the pieces were dropped, and must be encoded again. */
   readonly kept: readonly Buffer[] | undefined;
 }
 
@@ -131,7 +131,7 @@ function isTakenAtOnce({ socket }: KeyExchange, body: Uint8Array): boolean {
   return body.length <= JOINED_BYTES_MAX && socket.writableLength === 0;
 }
 
-/** A connection is cut if one part stalls, so a slow client needs small ones. */
+/** Splits buffers into small parts, so that a slow client can read each one within the stall timeout. */
 async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   for (const buffer of buffers) {
     for (let at = 0; at < buffer.length; at += PIECE_BYTES_MAX)

@@ -1,5 +1,5 @@
 /**
- * What a trusted proxy says about the client of a request.
+ * The client address and identity that a trusted proxy forwards with a request.
  *
  * Invariant: the headers of a request are read only if its connection was registered here, which
  * `TrustedProxies` does by the address of the peer.
@@ -12,11 +12,11 @@ export const FORWARDED_FOR = 'x-forwarded-for';
 export const FORWARDED_CLIENT_CERT = 'x-forwarded-client-cert';
 
 export interface Forwarded {
-  /** Undefined: the address of the proxy counts. */
+  /** If undefined, the address of the proxy is used. */
   readonly address: string | undefined;
   /** Whether `spiffeId` replaces the certificate of the connection, which is the proxy's own. */
   readonly replacesCertificate: boolean;
-  /** Undefined: the client has no certificate. Empty: it has one without a usable SPIFFE ID. */
+  /** Undefined if the client has no certificate. Empty if its certificate has no usable SPIFFE ID. */
   readonly spiffeId: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export function registerProxy(connection: Duplex, proxy: Proxy): void {
   proxies.set(connection, proxy);
 }
 
-/** Undefined: the peer is not a trusted proxy. */
+/** Returns undefined if the peer is not a trusted proxy. */
 export function proxyOn(connection: Duplex): Proxy | undefined {
   return proxies.get(connection);
 }

@@ -1,8 +1,8 @@
 /**
  * `trusted_proxies`: which peers may name the address and the identity of their clients.
  *
- * A proxy appends to these headers, and its client may have sent anything before that. So both are
- * read from the end.
+ * A proxy appends to the two forwarding headers, and its client may have sent anything before that.
+ * So both are read from the end.
  */
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -53,7 +53,7 @@ export class TrustedProxies implements Proxy {
     };
   }
 
-  /** The last hop that is not a trusted proxy. It stops before a hop that is not an address. */
+  /** The last hop that is not a trusted proxy. The search stops before a hop that is not an address. */
   #clientAddress(forwardedFor: string): string | undefined {
     let client: string | undefined;
     for (const hop of forwardedFor.split(',').slice(-HOPS_MAX).reverse()) {
@@ -74,7 +74,10 @@ function familyOf(address: string): 'ipv4' | 'ipv6' {
   return address.includes(':') ? 'ipv6' : 'ipv4';
 }
 
-/** None if any part is malformed: an open quote of the client could hide the proxy's element. */
+/**
+ * Returns no URIs if any part is malformed, because an unclosed quote from the client could hide
+ * the proxy's element.
+ */
 function urisOfLastElement(header: string): readonly string[] {
   let uris: string[] = [];
   for (const [, key = '', quoted, plain, separator] of header.matchAll(PAIR)) {

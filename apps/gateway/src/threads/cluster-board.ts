@@ -3,9 +3,9 @@ import type { GatewayThread } from '@kvstore/lifecycle';
 
 export class ClusterBoard {
   readonly #index: number;
-  /** The session of each thread, by its index. 0: none yet. */
+  /** The session of each thread by index, or 0 if it has none yet. */
   readonly #sessions: BigUint64Array;
-  /** The tag plus 1. 0: the disk belongs to no cluster yet. */
+  /** The cluster tag plus 1, or 0 if the disk belongs to no cluster yet. */
   readonly #diskTag: BigUint64Array;
 
   constructor(thread: GatewayThread) {

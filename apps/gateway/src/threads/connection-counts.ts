@@ -29,8 +29,8 @@ export class ConnectionCounts {
   }
 
   /**
-   * Counts a new connection for the thread with the fewest, and returns its index. Threads with
-   * equally few take turns. Undefined: the port has `connectionsMax` already.
+   * Counts a new connection for the thread with the fewest, and returns its index. Ties are broken
+   * round-robin. Returns undefined if the port has reached `connectionsMax`.
    */
   assign(connectionsMax: number): number | undefined {
     const { length } = this.#open;

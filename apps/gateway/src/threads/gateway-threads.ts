@@ -1,6 +1,6 @@
 /**
- * The main thread's side of the gateway threads (ADR 41): it starts them, passes connections to them,
- * answers what only it knows, and stops them. Nothing of this folder is loaded with one thread.
+ * The main thread's side of the gateway threads (ADR 41): it starts them, passes connections to
+ * them, answers their requests, and stops them. Nothing of this folder is loaded with one thread.
  */
 import type { Transferable } from 'node:worker_threads';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
@@ -90,7 +90,7 @@ export class GatewayThreads implements ServingThreads {
     await this.#thread.channel(Topic.connect).askOthers(undefined);
   }
 
-  /** Resolves when every thread has answered or ended. */
+  /** Resolves when every thread has answered or exited. */
   async ping(): Promise<void> {
     await this.#thread.channel(Topic.ping).askOthers(undefined);
   }
@@ -116,7 +116,7 @@ export class GatewayThreads implements ServingThreads {
   async close(): Promise<void> {
     for (const port of Object.values(this.#ports)) port.close();
     const stopped = await Promise.allSettled(this.#workers.map((worker) => worker.stop()));
-    // Why: their last messages, such as audit records, may still be queued.
+    // Ping first, because the threads' last messages, such as audit records, may still be queued.
     await this.ping();
     for (const result of stopped) if (result.status === 'rejected') throw result.reason;
   }
@@ -127,7 +127,7 @@ export class GatewayThreads implements ServingThreads {
       thread: this.#thread,
       connectionsMax: config.maxConnections,
       transfer: (index, socket) => {
-        // The types of Node.js do not list sockets yet.
+        // The Node.js typings do not list sockets as transferable yet.
         const transferList = [socket as unknown as Transferable];
         this.#workers[index - 1]?.post({ kind: 'connection', port, socket }, transferList);
       },

@@ -19,12 +19,12 @@ export const Topic = {
   connect: 'connect',
   /** To a gateway thread: connections will follow. */
   serve: 'serve',
-  /** The reply shows that a thread runs, and follows all its earlier messages. */
+  /** The reply proves that a thread is running, and arrives after all its earlier messages. */
   ping: 'ping',
   featureLevel: 'feature-level',
 } as const;
 
-/** Each thread has its own of the rest. */
+/** The options that can be cloned to a thread. Each thread creates the omitted ones itself. */
 type CloneableOptions = Omit<
   ClusterClientOptions,
   'lanes' | 'clock' | 'timers' | 'random' | 'onFatal'

@@ -31,7 +31,10 @@ import { type GatewayThreadData, linkClient, type ToGatewayThread, Topic } from 
 import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN = 0;
-/** However many threads share the reads of a node, a single client must not make one of them busy. */
+/**
+ * However many threads share the reads of a node, a single client must not be enough for a thread
+ * to count as busy.
+ */
 const THREAD_BUSY_READS_MIN = 4;
 
 await runMain(async () => {

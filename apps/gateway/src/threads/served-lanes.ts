@@ -21,7 +21,7 @@ const EVERY_THREAD = (): boolean => true;
 export class ServedLanes {
   readonly #data: ThreadLane;
   readonly #control: ThreadLane;
-  /** Undefined in a single node, whose read index costs no round. */
+  /** Undefined in a single node, whose read index needs no network round trip. */
   readonly #rounds: SharedRounds | undefined;
   readonly #servers: PortServer[] = [];
 
@@ -40,7 +40,7 @@ export class ServedLanes {
     });
   }
 
-  /** Returns the ends for the thread with this index. */
+  /** Returns the port ends for the thread with this index. */
   serve(index: number): Readonly<Record<keyof Lanes, PortEnd>> {
     const served = (bus: Bus): PortEnd => {
       const [here, there] = openPort();
@@ -69,7 +69,8 @@ function bySession(
   return ({ subject, payload }) => {
     if (subject !== outcomes) return EVERY_THREAD;
     const session = frames.unwrap(payload, OUTCOMES)?.body.session;
-    // A registration has no session yet. Its thread knows it by a random batch number.
+    // A registration has no session yet. Its thread recognizes the outcome by a random batch
+    // number.
     return session === 0 ? EVERY_THREAD : (index) => board.sessionOf(index) === session;
   };
 }

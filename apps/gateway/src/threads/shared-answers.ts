@@ -1,4 +1,4 @@
-/** The memory for answers of a node with several gateway threads. */
+/** The answer memory budget that the gateway threads of a node share. */
 import { type GatewayThread, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { AnswerBudget, AnswerLedger } from '@kvstore/service';
 

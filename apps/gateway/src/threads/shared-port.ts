@@ -1,6 +1,6 @@
 /**
  * A public port on which the main thread accepts connections, and passes each to a gateway thread
- * before its first byte is read. So TLS, too, is the work of that thread.
+ * before its first byte is read. That thread therefore also handles TLS.
  */
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ import type { PortName } from './ports.ts';
 
 interface SharedPortParts {
   readonly thread: GatewayThread;
-  /** Undefined: the default of the protocol. */
+  /** If undefined, the protocol's default applies. */
   readonly connectionsMax: number | undefined;
   /** Throws if the socket cannot be transferred. */
   readonly transfer: (index: number, socket: Socket) => void;
@@ -55,7 +55,7 @@ export class SharedPort {
     const bound = await this.#bind(host, port).catch((error: unknown) => {
       throw listenError(error, `${this.#name}_port`, host, port);
     });
-    // As Fastify does on one thread: `localhost` is each of its addresses that can be bound.
+    // Bind every available address of `localhost`, as Fastify does with a single thread.
     if (host === 'localhost' && this.#name === 'http') {
       const all = await lookup(host, { all: true });
       const others = all.filter(({ address }) => address !== bound.address);

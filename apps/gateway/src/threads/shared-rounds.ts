@@ -1,7 +1,8 @@
 /**
  * Busy gateway threads share one ReadIndex request, as busy gateways share a round at the leader (ADR 33).
  *
- * Invariant: a thread gets the reply to a request that was sent after its own had arrived here.
+ * Invariant: a thread gets the reply to a request that was sent after the thread's own request had
+ * arrived here.
  */
 import type { ClusterClientOptions } from '@kvstore/cluster-client';
 import {
@@ -37,7 +38,10 @@ export class SharedRounds {
     this.#barrier = new ReadBarrier(clock, timers, (group) => this.#send(group));
   }
 
-  /** Returns `Bus.request` for the thread with this index. Requests of other kinds pass at once. */
+  /**
+   * Returns `Bus.request` for the thread with this index. Requests other than ReadIndex are
+   * forwarded immediately.
+   */
   requestOf(index: number): Bus['request'] {
     const gateway = String(index);
     return (subject, payload, timeoutMs) => {

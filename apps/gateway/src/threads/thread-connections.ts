@@ -26,7 +26,8 @@ export class ThreadConnections {
       this.#sockets.delete(socket);
       this.#counts[port].release(this.#index);
     });
-    // As the servers of these protocols set up the sockets that they accept themselves.
+    // Configure the socket as each protocol's server would if it had accepted the connection
+    // itself.
     socket.allowHalfOpen = port !== 'grpc';
     socket.setNoDelay(true).read(0);
     this.#acceptors[port](socket);

@@ -4,7 +4,7 @@
  */
 import type { Bus, BusMessage, BusSubscription } from '@kvstore/contract';
 
-/** Returns the test of whether the thread with an index gets this message. */
+/** Returns a predicate that says, by thread index, whether a thread receives this message. */
 export type Recipients = (message: BusMessage) => (index: number) => boolean;
 
 interface Subscriber {

@@ -1,6 +1,7 @@
 /**
- * What a request shows of its caller: its `Authorization`, or else a certificate. That is the one of
- * its connection, which the TLS listener reports once, or the one that a trusted proxy has verified.
+ * Extracts the credentials of a request: its `Authorization`, or else a client certificate. The
+ * certificate is either that of the connection, which the TLS listener reports once, or the one
+ * that a trusted proxy has verified.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -17,7 +18,7 @@ import {
 import { type Forwarded, forwardedOfCall, forwardedOfRequest } from '../proxy/forwarded.ts';
 import { spiffeIdOf } from './spiffe-id.ts';
 
-/** A call of gRPC. */
+/** The parts of a gRPC call that carry credentials. */
 interface ShowingCall {
   readonly metadata: Metadata;
   readonly socket: Duplex;
@@ -49,7 +50,7 @@ export function credentialsOn(
   return forwarded.spiffeId === undefined ? undefined : certificateOf(forwarded.spiffeId);
 }
 
-/** For an `Authorization` that comes in a message of a WebSocket. */
+/** Builds credentials from an `Authorization` that arrives in a WebSocket message. */
 export function credentialsFrom(sender: Sender, authorization: string): Credentials {
   return sentFrom(clientAddressOf(sender), authorization);
 }
@@ -69,9 +70,12 @@ export function originOfCall(call: ShowingCall): Origin {
   return { credentials, forwardedFor: forwarded?.address };
 }
 
-/** The common name, or the SPIFFE ID if there is no common name. Empty if it has none or several. */
+/**
+ * The common name, or the SPIFFE ID if there is no common name. Empty if the certificate has none
+ * or several.
+ */
 function usernameOf(certificate: X509Certificate): string {
-  // Why not `subject`: that text is escaped, as in `CN=Doe\, Jane`.
+  // Avoid `certificate.subject`, whose text is escaped, as in `CN=Doe\, Jane`.
   const name: unknown = certificate.toLegacyObject().subject?.CN;
   if (name !== undefined) return typeof name === 'string' ? name : '';
   // Node.js escapes the commas within a name.

@@ -1,4 +1,4 @@
-/** Both ports of a gateway over TLS, with certificates (openssl in PATH) and clients of others. */
+/** Both ports of a gateway over TLS, with certificates (openssl in PATH) and third-party clients. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { type RequestOptions, request } from 'node:https';
 import { connect as connectPlain } from 'node:net';
@@ -56,7 +56,7 @@ async function stop(): Promise<void> {
 afterEach(stop);
 afterAll(() => folder.remove());
 
-/** The status and the text. */
+/** Returns the status and the body text. */
 async function get(path: string, options: RequestOptions = {}): Promise<readonly [number, string]> {
   const { ca } = authority;
   return new Promise((resolve, reject) => {
@@ -98,7 +98,7 @@ withOpenssl('REST, gRPC and WebSockets speak TLS 1.3, and nothing else', async (
   const socket = new WebSocket(`wss://localhost:${httpPort}/api/v1/watch`, [], { ca });
   await new Promise((resolve, reject) => socket.on('open', resolve).on('error', reject));
   socket.terminate();
-  // A client of gRPC alone is served by both ports, as behind one load balancer.
+  // A gRPC-only client is served by both ports, as behind one load balancer.
   for (const port of [grpcPort, httpPort]) {
     const grpc = new GrpcTestClient(port, credentials.createSsl(ca));
     expect(await grpc.call('Get', { key: 'a' })).toMatchObject({ key: 'a' });

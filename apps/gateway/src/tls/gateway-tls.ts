@@ -1,4 +1,4 @@
-/** TLS on the public ports of a gateway, as its configuration has it. */
+/** Sets up TLS on the public ports of a gateway from its configuration. */
 import type { TLSSocket } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { type GatewayThread, type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -71,7 +71,7 @@ export class GatewayTls {
     });
   }
 
-  /** Undefined: the ports have no TLS. Throws `StartError`. */
+  /** Returns undefined if the ports have no TLS. Throws `StartError`. */
   static async open(config: TlsConfig, parts: Parts): Promise<GatewayTls | undefined> {
     const { tlsCertFile: certFile, tlsKeyFile: keyFile, tlsCaFile: caFile } = config;
     if (!isAskedFor(config)) {
@@ -128,7 +128,7 @@ export class GatewayTls {
     return tls;
   }
 
-  /** Whether each client has shown that it is one of its own. */
+  /** Whether every client must present a trusted certificate. */
   get requiresClientCertificate(): boolean {
     return this.#config.tlsClientAuth === 'require_and_verify_client_cert';
   }
@@ -160,7 +160,10 @@ export class GatewayTls {
   }
 }
 
-/** Any setting asks for it: one without a certificate is a mistake, which must not leave the ports open. */
+/**
+ * Any TLS setting enables TLS. A setting without a certificate is a mistake, and must not leave the
+ * ports unencrypted.
+ */
 function isAskedFor(config: TlsConfig): boolean {
   const { tlsEnabled, tlsCertFile, tlsKeyFile, tlsCaFile, tlsClientAuth } = config;
   if (tlsEnabled !== undefined) return tlsEnabled === 'true';
@@ -168,7 +171,10 @@ function isAskedFor(config: TlsConfig): boolean {
   return isNamed || tlsClientAuth !== 'no_client_cert';
 }
 
-/** What `tls.enabled: false` cancels. Why not `ca_file`: `join` uses it, too. */
+/**
+ * Describes the settings that `tls.enabled: false` overrides. `ca_file` is not among them, because
+ * `join` also uses it.
+ */
 function switchedOff({ tlsCertFile, tlsKeyFile, tlsClientAuth }: TlsConfig): string | undefined {
   const cause = 'tls.enabled is false: the ports have no TLS';
   if (tlsClientAuth !== 'no_client_cert') {
@@ -178,7 +184,7 @@ function switchedOff({ tlsCertFile, tlsKeyFile, tlsClientAuth }: TlsConfig): str
   return `${cause}, and tls.cert_file and tls.key_file are not used`;
 }
 
-/** Logs the first refusal of each cause: there may be thousands a second, and they say the same. */
+/** Logs the first refusal of each cause: there may be thousands of identical ones per second. */
 export function tellRefusals(
   log: EventLog,
   count: (cause: Refusal['cause']) => void,

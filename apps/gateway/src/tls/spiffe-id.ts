@@ -2,7 +2,10 @@
 
 const SPIFFE_ID = /^spiffe:\/\/[a-z\d._-]+(?:\/[\w.-]+)+$/;
 
-/** `uris`: all of one certificate. Empty unless there is exactly one, as X509-SVID requires. */
+/**
+ * `uris` are all URIs of one certificate. The result is empty unless there is exactly one, as
+ * X509-SVID requires.
+ */
 export function spiffeIdOf(uris: readonly string[]): string {
   const [uri = ''] = uris;
   return uris.length === 1 && SPIFFE_ID.test(uri) ? uri : '';

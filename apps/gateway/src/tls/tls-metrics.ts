@@ -1,8 +1,8 @@
-/** The metrics of TLS. The reference page has them from here. */
+/** The TLS metrics. The reference page is generated from these definitions. */
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Refusal } from '@kvstore/tls';
 
-/** Returns what counts a refusal. `validToMs`: when the certificate ends. */
+/** Returns a function that counts a refusal. `validToMs` returns the expiry time of the certificate. */
 export function observeTls(
   metrics: MetricRegistry,
   validToMs: () => number,

@@ -1,4 +1,4 @@
-/** What the audit log says about requests of every protocol. */
+/** Tests the audit log entries for requests in every protocol. */
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, rmdirSync } from 'node:fs';
@@ -22,7 +22,7 @@ import { rows } from './operations.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
-/** In every value, tag, password and token. */
+/** This marker appears in every value, tag, password and token. */
 const SECRET = 'hidden';
 const LOGIN = { auth_method: 'password', password_hash: SECRET } as const;
 const folder = temporaryDirectory();
@@ -30,7 +30,7 @@ let path: string;
 let gateway: GatewayHarness;
 let etcd: EtcdHarness;
 let grpc: GrpcTestClient;
-/** Lines of the file. */
+/** The number of lines already read from the audit file. */
 let seen: number;
 
 async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
@@ -49,7 +49,8 @@ async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
       store: anchorStore(client),
     },
   );
-  // A busy machine may need longer than a gateway waits. A file that cannot be written stays so.
+  // On a busy machine, recording can exceed the timeout of the gateway. So only an unwritable file
+  // counts as a failure here.
   const recordNow = audit.recordNow.bind(audit);
   audit.recordNow = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
   gateway.audit = new RequestAudit(audit, access);
@@ -105,7 +106,7 @@ function clientOf(user: string): KvClient {
   return new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, options);
 }
 
-/** Each way to a key, by the protocol in its entry. */
+/** Every way to access a key, paired with the protocol name in its audit entry. */
 function ways(login: string, key: string): readonly (readonly [string, () => Promise<unknown>])[] {
   const headers = headersOf(login);
   const metadata = new Metadata();
@@ -331,7 +332,7 @@ test('every operation is recorded, and each change of the cluster before it runs
     await kv.call<OperationName>(name, JSON.parse(request) as object).catch(() => undefined);
   }
   const all = Map.groupBy(await entries(), ({ operation }) => operation);
-  // The other region asks for it every second.
+  // The other region polls FailoverStatus every second, so it is not recorded.
   expect(all.get('FailoverStatus')).toBeUndefined();
   for (const name of operationNames.filter((each) => each !== 'FailoverStatus')) {
     const { needs, request } = rows[name];

@@ -1,4 +1,4 @@
-/** What a directory has said is asked again after a minute. */
+/** Cached results from the LDAP directory are rechecked after a minute. */
 import 'reflect-metadata';
 import { failure, type Failure } from '@kvstore/contract';
 import { decodeJson, streamOf } from '@kvstore/api';

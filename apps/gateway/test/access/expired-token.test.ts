@@ -1,4 +1,4 @@
-/** A watch has the right to its events as long as its token is valid. */
+/** A watch receives events only as long as its token is valid. */
 import 'reflect-metadata';
 import { KvClient, type KvError } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
@@ -19,7 +19,8 @@ test('a watch ends when its token expires, and cannot be opened with an expired 
     await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
     await open.call('UserSet', { username: 'ann', roles: ['admin'], auth_method: 'jwt' });
     const ann = new KvClient(address, { token: 'token.of.ann', retry: false });
-    // On a busy machine the first one may come too late, and ends in the same way.
+    // On a busy machine the token may expire before the first watch opens, which gives the same
+    // error.
     for (const _ of ['under way', 'expired']) {
       const end = ann.watch({ prefix: '' }).next();
       await expect(end).rejects.toMatchObject({

@@ -1,6 +1,6 @@
 /**
- * Inside the gateway, the certificate of a connection is a text as other credentials are. No client
- * can send a text that is taken for it.
+ * Inside the gateway, a client certificate is represented as a string, like other credentials. No
+ * client can send a string that is mistaken for a certificate.
  */
 import 'reflect-metadata';
 import { readCredentials } from '@kvstore/service';
@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-/** What a reader of the source could try. */
+/** Forgeries that someone who has read the source could try. */
 const FORGED = ['\0certificate ann', '\0undefined ann', '\0 ann', 'certificate ann'];
 
 const gateway = new GatewayHarness();

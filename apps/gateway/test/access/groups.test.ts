@@ -1,4 +1,7 @@
-/** People who are no users of the store get roles by their groups: in a JWT, or in a real directory. */
+/**
+ * People without a user in the store get roles from their groups, which come from a JWT or a real
+ * LDAP directory.
+ */
 import 'reflect-metadata';
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Whatever a guesser is answered, it does not tell which password is right, once it has to wait. */
+/** Once a password guesser is throttled, no response reveals which password is correct. */
 import 'reflect-metadata';
 import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';

@@ -162,7 +162,7 @@ test('during an upgrade, a prefix selects the same keys, and needs the permissio
 /** A cursor begins with its digest, the revision and the log time. */
 const CURSOR_HEAD_BYTES = 24;
 
-/** All that the user with a prefix can observe of the index `n`, apart from the revision of the store. */
+/** Everything that the prefix-restricted user can observe of index `n`, except the store's revision. */
 async function observedIn(namespace: string): Promise<unknown[]> {
   const kv = as('part').namespace(namespace);
   const prefix = 'u/own/';

@@ -1,4 +1,4 @@
-/** Mistakes in the roles and users of a configuration end the start, with the cause. */
+/** Mistakes in the configured roles and users fail startup with a message that names the cause. */
 import { StartError } from '@kvstore/lifecycle';
 import { initialRules } from '@kvstore/service';
 

@@ -1,4 +1,7 @@
-/** Results of checks are kept. They end with what they were based on, and nothing else ends them. */
+/**
+ * The results of credential checks are cached. A result is invalidated when, and only when, the
+ * data it was based on changes.
+ */
 import 'reflect-metadata';
 import { type Caller, encodeDocument, type Verifiers, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
@@ -14,13 +17,13 @@ afterEach(async () => {
 const basic = (username: string, password: string): string =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 
-/** Passwords are stored as they are. */
+/** Passwords are stored in plain text. */
 function setPassword(gateway: GatewayHarness, password: string): Promise<void> {
   const ann = { username: 'ann', roles: ['admin'], auth_method: 'password' } as const;
   return setRules(gateway, { ...ann, password_hash: password });
 }
 
-/** There is no other user. */
+/** Sets access rules in which `user` is the only user. */
 async function setRules({ client, access }: GatewayHarness, user: User): Promise<void> {
   const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
   const document = encodeDocument({ roles, users: [user] });

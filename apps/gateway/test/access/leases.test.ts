@@ -1,4 +1,4 @@
-/** Who may revoke a lease, keep it alive and read it, through a whole gateway. */
+/** Tests who may revoke, keep alive and read a lease, through a complete gateway. */
 import 'reflect-metadata';
 import { KvClient, type KvError } from '@kvstore/client';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -28,7 +28,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
     (error: KvError) => error.code,
   );
 
-/** Granted before the store had users. */
+/** Leases that were granted before the store had users. */
 const ownerless: number[] = [];
 
 beforeAll(async () => {

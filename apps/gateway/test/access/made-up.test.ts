@@ -1,4 +1,4 @@
-/** Values that a client can make up lead to no keys but its own. */
+/** A client cannot reach the keys of other users by forging request values. */
 import 'reflect-metadata';
 import { KvClient, type KvError } from '@kvstore/client';
 import { encodeCursor, encodeDocument } from '@kvstore/service';

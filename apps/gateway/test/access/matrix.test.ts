@@ -1,4 +1,7 @@
-/** Every operation, in every protocol, for every role: allowed if the role has what it needs, and refused else. */
+/**
+ * Tests every operation, in every protocol, for every role. A request is allowed only if the role
+ * has the required permissions.
+ */
 import 'reflect-metadata';
 import { Metadata, type ServiceError } from '@grpc/grpc-js';
 import { type OperationName, operationNames } from '@kvstore/api';

@@ -1,16 +1,17 @@
 /**
- * What each operation needs, as its user would expect it: written by hand, and compared with what the
- * gateway derives. If an operation is missing here, the code does not compile.
+ * The permissions that a user would expect each operation to need. They are listed independently,
+ * and compared with those that the gateway derives. If an operation is missing here, the code does
+ * not compile.
  */
 import type { OperationName } from '@kvstore/api';
 
 export interface Row {
   readonly request: Readonly<Record<string, unknown>>;
-  /** None: every user may do it. */
+  /** The required permissions. Empty if every user may call the operation. */
   readonly needs: readonly string[];
-  /** It concerns no key of its own, so a right to any key of the namespace is enough. */
+  /** The operation targets no particular key, so a permission on any key of the namespace is enough. */
   readonly ofAnyKey?: true;
-  /** It concerns the whole namespace, so a right to a prefix is not enough. */
+  /** The operation affects the whole namespace, so a permission on a prefix is not enough. */
   readonly ofAllKeys?: true;
 }
 
@@ -28,7 +29,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     request: { name: 'own', prefix: 'own/', fields: ['tag:team'] },
     needs: ['cluster:write', 'cluster:read', 'kvstore:list', 'kvstore:read'],
   },
-  // It asks the index that the row above has added.
+  // Queries the index that the row above has added.
   IndexQuery: { request: { name: 'own', eq: ['v'] }, needs: ['kvstore:list', 'kvstore:read'] },
   Traverse: {
     request: { index: 'own', start: ['a'], follow: '/to' },
@@ -143,7 +144,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   UserDelete: { request: { username: 'none' }, needs: ['cluster:access'] },
 };
 
-/** Fields of GraphQL, each with the operation that it is. */
+/** Maps each GraphQL field to its operation and a sample call. */
 export const fields: Readonly<Record<string, readonly [OperationName, string]>> = {
   key: ['Get', 'key(key: "own/a") { text }'],
   node: ['Get', 'node(id: "default/own/a") { id }'],
@@ -217,7 +218,7 @@ export function grpcRequest(value: unknown): unknown {
   );
 }
 
-/** The code of an answer, or of the first key in it that has one. */
+/** The error code of a reply, or of the first key in the reply that has one. */
 export function codeIn(reply: unknown): string {
   return /"code":\s*"(\w+)"/.exec(JSON.stringify(reply) ?? '')?.[1] ?? 'OK';
 }

@@ -13,7 +13,7 @@ import { type Login, loginOf, PeopleHarness } from '../../test-support/people-ha
 import { codeIn, fields, grpcRequest, rows } from './operations.ts';
 
 interface Observer {
-  /** Undefined: a guest. */
+  /** The JWT subject, or undefined for a guest. */
   readonly sub: string | undefined;
   readonly folder: string;
   readonly ownsFolder: boolean;
@@ -38,7 +38,7 @@ interface World {
 const worlds: World[] = [];
 const logins = new Map<string | undefined, Login>();
 
-/** Each world takes the same number of revisions, which are public. */
+/** Both worlds use the same number of revisions, because revisions are visible to everyone. */
 async function openWorld(keysOfAnna: readonly string[], team: string): Promise<World> {
   // With another claim as the username, even an empty subject logs in.
   const store = await new PeopleHarness().start({ jwtUserClaim: 'name' });
@@ -95,7 +95,7 @@ async function checkAnswers(name: OperationName, request: string, send: Send): P
 function may({ sub, folder, ownsFolder }: Observer, name: OperationName, asked: string): boolean {
   const { needs, ofAllKeys } = rows[name];
   if (sub === undefined && /^Lease|^LockAcquire/.test(name)) return false;
-  // An owner needs no permission to revoke, and other leases do not exist for a person.
+  // An owner needs no permission to revoke, and a person cannot see the leases of others.
   if (needs.length === 0 || name === 'LeaseRevoke') return true;
   return ownsFolder && asked === folder && ofAllKeys !== true;
 }

@@ -1,4 +1,7 @@
-/** Rights by claims, mappings with namespaces and limits, and guests. `people-matrix.sampled.test.ts` covers each operation. */
+/**
+ * Tests permissions from claims, mappings with namespaces and limits, and guests.
+ * `people-matrix.sampled.test.ts` covers each operation.
+ */
 import 'reflect-metadata';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Nothing answers without a token. What exists is taken from the tables that declare it, so a new
- * operation is checked by itself.
+ * Every operation requires a token. The operations come from the tables that declare them, so a new
+ * one is checked automatically.
  */
 import 'reflect-metadata';
 import { Metadata, type ServiceError } from '@grpc/grpc-js';

@@ -5,7 +5,7 @@ import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 
 const LIMITED = { code: 'RATE_LIMITED' };
 const LARGE = 'v'.repeat(600_000);
-/** Two of them do not fit one answer of the store. */
+/** Two such values do not fit in one response from the store. */
 const PAGE = 'v'.repeat(200_000);
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
 const ALL = { key: btoa('a'), range_end: btoa('g') };
@@ -87,7 +87,7 @@ test.each([
     for (const value of ['v', LARGE])
       await expect(kv.put('b', value)).rejects.toMatchObject(LIMITED);
     expect(await putLarge()).toContain('RATE_LIMITED');
-    // These write no value.
+    // These requests write no value.
     expect((await kv.get('a'))?.version).toBe(2);
     const { lease = 0 } = await kv.call('LeaseGrant', { namespace, ttl_seconds: 600 });
     await kv.call('LeaseKeepAlive', { namespace, lease });

@@ -1,4 +1,4 @@
-/** `/readyz?verbose` names members, which is part of the status. */
+/** `/readyz?verbose` names the members, so it is protected like the cluster status. */
 import 'reflect-metadata';
 import { encodeDocument } from '@kvstore/service';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';

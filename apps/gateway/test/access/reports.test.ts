@@ -1,6 +1,6 @@
 /**
- * What tells of the cluster is needed most when it has no majority, and is asked for all the time. So it
- * may not need a linearizable read, by which a resting consensus would also wake.
+ * Cluster reports matter most when there is no majority, and they are polled constantly. They must
+ * therefore not need a linearizable read, which would also wake an idle consensus.
  */
 import 'reflect-metadata';
 import { failure } from '@kvstore/contract';

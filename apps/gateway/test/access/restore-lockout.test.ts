@@ -36,7 +36,10 @@ async function start(config: LoginConfig, tokens?: TokenAuthenticator): Promise<
   );
 }
 
-/** Begins a restore that brings this user back. Returns what the service is told, and the warnings at its end. */
+/**
+ * Starts a restore that brings `user` back. Returns the request that the service receives, and the
+ * final warnings.
+ */
 async function restore(user: User, headers: Readonly<Record<string, string>> = {}) {
   const { client } = gateway;
   const backups = jest.spyOn(client, 'backups');

@@ -14,7 +14,7 @@ const USERS: Readonly<Record<string, Partial<User>>> = {
 };
 
 const gateway = new GatewayHarness();
-/** Of a restore that began while the store was open. */
+/** The ticket of a restore that started while the store needed no credentials. */
 let ticket: string | undefined;
 
 beforeAll(async () => {
@@ -61,7 +61,7 @@ test('a ticket gives access to its own restore without credentials, and to nothi
     expect([other, (await gateway.request(other)).status]).toEqual([other, 401]);
   }
 
-  // A user needs none, and the next restore ends the last one's.
+  // A logged-in user needs no ticket, and a new restore invalidates the previous ticket.
   const { restore } = await clientOf('all').call('Restore', { replace: true });
   expect(restore?.ticket).toBeUndefined();
   expect(await codeOf(clientOf().call('BackupList', asked))).toBe('UNAUTHENTICATED');

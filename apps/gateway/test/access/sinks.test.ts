@@ -37,12 +37,12 @@ const as = (username?: keyof typeof ROLES): KvClient =>
     ...(username && { user: { username, password } }),
   });
 let admin: KvClient;
-/** First deliveries of the present test. */
+/** The first delivery of each event in the current test. */
 const received = new Map<string, CloudEvent>();
 const earlier = new Set<string>();
-/** The times that the delivery has waited for. */
+/** The delays that the delivery has waited. */
 const waits = new Set<number>();
-/** Returns whether it has dealt with the request. */
+/** Returns whether the callback has handled the request. */
 let misbehave: ((body: string, answer: ServerResponse) => unknown) | undefined;
 
 const receiver = createServer((request, answer) => {
@@ -74,7 +74,7 @@ beforeAll(async () => {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
   const destinations = await configuredDestinations([hook()], env, NO_LOG);
   const { client, metrics, log } = gateway;
-  // Claims are then valid by the wall clock.
+  // Moves the store's clock ahead, so that claims are valid by the wall clock.
   client.nowMs = Date.now() + 3_600_000;
   const after = (ms: number, callback: () => void) => {
     waits.add(ms);

@@ -17,7 +17,7 @@ export interface OperationCases {
   readonly route: string;
   /** In REST the answer is this field of the reply alone. */
   readonly answer?: string;
-  /** Whether the schema of GraphQL has it: if not given, it does. */
+  /** Whether the GraphQL schema has this operation. Default: true. */
   readonly isInGraphql?: boolean;
   readonly cases: Readonly<Record<string, readonly Step[]>>;
 }
@@ -49,13 +49,13 @@ export type Write =
   | { readonly schema: object; readonly prefix: string }
   | { readonly series: string; readonly samples: readonly Fields[] }
   | { readonly passMs: number }
-  /** Drops all history before the present, two minutes later. */
+  /** Advances the clock by two minutes, then drops all earlier history. */
   | { readonly compact: true };
 
-/** It follows from the time at which the clock of `MemoryKvClient` starts. */
+/** The first lease id, which is derived from the start time of the `MemoryKvClient` clock. */
 export const FIRST_LEASE = 24_254_239_446_785;
 
-/** A value that only an answer about one key has. */
+/** A value so large that only a single-key read returns it. */
 export const LARGE = 'x'.repeat(400_000);
 export const LARGE_CHECKSUM = `crc32c:${crc32c(Buffer.from(LARGE)).toString(16).padStart(8, '0')}`;
 

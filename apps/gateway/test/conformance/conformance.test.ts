@@ -1,5 +1,6 @@
 /**
- * Every case of every operation through every protocol: each has to give what the case says, and all of them the same.
+ * Runs every case of every operation through every protocol. Each protocol must give the expected
+ * reply, and all must agree.
  */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
@@ -31,7 +32,7 @@ function gatewaysOf({ isInGraphql = true }: OperationCases): readonly [string, G
   return Object.entries(gateways).filter(([protocol]) => isInGraphql || protocol !== 'GraphQL');
 }
 
-/** Each restore has another ticket. */
+/** Masks restore tickets, which are random. */
 function withoutRandom(results: readonly Told[]): unknown {
   const json = JSON.stringify(results).replaceAll(/"ticket":"[\da-f]{32}"/g, '"ticket":"random"');
   return JSON.parse(json);

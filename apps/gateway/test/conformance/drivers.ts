@@ -1,6 +1,6 @@
 /**
- * Clients for all protocols, as users have them. None of them uses code that the gateway is
- * generated from.
+ * Clients for all protocols, written as a user would write them. None of them uses code that the
+ * gateway is generated from.
  */
 import type { ServiceError } from '@grpc/grpc-js';
 import { KvClient, KvError, type OperationName } from '@kvstore/client';
@@ -16,7 +16,7 @@ export type Result =
   { readonly reply: Fields } | { readonly code: ErrorCode; readonly detail: string };
 
 export interface Driver {
-  /** Undefined: this protocol cannot express the request, which the others refuse. */
+  /** Returns undefined if this protocol cannot express the request, which the others refuse. */
   ask(operation: OperationCases, request: Fields): Promise<Result | undefined>;
   close(): void;
 }

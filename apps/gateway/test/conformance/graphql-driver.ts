@@ -1,6 +1,6 @@
 /**
- * The cases of the operations in GraphQL, which has its own schema: the document to send, and the
- * place of the answer.
+ * Runs the operation cases in GraphQL, which has its own schema. For each operation, gives the
+ * document to send and where to find the reply.
  */
 import { ask } from '../../test-support/graphql-client.ts';
 import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -36,7 +36,7 @@ const NOT_FOUND = {
   detail: 'There is no such key in this namespace.',
 };
 
-/** Undefined: the schema cannot express the request. */
+/** Builds the question for each operation. Returns undefined if the schema cannot express the request. */
 const questions: Readonly<Record<string, (request: Fields) => Question | undefined>> = {
   List: ({ keys_only: keysOnly, count_only: countOnly, limit, cursor, ...rest }) => {
     if (countOnly === true && (keysOnly === true || 'every' in rest)) return undefined;
@@ -213,7 +213,7 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
   ),
 };
 
-/** Its arguments are written into the document. Text in capitals is a value of an enum. */
+/** Builds a query with its arguments inlined in the document. Upper-case text is treated as an enum value. */
 function query(name: string, fields: string): (request: Fields) => Question {
   const literal = (value: unknown): string => JSON.stringify(value).replace(/^"([A-Z]+)"$/, '$1');
   return (request) => {
@@ -294,7 +294,10 @@ function camelCase(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).map(([key, value]) => [name(key), value]));
 }
 
-/** Also combines the value and text of an entry into the single value that JSON has. */
+/**
+ * Converts names to snake case, and merges the value and text of an entry into the single value of
+ * the JSON form.
+ */
 function snakeCase(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(snakeCase);
   if (typeof value !== 'object' || value === null) return value;

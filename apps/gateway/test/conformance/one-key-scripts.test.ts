@@ -193,7 +193,7 @@ function iso(timestamp: unknown): string | undefined {
 const OK = { code: 'OK' } as const;
 const CREATED = '2026-01-02T03:04:05.678Z';
 
-/** As much as JSON can hold, whose limit is 4 MiB. */
+/** A value that just fits in a JSON body, whose limit is 4 MiB. */
 const LARGE = 'é'.repeat(1_500_000);
 
 type Step = readonly [Operation, Result];

@@ -6,7 +6,7 @@ import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import type { Fields, OperationCases, Step, Write } from './case.ts';
 import type { Driver, Result } from './drivers.ts';
 
-/** Where an error was expected and a protocol cannot ask for it, only the code. */
+/** A result, or only the error code if an error is expected and the protocol cannot express the request. */
 export type Told = Result | Pick<Extract<Result, { readonly code: unknown }>, 'code'>;
 
 export async function play(
@@ -33,7 +33,7 @@ export async function play(
     expect(result).toMatchObject(expected);
     if (step.says !== undefined)
       expect(result).toHaveProperty('detail', expect.stringMatching(step.says));
-    // Why only the code: the text of an error uses the terms of its protocol.
+    // Only the code is compared, because each protocol words its errors differently.
     results.push('code' in result ? { code: result.code } : result);
     before = 'reply' in result ? result.reply : { detail: result.detail };
   }
@@ -93,7 +93,7 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
     return;
   }
   const { value = '', type = 'text/plain', tags = {}, ttlMs, lease } = step;
-  // Why not the client: a large value is written in several steps.
+  // Uses `KvApi` instead of the client, because a large value is written in several steps.
   await new KvApi(client).put(
     {
       kind: 'put',

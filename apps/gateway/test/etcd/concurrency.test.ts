@@ -1,4 +1,4 @@
-/** Lock and Election. */
+/** Tests etcd's Lock and Election services. */
 import { eventually } from '@kvstore/testing';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 import { JsonStream } from '../../test-support/etcd-stream.ts';

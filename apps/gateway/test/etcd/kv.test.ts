@@ -1,4 +1,4 @@
-/** Keys and leases at the etcd port: what the comparison with a real etcd does not reach. */
+/** Keys and leases at the etcd port: the cases that the comparison with a real etcd does not cover. */
 import { failure } from '@kvstore/contract';
 import { type EtcdAnswer, EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';

@@ -1,4 +1,4 @@
-/** Ranges that are too large to hold, and are read while they are sent. */
+/** Ranges that are too large to buffer, and are therefore streamed. */
 import { crc32 } from 'node:zlib';
 import { type Failure, failure } from '@kvstore/contract';
 import { type EtcdAnswer, EtcdClient } from '../../test-support/etcd-client.ts';
@@ -10,7 +10,7 @@ const KEYS = Array.from({ length: 35 }, (_, n) => btoa(`k/${10 + n}`));
 
 let port: EtcdHarness;
 let etcd: EtcdClient;
-/** Each key as a read of it alone returns it. Later keys are older. */
+/** The result of reading each key on its own. Keys that sort later are older. */
 const rows: EtcdAnswer[] = [];
 
 const digests = (kvs: EtcdAnswer[] = []) =>
@@ -33,7 +33,10 @@ afterAll(() => {
   return port.close();
 });
 
-/** Runs `before` ahead of each page that is read after sending has begun. It may fail that read. */
+/**
+ * Runs `before` ahead of each page that is read after sending has begun. The callback can make that
+ * read fail.
+ */
 function onLaterPage(before: () => Promise<Failure | void>): void {
   let isSending = false;
   const { client } = port.harness;

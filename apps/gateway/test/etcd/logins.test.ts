@@ -39,7 +39,10 @@ const DENIED = 'etcdserver: permission denied';
 const INVALID = 'etcdserver: invalid auth token';
 
 const directory = directoryForEachTest();
-/** Unlike those of `jest`, they can also advance by themselves, as real servers need. */
+/**
+ * Unlike the timers of the `jest` object, these fake timers can also advance automatically, which
+ * real servers need.
+ */
 const timers = new ModernFakeTimers({ config: { fakeTimers: {} } as never, global: globalThis });
 const stops: (() => unknown)[] = [];
 let port: EtcdHarness;

@@ -1,4 +1,4 @@
-/** What the etcd port does for every method. */
+/** Tests the behaviour that all methods of the etcd port share. */
 import { KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';

@@ -1,4 +1,4 @@
-/** Watch through the port. `watch-stream.test.ts` has the model of a stream's order and progress. */
+/** Tests Watch at the etcd port. `watch-stream.test.ts` has the model of a stream's order and progress. */
 import { KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';

@@ -1,4 +1,4 @@
-/** A demoted region does not pass for a current one: at its edges, and at its etcd port. */
+/** Neither the edges nor the etcd port of a demoted region present its data as current. */
 import { failure } from '@kvstore/contract';
 import { pair, Region, until } from './pair.test-support.ts';
 

@@ -1,10 +1,13 @@
-/** A primary starts again after a key has expired. Its sinks and watches learn of that unless it was replaced. */
+/**
+ * A primary restarts after a key has expired. Its sinks and watches are notified of the expiry,
+ * unless the primary was replaced.
+ */
 import { pair, Region, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 
 afterEach(() => Region.closeAll());
 
-/** The primary's first question to its standby has no answer yet when this resolves. */
+/** Resolves while the primary's first request to its standby is still pending. */
 async function restartAfter(meanwhile: (primary: Region, standby: Region) => Promise<unknown>) {
   const [east, west] = await pair();
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
@@ -21,7 +24,7 @@ async function restartAfter(meanwhile: (primary: Region, standby: Region) => Pro
 
 test('a primary that was replaced reports no expiry, before or after it has learned of its replacement', async () => {
   const { east, west, watch, receiver } = await restartAfter((primary, standby) => {
-    // It tries every address before it gives up, which leaves the test a minute.
+    // The primary tries every address before it gives up, which leaves the test a minute.
     primary.urls.push(...Array<string>(30).fill(standby.url));
     return standby.mirror('promote', { force: true });
   });

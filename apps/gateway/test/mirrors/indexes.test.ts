@@ -43,7 +43,7 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
   ]);
 });
 
-/** More keys than the first step of a build takes. Further steps are taken only by `finishBuild`. */
+/** Writes more keys than the first step of a build indexes. Only `finishBuild` runs further steps. */
 async function beginBuild(region: Region): Promise<void> {
   const operations = Array.from({ length: 300 }, (_, n) => ({
     type: 'put',

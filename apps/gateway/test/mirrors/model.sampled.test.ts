@@ -1,7 +1,8 @@
 /**
  * Random writes of every kind at a primary, while connections are cut, steps are lost, repeated or
- * answered late, the follower restarts, and history is compacted. The standby has to make the same
- * revisions, each once and whole. So every state of it is one that the primary had.
+ * answered late, the follower restarts, and history is compacted. The standby must apply the same
+ * revisions, each atomically and exactly once. So every state of the standby is one that the
+ * primary had.
  */
 import { failure } from '@kvstore/contract';
 import { crash, SeededRandom } from '@kvstore/std';
@@ -55,7 +56,8 @@ test.each(SEEDS)(
         );
         return primary.call('POST', 'transaction', { operations });
       },
-      // Its one revision of deletions is larger than a command, and than an answer of a storage.
+      // This step deletes so many keys in one revision that they fit neither in a command nor in a
+      // storage response.
       async () => {
         for (const part of ['a', 'b']) {
           const operations = Array.from({ length: 300 }, (_, n) => ({

@@ -1,4 +1,4 @@
-/** What only nested transactions write, as a standby and the feed get it. */
+/** Tests how a standby and the feed receive writes that only nested transactions can make. */
 import type { NestedOperation } from '@kvstore/state-machine';
 import { range } from '@kvstore/testing';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';

@@ -13,7 +13,7 @@ import { Witness } from './witness.test-support.ts';
 
 type Fields = Record<string, unknown>;
 
-/** Requests are still served when a test has added users. */
+/** Acting as the owner keeps requests authorized after a test has added users. */
 const OWNER: Caller = { kind: 'caller', principal: 'anonymous', isOwner: true };
 const AS_OWNER = { ...NO_AUTHENTICATION, admit: () => OWNER };
 
@@ -23,13 +23,13 @@ const open = new Set<Region | Witness>();
 export class Region {
   readonly harness = new GatewayHarness();
   readonly client = this.harness.client;
-  /** In front of this store. */
+  /** The proxy in front of this store. */
   proxy!: TcpProxy;
-  /** Of its peer, as this store reaches it. */
+  /** The URLs at which this store reaches its peer. */
   readonly urls: string[] = [];
-  /** Those that its sinks may name. Nothing is delivered to them. */
+  /** The destinations that this region's sinks may name. Nothing is delivered to them. */
   readonly destinations: string[] = [];
-  /** The follower writes through it. */
+  /** The function through which the follower writes. */
   write = (request: WriteRequest): Promise<WriteResult> => this.client.write(request, 1_000);
   readonly #link: MirrorLink;
   readonly #hasWitness: boolean;
@@ -55,7 +55,7 @@ export class Region {
     addMirrorCheck(this.harness.health, this.harness.mirror);
   }
 
-  /** Without a peer it is its own, until another region names it. */
+  /** Without `peer`, the region is its own peer until another region names it. */
   static async start(peer?: Region, edge?: MirrorLink['edge'], witness?: Witness): Promise<Region> {
     const region = new Region(edge, witness !== undefined);
     open.add(region);
@@ -85,13 +85,13 @@ export class Region {
     return `http://127.0.0.1:${this.proxy.port}`;
   }
 
-  /** No other store reaches it until `proxy.heal`. */
+  /** Makes this store unreachable for the others until `proxy.heal`. */
   cutOff(): void {
     this.proxy.refuse();
     this.proxy.cut();
   }
 
-  /** Resolves when its follower is about to ask for a page, with the function that lets it go on. */
+  /** Pauses the follower before its next page request. Resolves with a function that resumes it. */
   holdNextPage(): Promise<() => void> {
     const { peer } = this.#link;
     const call = peer.call.bind(peer);
@@ -106,7 +106,7 @@ export class Region {
     });
   }
 
-  /** What was in its memory is lost. */
+  /** Restarts the follower, which loses its in-memory state. */
   async restartFollower(): Promise<void> {
     await this.#follower.stop();
     this.#follower = this.#newFollower();
@@ -114,18 +114,18 @@ export class Region {
     this.#follower.start();
   }
 
-  /** What mirrors notice of a restore of the whole store. */
+  /** Simulates a restore of the whole store, as far as mirrors can observe it. */
   async restore(): Promise<void> {
     const origin = { namespace: 'default', principal: '', idempotencyKey: undefined };
     await this.write({ kind: 'mirror-control', ...origin, action: { kind: 'restore' } });
   }
 
-  /** Resolves when a field of its status matches. */
+  /** Resolves when `field` of the region's status matches `pattern`. */
   shows(field: string, pattern: RegExp): Promise<void> {
     return until(async () => pattern.test(String((await this.mirror())[field])));
   }
 
-  /** The JSON of the answer, which is a problem if it fails. */
+  /** Returns the JSON response, which is a problem document if the request fails. */
   async call(method: string, path: string, body?: object | string): Promise<Fields> {
     const text = typeof body === 'object' ? JSON.stringify(body) : body;
     const init = { method, ...(text !== undefined && { body: text }) };
@@ -140,7 +140,10 @@ export class Region {
     return this.call('POST', `admin/mirror/${verb}${query}`, request);
   }
 
-  /** A planned switch that soon gives up on an obstacle. It is repeated if the primary misses that short timeout. */
+  /**
+   * Attempts a planned switch with a short timeout, so that a blocked switch fails quickly. Retries
+   * if the primary does not answer in time.
+   */
   async trySwitch(): Promise<Fields> {
     let answer: Fields = {};
     await until(async () => {
@@ -157,7 +160,7 @@ export class Region {
     return [answer.status, checks?.mirror ?? mirror];
   }
 
-  /** Whether it takes writes. This one changes nothing. */
+  /** Whether the region accepts writes. The probe write changes nothing. */
   async isServing(): Promise<boolean> {
     return !('code' in (await this.call('DELETE', 'keys/never-written')));
   }
@@ -177,7 +180,10 @@ export class Region {
     return (await this.ask({ kind: 'retention' })).revision;
   }
 
-  /** Resolves when it has all that `source` has now. The time limit is for each step, since a backlog takes long on a busy machine. */
+  /**
+   * Resolves when this region has reached the current revision of `source`. The timeout applies to
+   * each step, since a backlog takes long on a busy machine.
+   */
   async catchUp(source: Region): Promise<void> {
     const [revision, sinceMs] = [await source.revision(), Date.now()];
     let [furthest, hasAll] = [0, false];
@@ -191,7 +197,7 @@ export class Region {
     while (!hasAll) await until(hasAdvanced);
   }
 
-  /** The revisions after this one, each as the list of its changes, without what is local to a store. */
+  /** The revisions later than `after`, each as a list of changes without store-local data. */
   async revisionsAfter(after: number): Promise<string[][]> {
     const revisions = new Map<number, string[]>();
     const present = await this.revision();

@@ -21,7 +21,7 @@ export class Receiver {
     return this.#copy.hasDiverged;
   }
 
-  /** Reads and acknowledges all that the region has. False: the sink refuses. */
+  /** Reads and acknowledges all pending events of the region. Returns false if the sink refuses. */
   async drain(region: Region): Promise<boolean> {
     for (let after = ''; ;) {
       const page = await region.call('GET', `changes?sink=out${after}`);

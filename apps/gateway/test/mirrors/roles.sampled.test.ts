@@ -1,4 +1,4 @@
-/** What a standby and an edge have, how roles change, and what is refused. */
+/** Tests the data that standbys and edges receive, role changes, and refused setups. */
 import { Definitions } from '@kvstore/cluster-client';
 import { revision } from '@kvstore/std';
 import { longTest } from '@kvstore/testing';

@@ -1,4 +1,4 @@
-/** What the receiver of a sink gets around a planned switch. */
+/** Tests the events that a sink's receiver gets around a planned switch. */
 import { pair, Region, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 

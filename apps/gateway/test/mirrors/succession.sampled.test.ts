@@ -1,4 +1,4 @@
-/** Which of two primaries yields, and what the one that has yielded says about its data. */
+/** Tests which of two primaries yields, and what the demoted one reports about its data. */
 import { longTest } from '@kvstore/testing';
 import { pair, Region, until } from './pair.test-support.ts';
 

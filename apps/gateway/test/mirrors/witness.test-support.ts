@@ -6,7 +6,7 @@ import { realTimers, TcpProxy } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 interface Member {
-  /** Its way to the witness. */
+  /** The proxy between this member and the witness. */
   readonly proxy: TcpProxy;
   /** Resolves at the end of a round, with the function that starts the next one. */
   idle: PromiseWithResolvers<() => void>;
@@ -63,7 +63,7 @@ export class Witness {
     }
   }
 
-  /** A round after a third of a promise. */
+  /** Runs a round after a third of the failover lease has passed. */
   leap(): Promise<void> {
     return this.round(LEAP_MS);
   }

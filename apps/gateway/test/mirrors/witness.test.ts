@@ -1,4 +1,4 @@
-/** Regions with a witness: what an operator does by hand, and what a fenced primary tells others. */
+/** Tests regions with a witness: manual operator actions, and what a fenced primary reports. */
 import { Region, until, witnessedPair } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 import type { Witness } from './witness.test-support.ts';

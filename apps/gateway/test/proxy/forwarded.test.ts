@@ -1,4 +1,4 @@
-/** Forwarded identities and addresses count in every protocol, and only from a trusted proxy. */
+/** Forwarded identities and addresses are honoured in every protocol, and only from a trusted proxy. */
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { type IncomingMessage, request as requestPlain } from 'node:http';
@@ -33,7 +33,7 @@ const basic = (password: string) => ({ authorization: `Basic ${btoa(`bob:${passw
 const folder = temporaryDirectory();
 const stops: (() => Promise<void>)[] = [];
 let gateway: GatewayHarness;
-/** Of the client. Undefined: no TLS. */
+/** The client's TLS credentials, or undefined without TLS. */
 let tls: { readonly ca: Buffer; readonly cert: string; readonly key: string } | undefined;
 let audited: Entry[];
 let logged: Entry[];
@@ -170,7 +170,7 @@ const EDGES = {
   'GraphQL subscription': subscription({}),
 };
 
-/** What the audit log says of a request. */
+/** Sends a request, and returns its sender as the audit log records it. */
 async function sender(ask: Ask, from: string, headers: Headers) {
   audited.length = 0;
   await ask(from, headers);

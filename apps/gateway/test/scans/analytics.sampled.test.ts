@@ -7,7 +7,7 @@ import { scanHarness } from '../../test-support/scan-harness.ts';
 const harness = scanHarness();
 const { gateway } = harness;
 
-/** A value with the reason for which it is skipped, or with its group and number. */
+/** A value, paired with either the reason it is skipped or its group and number. */
 type Case = readonly [text: string, counted: string | readonly [unknown, number]];
 
 function caseOf(dice: Dice): Case {
@@ -45,7 +45,10 @@ async function change(dice: Dice, model: Map<string, Case>): Promise<void> {
   gateway.client.nowMs += 1;
 }
 
-/** Fills the store, and returns its entries with the prefix, in order. It changes after the first slice. */
+/**
+ * Fills the store, and returns its entries with the prefix, in order. The store changes after the
+ * first slice.
+ */
 async function fill(dice: Dice, prefix: string): Promise<readonly (readonly [string, Case])[]> {
   gateway.client.clear();
   const model = new Map<string, Case>();

@@ -1,4 +1,4 @@
-/** Time series against a list of all appends. */
+/** Compares time series with a model: a list of all appends. */
 import 'reflect-metadata';
 import { KvClient, type ReplyOf, type Sample, type SeriesReadOptions } from '@kvstore/client';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
@@ -27,7 +27,7 @@ interface Append {
   readonly endMs: number;
 }
 
-/** Close to the ends of seconds, minutes, hours and a year, so that times repeat. */
+/** A random time near the boundary of a second, minute, hour or year, so that times repeat. */
 function timeOf(dice: Dice): number {
   const near = (ms: number): number => (dice.below(4) - 2) * ms;
   return MIDNIGHT + near(3_600_000) + near(60_000) + near(1_000) + near(1);
@@ -73,7 +73,7 @@ function expectedOf(appends: readonly Append[], options: SeriesReadOptions): rea
   }));
 }
 
-/** Page by page. `between` runs after each. */
+/** Reads page by page, and runs `between` after each page. */
 async function readPages(
   options: SeriesReadOptions,
   limit: number,

@@ -1,4 +1,4 @@
-/** Every protocol takes the memory of its answers from the gateway's budget, and returns it. */
+/** Every protocol reserves memory for its responses from the gateway's budget, and releases it afterwards. */
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';

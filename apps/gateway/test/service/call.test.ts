@@ -7,7 +7,10 @@ import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
 
 const TOKEN = 'Bearer secret-token';
 
-/** Calls `Namespaces` in a protocol that notes its steps, and throws in one of them. */
+/**
+ * Calls `Namespaces` through a fake protocol that records its steps, and throws in the step named
+ * `broken`.
+ */
 async function call(credentials: string | undefined, broken?: string) {
   const log = new KvLogger('fatal');
   const metrics = new MetricRegistry();

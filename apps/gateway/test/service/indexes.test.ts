@@ -1,4 +1,4 @@
-/** What a program learns about a build, a count and a unique violation. */
+/** Tests how index builds, counts and unique violations are reported to a client. */
 import 'reflect-metadata';
 import type { ServiceError } from '@grpc/grpc-js';
 import { KvClient } from '@kvstore/client';

@@ -1,4 +1,4 @@
-/** Transactions whose values are uploaded, where they meet schemas, indexes, limits and old processes. */
+/** Transactions whose values are uploaded, in combination with schemas, indexes, limits and old processes. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import {

@@ -1,4 +1,4 @@
-/** Merge patches over REST, where they meet other writers, schemas and indexes. */
+/** Merge patches over REST, in combination with other writers, schemas and indexes. */
 import 'reflect-metadata';
 import { gzipSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
@@ -22,7 +22,7 @@ function send(target: string, body: string | Buffer, more: Record<string, string
   const headers = { 'content-type': 'application/merge-patch+json; charset=utf-8', ...more };
   return gateway.request(KEYS + target, { method: 'PATCH', headers, body });
 }
-/** Why a new client: one client sends the writes of a key in turn. */
+/** Each patch uses a new client, because one client serializes the writes to a key. */
 const patch = (key: string, members: object, more: object = {}) =>
   connect().call('Patch', { key, patch: JSON.stringify(members), ...more });
 const stored = async (key: string) => (await gateway.request(KEYS + key)).text;

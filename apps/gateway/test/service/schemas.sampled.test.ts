@@ -165,7 +165,8 @@ test('a pattern that backtracks is stopped, and other requests are answered mean
     ...REFUSED,
     detail: expect.stringMatching(/pattern that backtracks/) as string,
   });
-  // The write of another key has passed it, and that of the same key has waited.
+  // The write to another key has overtaken the slow write, and the write to the same key has waited
+  // for it.
   expect(same?.mod_revision).toBeGreaterThan(next?.mod_revision ?? Infinity);
 });
 

@@ -1,4 +1,7 @@
-/** No request that names a store is served by another one, in any protocol, and the client keeps to one store. */
+/**
+ * No request that names a store is served by a different store, in any protocol, and the client
+ * sticks to one store.
+ */
 import { Metadata, type ServiceError } from '@grpc/grpc-js';
 import { type Fetch, KvClient, KvError } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';

@@ -38,7 +38,7 @@ function betweenQueries(step: () => Promise<unknown>): void {
   };
 }
 
-/** All that can be reached, without limits. */
+/** All nodes that are reachable from `start`, without limits. */
 function reachable(
   edges: ReadonlyMap<string, Edge>,
   start: readonly string[],

@@ -46,7 +46,7 @@ export class LiveQueryModel {
     await this.check();
   }
 
-  /** Now and then a viewer is cut off, or comes back. */
+  /** Makes `count` random writes, and occasionally disconnects or reconnects a viewer. */
   async write(count: number): Promise<void> {
     const dice = this.#dice;
     for (let n = 0; n < count; n++) {
@@ -82,7 +82,7 @@ export class LiveQueryModel {
     await Promise.all(views.map((view) => view.compare(this.#kv, oldest)));
   }
 
-  /** Counts the events of a kind that the viewers have had, to show that a run has covered it. */
+  /** Counts the events of a kind that the viewers have received, to show that a run has covered it. */
   count(kind: string): number {
     return this.viewers.flatMap(({ view }) => view.kinds).filter((each) => each === kind).length;
   }
@@ -245,7 +245,7 @@ class View {
       this.error = `${event.key} was removed, but was not in the result`;
   }
 
-  /** `isContinuous`: the view claims that the revisions in between have changed nothing. */
+  /** If `isContinuous`, the view claims that the skipped revisions changed nothing. */
   reach(revision: number, isContinuous: boolean): void {
     if (isContinuous) {
       // A restore skips many revisions.

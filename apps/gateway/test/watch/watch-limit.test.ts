@@ -12,7 +12,7 @@ const gateway = new GatewayHarness();
 const sockets: WebSocket[] = [];
 let refusals = 0;
 
-/** Stays open when the client gives it up, as the far side of a proxy does. */
+/** A socket that stays open when the client abandons it, like the upstream connection of a proxy. */
 class LingeringSocket extends WebSocket {
   constructor(url: string) {
     super(url, [], { headers });

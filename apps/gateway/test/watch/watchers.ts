@@ -24,7 +24,7 @@ export interface Request {
 }
 
 export interface Message {
-  /** In server-sent events, the id. */
+  /** With server-sent events, this is the event id. */
   readonly revision: number;
   readonly events?: readonly {
     readonly type: string;
@@ -40,9 +40,9 @@ type JsonMessage = Message & { readonly code?: string; readonly id?: number };
 
 interface Receiver {
   message(message: Message): void;
-  /** With an error code, a close code or a status. It may be called more than once. */
+  /** Called with an error code, a close code or a status, possibly more than once. */
   end(why: string): void;
-  /** A stream of server-sent events has closed. */
+  /** Called when a stream of server-sent events closes. */
   closed?(): void;
 }
 

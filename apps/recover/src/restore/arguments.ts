@@ -70,6 +70,6 @@ export function parseOptions(
 
 function isTime(text: string): boolean {
   const [, day] = TIME.exec(text) ?? [];
-  // Why the day again: `Date` takes February 30 for a day in March.
+  // Check the day's round trip, because `Date` accepts February 30 as a day in March.
   return day !== undefined && Date.parse(text) >= 0 && new Date(day).toISOString().startsWith(day);
 }

@@ -1,4 +1,4 @@
-/** What `kvstore restore` prints. */
+/** The output of `kvstore restore`. */
 import type { RestoredFiles, RestoreFilesOptions } from '@kvstore/backup';
 import { shellWord } from '@kvstore/std';
 

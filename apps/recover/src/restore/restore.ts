@@ -6,7 +6,7 @@
  *   1. Everything is built in `restore.new`, and one rename makes it `standalone` when it is durable.
  *   2. Nothing starts in the data directory between these two steps. So after a kill it refuses to serve until
  *      the restore is run again, or has the whole result.
- *   3. Data that is there is never changed.
+ *   3. Existing data is never changed.
  */
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -27,22 +27,22 @@ import { ownAs } from '../private-copy.ts';
 import { foldersWithData } from '../survivor.ts';
 
 export interface RestoreOptions extends Omit<RestoreFilesOptions, 'store'> {
-  /** Absolute. */
+  /** An absolute path. */
   readonly dataDir: string;
   readonly cluster: string;
   readonly node: NodeId;
-  /** With it, the new data is encrypted. */
+  /** If set, the new data is encrypted. */
   readonly keyring: Keyring | undefined;
 }
 
-/** If it rejects, the data directory serves what it would have served before. */
+/** If the restore fails, the data directory serves what it would have served before. */
 export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   const { dataDir } = options;
   const created = mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
   const unfinished = join(dataDir, RESTORING);
-  // The folder of an interrupted restore stays until one succeeds.
+  // The folder of an interrupted restore stays until a restore succeeds.
   let mayRemove = !existsSync(unfinished);
   const root = join(unfinished, STANDALONE);
   const lock = acquireDirectoryLock(unfinished);
@@ -50,7 +50,7 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
     await sync(dataDir);
     rmSync(root, { recursive: true, force: true });
     const restored = await build(root, options);
-    // Why again: a node may have started just before `restore.new` was there.
+    // Check again, because a node may have started just before `restore.new` was created.
     expectEmpty(dataDir);
     renameSync(root, join(dataDir, STANDALONE));
     await sync(dataDir);

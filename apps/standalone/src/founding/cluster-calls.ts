@@ -1,6 +1,7 @@
 /**
- * Listens at the link port of a node that belongs to no cluster. Members keep calling a member that
- * is down, so a call here means that a cluster expects one of its nodes at this address.
+ * Listens at the link port of a node that belongs to no cluster. Members keep dialing a member that
+ * is down, so a connection attempt (a call) here means that a cluster expects one of its nodes at
+ * this address.
  *
  * A call cannot be authenticated, because the secret of the cluster may have been lost with the disk.
  * So it may keep an unused store from serving, but never stops one that has data.
@@ -16,7 +17,7 @@ export interface Call {
   /** The member that calls, and its address. */
   readonly from: string;
   readonly address: string;
-  /** The member that it expects here. */
+  /** The member that the caller expects at this address. */
   readonly to: string;
 }
 
@@ -32,7 +33,7 @@ export class ClusterCalls {
   readonly isOnLaptop: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
-  /** Callers then learn that another store answers here. */
+  /** If true, callers learn that another store answers here. */
   hasStore = false;
   #listener: LinkListener | undefined;
   #openedAtMs = 0;
@@ -43,10 +44,13 @@ export class ClusterCalls {
     this.endpoint = endpoint;
   }
 
-  /** Undefined: no cluster can expect this node, or its port cannot be opened, which is logged. */
+  /**
+   * Returns undefined if no cluster can expect this node, or if its port cannot be opened, which is
+   * logged.
+   */
   static async open(start: ServiceStart): Promise<ClusterCalls | undefined> {
     const { config, log, shutdown } = start;
-    // With a port that the system chooses, it is not at the address of an earlier node.
+    // A node on a system-chosen port cannot be at the address of an earlier node.
     if ((config.linkPort ?? config.httpPort) === 0) return undefined;
     try {
       const calls = new ClusterCalls(config, await ownEndpoint(config));
@@ -68,7 +72,7 @@ export class ClusterCalls {
     return performance.now() - this.#last.atMs < SILENCE_MS ? this.#last.call : undefined;
   }
 
-  /** How much longer it has to listen until every running member has called. */
+  /** How much longer this node has to listen until every running member has called. */
   get listenMs(): number {
     const silenceMs = this.isOnLaptop ? LAPTOP_SILENCE_MS : SILENCE_MS;
     return Math.max(0, this.#openedAtMs + silenceMs - performance.now());
@@ -98,7 +102,7 @@ export class ClusterCalls {
   }
 
   #hear({ call: names, address = 'an unknown address' }: LinkRefusal): void {
-    // The names go into the log and into answers.
+    // Validate the names, because they appear in the log and in answers.
     if (names === undefined || !isNodeId(names.from) || !isNodeId(names.to)) return;
     const call = { ...names, address };
     this.#last = { call, atMs: performance.now() };

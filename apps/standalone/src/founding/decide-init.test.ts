@@ -26,7 +26,10 @@ function answerOf(state: State, address: string): Surveyed {
   return { address, kind: 'waiting', node: { process: address, founding: state === 'founding' } };
 }
 
-/** Three nodes get `kvstore init` at any time, and hear each other's answers one by one. Returns how many have founded. */
+/**
+ * Three nodes get `kvstore init` at any time, and receive each other's answers one by one. Returns
+ * how many have founded a cluster.
+ */
 function foundersOfRun(seed: number): number {
   const random = new SeededRandom(seed);
   const nodes = ['a', 'b', 'c'].map((address) => ({

@@ -1,8 +1,9 @@
 /**
  * Decides what `kvstore init` does at a node without a store. Pure.
  *
- * Invariant: of the nodes that share a `join` list, at most one founds. Each marks itself as founding
- * before it asks the others, and founds only if all have answered and none has a store, data or that mark.
+ * Invariant: of the nodes that share a `join` list, at most one founds a store. Each marks itself
+ * as founding before it asks the others, and founds only if all have answered and none has a store,
+ * data or that mark.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import type { Reason } from './late-data.ts';
@@ -12,11 +13,11 @@ export interface InitFacts {
   /** See `WaitingNode.process`. */
   readonly process: string;
   readonly nodes: readonly Surveyed[];
-  /** Members of a cluster call at this address. */
+  /** Whether members of a cluster are dialing this address. */
   readonly isCalled: boolean;
-  /** It has not listened long enough to have heard them. */
+  /** Whether the node has not yet listened long enough to rule out such calls. */
   readonly isListening: boolean;
-  /** Data has arrived in its own directory. */
+  /** Set if data has arrived in the node's own directory. */
   readonly lateData?: Reason | undefined;
 }
 
@@ -50,7 +51,7 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   return 'found';
 }
 
-/** Undefined: none of the nodes waits with data. */
+/** Returns undefined if none of the nodes waits with data. */
 export function dataElsewhere(nodes: readonly Surveyed[]): Reason | undefined {
   const holders = holdersOfData(nodes).join(', ');
   if (holders === '') return undefined;

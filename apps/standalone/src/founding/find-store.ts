@@ -1,5 +1,5 @@
 /**
- * What `kvstore start` does with a data directory that holds no member of a cluster.
+ * Decides what `kvstore start` does with a data directory that holds no member of a cluster.
  *
  *   the store of a single node            it runs alone
  *   empty, with `wait_for_init`           it joins through `join`, or waits for `kvstore init`
@@ -38,7 +38,8 @@ export async function findStore(start: ServiceStart): Promise<Alone | undefined>
   }
   const calls = await ClusterCalls.open(start);
   if (hasStore || !(waitsForInit || wasExpected(dataDir))) return { calls };
-  // Why now: the node that gets `kvstore init` runs alone at first, and must not end then.
+  // Check the flags now: the node that receives `kvstore init` runs alone at first, and must not
+  // fail at that point.
   refuseClusterFlags(process.argv);
   const onFounded = await waitForStore(start, calls);
   return onFounded && { calls, onFounded };

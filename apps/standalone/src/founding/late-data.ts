@@ -13,26 +13,28 @@ export interface Reason {
   readonly remedy: string;
 }
 
-/** Any of these shows that a folder is that of a node. */
+/** Any of these entries marks a folder as a node's data. */
 const OF_A_NODE = ['identity.json', 'peers.json', 'consensus', 'storage'];
 
 export class LateData {
   readonly #dataDir: string;
-  /** The start has seen these, and has decided to wait beside them. */
+  /** The files that existed at startup, when the node decided to wait despite them. */
   readonly #known: ReadonlySet<string>;
 
   /** `dataDir` is absolute. */
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
-    // Why not a single node's store: the start found none, so a restore has ended since it looked.
+    // A standalone store never counts as known: startup found none, so it comes from a restore that
+    // has finished since.
     const store = join(dataDir, STANDALONE, 'identity.json');
     this.#known = new Set(nodeFilesIn(dataDir).filter((path) => path !== store));
   }
 
-  /** Why the node may neither found nor join a store. Undefined: no data has arrived. */
+  /** Returns why the node may neither found nor join a store, or undefined if no data has arrived. */
   check(): Reason | undefined {
     const dataDir = this.#dataDir;
-    // Why before the files: a restore counts as unfinished until it has put them in place.
+    // Check this before listing the files, because a restore counts as unfinished until it has put
+    // them in place.
     const unfinished = unfinishedWorkIn(dataDir);
     if (unfinished !== undefined) {
       return { cause: unfinished.message, remedy: unfinished.remedy.replace(/\.$/, '') };

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. A store without keys serves only after it has listened for calls of a cluster.
- *   2. If it is called, it stops, and the node waits to be joined to that cluster.
+ *   2. If a cluster calls, the store stops, and the node waits to be joined to that cluster.
  *   3. A store that users have written to (`isUnusedStore`) is not set aside. It serves, and raises the alarm.
  */
 import { resolve } from 'node:path';
@@ -14,7 +14,7 @@ import { canRestart, restartAtExit } from '../replace-process.ts';
 import { type Call, type ClusterCalls, describeCall } from './cluster-calls.ts';
 import { setStoreAside } from './set-aside.ts';
 
-/** `replaying`: the log may still have keys. */
+/** `replaying` means that the unapplied part of the log may still contain keys. */
 export type StoreUse = 'used' | 'unused' | 'replaying';
 
 const POLL_MS = 5;
@@ -30,7 +30,7 @@ export class NewStoreGuard {
   #isGivingWay = false;
   #isUnusedAtStop = false;
 
-  /** Create it before the store is opened, so that its step of the shutdown finds the store closed. */
+  /** Create the guard before the store is opened, so that its step of the shutdown finds the store closed. */
   constructor(start: ServiceStart, calls: ClusterCalls) {
     this.#start = start;
     this.#calls = calls;
@@ -44,7 +44,7 @@ export class NewStoreGuard {
   /** Call it once the storage runs, and before the gateway listens. */
   watch(use: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#use = use;
-    // Why again at the stop: a write may have been acknowledged until the gateway was closed.
+    // Check again at shutdown, because writes can be acknowledged until the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
       this.#isUnusedAtStop = this.#isGivingWay && use() === 'unused';
     });
@@ -55,10 +55,11 @@ export class NewStoreGuard {
     };
   }
 
-  /** Does not resolve if the store gives way. */
+  /** Never resolves if the store yields to a cluster. */
   async untilSafeToServe(): Promise<void> {
     const calls = this.#calls;
-    // Why bounded: on a full disk the replay may not end, and the node has to report that at its ports.
+    // The wait is bounded, because on a full disk the replay may never finish, and the node has to
+    // report that at its ports.
     while (this.#use() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
     if (this.#use() === 'used') return;
     if (calls.listenMs > NOTICEABLE_MS) {

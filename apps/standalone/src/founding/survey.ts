@@ -3,13 +3,13 @@ import type { Config } from '@kvstore/config';
 import { askGateway } from '@kvstore/gateway';
 import { refusedWith } from '../accept-invitation.ts';
 
-/** A node without a store adds this to the problem with which it answers every request. */
+/** A node without a store answers every request with a problem document that includes these fields. */
 export type WaitingNode = {
-  /** Random, of one start. A node finds itself in `join` by it. */
+  /** A random id of this process, by which a node recognizes itself in `join`. */
   readonly process: string;
-  /** It is carrying out `kvstore init`. */
+  /** Whether the node is carrying out `kvstore init`. */
   readonly founding: boolean;
-  /** Data has arrived in its directory, or is arriving. */
+  /** Whether data has arrived, or is arriving, in the node's directory. */
   readonly has_data?: boolean;
 };
 
@@ -24,7 +24,7 @@ export type Surveyed = { readonly address: string } &
 const ROUTE = '/api/v1/admin/status';
 const SERVER_ERROR = 500;
 
-/** Throws `StartError` if one of them refuses this node, for example its token. */
+/** Throws `StartError` if a surveyed node rejects this node, for example because of its token. */
 export function survey(config: Config): Promise<readonly Surveyed[]> {
   return Promise.all((config.join ?? []).map((address) => ask(config, address)));
 }

@@ -41,11 +41,14 @@ class StoreWait {
   readonly #process = randomUUID();
   readonly #mayFound = Promise.withResolvers<true>();
   readonly #founded = Promise.withResolvers<InitResult>();
-  /** The `kvstore init` that is carried out. It stays set once it has succeeded. */
+  /** The `kvstore init` in progress. It stays set once it has succeeded. */
   #init: Promise<InitResult> | undefined;
   #nodes: readonly Surveyed[] = [];
   #joinProblem: string | undefined;
-  /** This node and the others that `kvstore init` found waiting. Undefined: there are no others. */
+  /**
+   * The number of nodes that `kvstore init` found waiting, including this one. Undefined if there
+   * are no others.
+   */
   #members: number | undefined;
 
   constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
@@ -67,7 +70,7 @@ class StoreWait {
       }
       if (await Promise.race([this.#mayFound.promise, pause(PAUSE_MS, false)])) break;
       const { cause, remedy } = this.#reason(this.#lateData.check());
-      // Why not the cause: it names whichever member has called last.
+      // Deduplicate by remedy, because the cause names whichever member called last.
       if (remedy !== logged) {
         this.#start.log.event('warn', 'this node has no store, and serves nothing', {
           cause,
@@ -127,7 +130,7 @@ class StoreWait {
 
   #refusal(): Failure {
     const founding = this.#init !== undefined;
-    // Why not while it founds: the files of the new store are its own.
+    // Skip the check while founding, because the new files are then this node's own.
     const lateData = founding ? undefined : this.#lateData.check();
     const { cause, remedy } = this.#reason(lateData);
     const node: WaitingNode = {

@@ -13,7 +13,7 @@ const STORAGE: GrowthPlan = {
 };
 const REQUESTS: GrowthPlan = { ...STORAGE, periods: 4, warning: 0.7, critical: 0.85 };
 
-/** `of` is given how many days ago it was, as a number up to 0. */
+/** `of` receives the day relative to today: 0 or a negative number. */
 function daysOf(count: number, of: (day: number) => Partial<Day>): readonly Day[] {
   return Array.from({ length: count }, (_, i) => {
     const day = i + 1 - count;

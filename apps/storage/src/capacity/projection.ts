@@ -1,7 +1,7 @@
 /**
  * Projects a node's usage: storage grows by a number of bytes a month, requests by a percentage
- * each quarter. Growth is the least-squares trend of the recorded days. Until there are enough of
- * them, it is that of the plan.
+ * each quarter. Growth is the least-squares trend of the recorded days. Until enough days are
+ * recorded, the planned growth is used.
  */
 import type { GrowthPlan } from '@kvstore/config';
 import type { Capacity } from '@kvstore/contract';
@@ -12,7 +12,7 @@ const QUARTER_DAYS = 365 / 4;
 /** Minimum and maximum number of days for a trend. Requests need whole weeks. */
 const STORAGE_DAYS = { min: 3, max: 30 };
 const REQUEST_DAYS = { min: 14, max: 91 };
-/** The projection of requests begins at the busiest minute of so many days. */
+/** The request projection starts from the busiest minute within this many days. */
 const PEAK_DAYS = 7;
 
 export interface Usage {
@@ -26,7 +26,7 @@ interface Curve {
   readonly growth: number;
   readonly start: number;
   after(days: number): number;
-  /** Of a value above `start`, where the curve rises. */
+  /** Days until the curve reaches `value`. Requires a rising curve and a value above `start`. */
   daysUntil(value: number): number;
 }
 
@@ -53,7 +53,8 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
 
 export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const today = Math.floor(usage.nowMs / DAY_MS);
-  // The busiest minute of today may be still to come. Idle days have no logarithm.
+  // Exclude today, whose busiest minute may be still to come, and idle days, because 0 has no
+  // logarithm.
   const days = within(usage, REQUEST_DAYS.max).filter(
     ({ atMs, peakRate }) => peakRate > 0 && Math.floor(atMs / DAY_MS) < today,
   );

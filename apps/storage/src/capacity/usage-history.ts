@@ -1,5 +1,5 @@
 /**
- * What a node has used, day by day: `capacity.json` beside its storage.
+ * The daily resource usage of a node, kept in `capacity.json` next to its storage.
  *
  *   {"format": 1, "days": [{"at_ms": …, "disk_bytes": …, "peak_rate": …}]}
  *
@@ -16,10 +16,10 @@ const FORMAT = 1;
 const DAYS_MAX = 100;
 
 export interface Day {
-  /** Of the last measurement of that day, in UTC. */
+  /** The time of the last measurement of that UTC day. */
   readonly atMs: number;
   readonly diskBytes: number;
-  /** Requests a second in its busiest minute. */
+  /** Requests per second in the day's busiest minute. */
   readonly peakRate: number;
 }
 
@@ -52,7 +52,7 @@ export class UsageHistory {
     return this.#days;
   }
 
-  /** Later days stay, because the clock may be behind now. Projections ignore them. */
+  /** Days after `now` are kept, because the clock may be behind now. Projections ignore them. */
   note(now: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
     const same = this.#days.find((each) => dayOf(each) === dayOf(now));

@@ -12,7 +12,7 @@ import { UsageHistory } from './usage-history.ts';
 
 export interface UsageMonitorOptions {
   readonly replica: Pick<Replica, 'counters' | 'readsServed' | 'storeStatistics'>;
-  /** Of the storage. */
+  /** The directory of the storage. */
   readonly directory: string;
   readonly config: Pick<Config, 'capacityMetrics' | 'capacityRequests'>;
   readonly log: EventLog;
@@ -25,7 +25,7 @@ export class UsageMonitor {
   readonly #history: UsageHistory;
   readonly #window: MinuteWindow<'writes' | 'reads' | 'hits' | 'misses' | 'compactions' | 'cpuUs'>;
   readonly #hour: HourHistory<Pick<StorageUsage, 'reads' | 'writes'>>;
-  /** As `df` counts it. Undefined if unavailable. */
+  /** Disk usage as `df` counts it. Undefined if unavailable. */
   #disk: { readonly used: number; readonly limit: number } | undefined;
   #isMeasuring = false;
   #savedAtMs = performance.now();
@@ -95,7 +95,7 @@ export class UsageMonitor {
     return Math.ceil((writes + reads) / MINUTE_SECONDS);
   }
 
-  /** In the background: a disk that stalls holds up no status. */
+  /** Runs in the background, so that a stalled disk does not block status requests. */
   async #measure(): Promise<void> {
     if (this.#isMeasuring) return;
     this.#isMeasuring = true;
@@ -108,7 +108,7 @@ export class UsageMonitor {
       this.#savedAtMs = performance.now();
       await this.#history.save();
     } catch {
-      // The store's next write reports what is wrong with the disk.
+      // Ignore the error, because the store's next write reports disk problems.
     } finally {
       this.#isMeasuring = false;
     }

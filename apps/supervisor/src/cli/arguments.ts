@@ -1,9 +1,10 @@
 /**
- * The command line of `kvstore cluster` and `npm run cluster`: flags over `KVSTORE_` variables over defaults.
+ * The command line of `kvstore cluster` and `npm run cluster`: flags override `KVSTORE_` variables,
+ * which override defaults.
  *
  * Nothing is ignored silently: a flag or command that does not exist is an error that names the
  * nearest one, and so is a value that its option cannot have. Variables that are not the command's
- * own go on to the processes, which check them.
+ * own are passed to the processes, which check them.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -21,13 +22,13 @@ import { CommandError } from '../command-error.ts';
 import { GATEWAYS_MAX } from '../files/gateway-list.ts';
 import { variableForFlag } from './process-variables.ts';
 
-/** As the user has set it. Absolute paths. */
+/** The user's TLS settings for the gateways. Paths are absolute. */
 export interface GatewayTls {
-  /** Absent: each gateway has one that the command makes. */
+  /** If absent, the command generates a certificate for each gateway. */
   readonly certFile?: string;
-  /** Absent: the authority is that of the command. */
+  /** If absent, the command's own certificate authority is used. */
   readonly caFile?: string;
-  /** What the command shows to the gateways. */
+  /** The client certificate that the command presents to the gateways. */
   readonly client?: { readonly certFile: string; readonly keyFile: string };
   readonly needsClientCertificate: boolean;
 }
@@ -40,22 +41,22 @@ export function defaultLayout(env: Environment): Layout {
 }
 
 export interface ClusterOptions {
-  /** Absolute. */
+  /** An absolute path. */
   readonly dataDir: string;
   readonly cluster: string;
   readonly layout: Layout;
-  /** Undefined: as many as the data directory was founded with, else 3. */
+  /** Defaults to the number that the data directory was founded with, or 3 for a new one. */
   readonly nodes: number | undefined;
-  /** Undefined: those that the data directory has, else 1. */
+  /** Defaults to the gateways recorded in the data directory, or else 1. */
   readonly gateways: number | undefined;
-  /** 0: the nodes are joined directly. Only of the layout `nodes`. */
+  /** The number of nats-servers. 0 connects the nodes directly, which requires the layout `nodes`. */
   readonly nats: number;
   readonly restart: boolean;
-  /** What the ports of the services are bound to. */
+  /** The address that the services bind to. */
   readonly host: string;
   readonly httpPort: number;
   readonly grpcPort: number;
-  /** Absent: etcd's API is not served. */
+  /** If absent, etcd's API is not served. */
   readonly etcdPort?: number;
   /** Whether the user has set `etcd_client_urls`. */
   readonly hasEtcdClientUrls?: boolean;
@@ -65,13 +66,13 @@ export interface ClusterOptions {
   readonly hasBackupDestination?: boolean;
   /** Whether the backup service runs as a process of its own. */
   readonly backups?: boolean;
-  /** Set by the flag. Absolute. */
+  /** The absolute path from `--encryption-key-file`. */
   readonly encryptionKeyFile?: string;
-  /** Of the gateways. Absolute. */
+  /** The absolute path of the gateways' token file. */
   readonly authTokenFile?: string;
   /** Whether all processes speak TLS, with certificates that the command makes: `cluster-tls.ts`. */
   readonly isSecure: boolean;
-  /** Absent: the gateways have no TLS, or that of `isSecure` alone. */
+  /** If absent, the gateways use TLS only if `isSecure` is set. */
   readonly tls?: GatewayTls;
 }
 
@@ -94,7 +95,7 @@ export interface RunCommand {
 
 export interface WaitCommand {
   readonly kind: 'wait';
-  /** Of nodes and processes; none: the whole cluster. */
+  /** The nodes and processes to wait for. Empty means the whole cluster. */
   readonly names: readonly string[];
   readonly timeoutMs: number;
   readonly dataDir: string;
@@ -102,12 +103,12 @@ export interface WaitCommand {
 
 export interface UpgradeCommand {
   readonly kind: 'upgrade';
-  /** For each step. */
+  /** The timeout of each step. */
   readonly timeoutMs: number;
   readonly dataDir: string;
 }
 
-/** `add gateway` takes the next one. */
+/** `add gateway` without a name uses the next free name. */
 export type GatewayCommand =
   | {
       readonly kind: 'add-gateway';
@@ -116,7 +117,7 @@ export type GatewayCommand =
     }
   | { readonly kind: 'remove-gateway'; readonly name: string; readonly dataDir: string };
 
-/** `add` without a name takes the next one. */
+/** `add` without a name uses the next free name. */
 export type MemberCommand =
   | { readonly kind: 'add'; readonly name: string | undefined; readonly dataDir: string }
   | {
@@ -229,7 +230,7 @@ function priorityOf(word: string | undefined): number {
 
 function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
   const layout = settings.layout();
-  // Nodes are joined directly, unless there are nats-servers.
+  // Nodes can connect directly, so only the layout `services` needs a nats-server.
   const natsMin = layout === 'nodes' ? 0 : 1;
   return {
     dataDir: settings.dataDir(),
@@ -274,7 +275,7 @@ function refuseOtherFlags(command: string, { options }: Arguments): void {
   throw new CommandError(`${command} takes no flag --${other}, only ${own.join(' and ')}`);
 }
 
-/** Values with where they were written, for error messages. */
+/** Option values together with their source, for error messages. */
 class Settings {
   readonly #given: Arguments;
   readonly #env: Environment;

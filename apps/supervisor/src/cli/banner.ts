@@ -1,4 +1,4 @@
-/** What the command prints when the cluster serves. */
+/** The banner that the command prints when the cluster is ready. */
 import { certifiedOrigin } from '@kvstore/outbound';
 import { certificateOption, shellWord, tokenOption } from '@kvstore/std';
 import type { ClusterOptions } from './arguments.ts';
@@ -38,7 +38,7 @@ export function banner(
   ].join('\n');
 }
 
-/** For gateways that ask for a certificate. */
+/** The curl options for gateways that require a client certificate. */
 function clientOption(client: GatewayEntry['client']): string {
   if (client === undefined) return '';
   return `--cert ${shellWord(client.cert_file)} --key ${shellWord(client.key_file)} `;

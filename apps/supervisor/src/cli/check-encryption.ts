@@ -1,4 +1,7 @@
-/** Tries the master key once before any process starts: each of them would fail on it, and be restarted for ever. */
+/**
+ * Tests the master key once before any process starts. With a bad key, every process would fail and
+ * be restarted forever.
+ */
 import type { Config } from '@kvstore/config';
 import { asStartError, StartError } from '@kvstore/lifecycle';
 import { configureOutbound, openKeyring } from '@kvstore/process';

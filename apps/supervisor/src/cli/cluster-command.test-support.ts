@@ -1,4 +1,7 @@
-/** The command as a test uses it: a supervisor over stand-ins, and commands of another terminal. */
+/**
+ * Runs the cluster command in tests: a supervisor with fake child processes, and commands as if
+ * from another terminal.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +16,7 @@ export interface Finished {
   readonly err: string;
 }
 
-/** A data directory, the supervisors that a test starts on it, and an end of all of them. */
+/** Owns a data directory and the supervisors that a test starts on it, and stops them all afterwards. */
 export class ClusterHarness {
   readonly dataDir: string;
   readonly #root: string;
@@ -44,7 +47,7 @@ export class ClusterHarness {
     return finished(this.#run('main.ts', words));
   }
 
-  /** What a process of this name does from its next start. */
+  /** Sets how the named process behaves from its next start. */
   behave(name: string, behaviour: string): void {
     mkdirSync(join(this.dataDir, 'behaviour'), { recursive: true });
     writeFileSync(join(this.dataDir, 'behaviour', name), behaviour);
@@ -121,7 +124,7 @@ export class SupervisorProcess {
     return this.state();
   }
 
-  /** Its own `cluster.json`, as soon as it has written one. */
+  /** Resolves with `cluster.json` as soon as this supervisor has written it. */
   async spawned(): Promise<ClusterState> {
     await eventually('cluster.json', () => this.#read()?.supervisor_pid === this.pid);
     return this.state();

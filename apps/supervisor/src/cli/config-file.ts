@@ -1,7 +1,8 @@
 /**
- * What `kvstore.yaml` says to every process, and the command must know too: the address that they listen
- * on, the token, the certificate and the etcd port of the gateways, whether there are backups, and the master key. Its `data_dir` is that of one
- * node alone; a cluster's has always been the flag's or the variable's.
+ * Reads the settings from `kvstore.yaml` that the command needs too: the address that the processes
+ * listen on, the token, the certificate and the etcd port of the gateways, whether there are
+ * backups, and the master key. The file's `data_dir` applies only to a standalone node. A cluster's
+ * data directory comes from the flag or the variable.
  */
 import { resolve } from 'node:path';
 import {
@@ -37,7 +38,7 @@ const READ = [
 const KEYS = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUPS = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
-/** Rejects with `CommandError` when a process could not read the file either. */
+/** Rejects with `CommandError` if the file would also be rejected by the processes. */
 export async function withConfigFile(
   options: ClusterOptions,
   environment: Environment,
@@ -67,7 +68,7 @@ export async function withConfigFile(
         ...options,
         isSecure,
         hasBackupDestination: backups,
-        // Nodes that are joined directly run the service in one of them.
+        // Without nats-servers, one of the nodes runs the backup service itself.
         backups: backups && options.nats > 0,
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),

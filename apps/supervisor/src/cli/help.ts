@@ -1,4 +1,4 @@
-/** What `--help` prints. */
+/** The output of `--help`. */
 import { programLine } from '@kvstore/std';
 import { defaultLayout, type Environment } from './arguments.ts';
 

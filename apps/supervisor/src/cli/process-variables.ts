@@ -1,7 +1,10 @@
-/** Of the options that a process has: which the command sets itself, and which are the user's for all of them. */
+/**
+ * Distinguishes the options that the command sets for each process from the options that the user
+ * sets for all processes.
+ */
 import { configTable, flagOf, variableOf } from '@kvstore/config';
 
-/** What a user sets of the others goes on to every process. */
+/** The options that the command sets per process. All other user settings are passed to every process. */
 export const PER_PROCESS: ReadonlySet<string> = new Set(
   [
     'DATA_DIR',
@@ -29,7 +32,10 @@ export const PER_PROCESS: ReadonlySet<string> = new Set(
   ].map((name) => `KVSTORE_${name}`),
 );
 
-/** The variable for what is a flag of one node alone, and none of the command; undefined when there is none. */
+/**
+ * Returns the environment variable to use instead of a standalone node's flag that this command
+ * lacks, or undefined if there is none.
+ */
 export function variableForFlag(flag: string): string | undefined {
   const option = Object.values(configTable).find((each) => flagOf(each) === flag);
   const variable = option && variableOf(option);

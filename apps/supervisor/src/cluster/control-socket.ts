@@ -26,9 +26,9 @@ type Named = (typeof NAMED)[number];
 
 export type ControlRequest =
   | { readonly kind: Named; readonly name: string }
-  /** Without a name: resumes the pending one, else takes the next. */
+  /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
-  /** Without a name: resumes the pending one with the same purpose, else takes the next. */
+  /** Without a name, resumes the pending node with the same purpose, or else uses the next free name. */
   | {
       readonly kind: 'add-node';
       readonly name: string | undefined;
@@ -36,17 +36,14 @@ export type ControlRequest =
     }
   /** Processes that are added or restarted for an upgrade use this build from now on. */
   | ({ readonly kind: 'take-build' } & Build)
-  /**
-   * Why one request: a command that is interrupted between a stop and a start would leave them
-   * stopped.
-   */
+  /** Stop and start are one request, so that an interrupted command cannot leave the processes stopped. */
   | { readonly kind: 'renew'; readonly names: readonly string[] }
   | { readonly kind: 'status' };
 
 export interface Outdated {
-  /** Processes that are not of the build that was taken. */
+  /** The processes that do not run the selected build yet. */
   readonly older: readonly string[];
-  /** Those of them that were renewed last, by an earlier upgrade. */
+  /** The processes in `older` that an earlier upgrade restarted last. */
   readonly last: readonly string[];
 }
 
@@ -54,7 +51,7 @@ export type ControlReply =
   | {
       readonly kind: 'done';
       readonly state: ClusterState;
-      /** The one that was added. */
+      /** The name of the node or gateway that was added. */
       readonly node?: string;
       readonly gateway?: string;
       /** Where a removed node's data is, as text. Earlier supervisors omit it. */
@@ -84,7 +81,8 @@ export class ControlServer {
     const server = createServer((socket) => void serve(socket, handle).catch(crash));
     within(directory, () => server.listen(NAME));
     await once(server, 'listening');
-    // Why: without a free file descriptor it cannot accept; the next terminal may have more luck.
+    // Ignore accept errors, such as running out of file descriptors. A later connection may
+    // succeed.
     server.on('error', () => undefined);
     return new ControlServer(directory, server);
   }

@@ -1,6 +1,6 @@
 import { planPorts } from './port-plan.ts';
 
-/** As of three nodes with two gateways, on any ports. */
+/** Port options for three nodes and two gateways, on any free ports. */
 export const ANY_PORTS = {
   nodes: 3,
   gateways: [1, 2],
@@ -13,8 +13,8 @@ export const ANY_PORTS = {
 };
 
 /**
- * The start of a run of free ports, with free ones for routes above them.
- * Not beside a port that the system chose: the next one may be in use.
+ * Finds the first of a run of free ports, with free route ports above them. An OS-assigned port is
+ * not used as the base, because the next port may be in use.
  */
 export async function freeBase(): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {

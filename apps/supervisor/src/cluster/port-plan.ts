@@ -1,5 +1,5 @@
 /**
- * Which process listens where. A base port gives every process the next number; a base of 0 gives
+ * Assigns ports to processes. A base port gives every process the next number; a base of 0 gives
  * every process a free one.
  *
  *   gateway i    http, grpc, etcd, metrics: base + i − 1
@@ -25,13 +25,13 @@ import type { ClusterOptions } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';
 
 export interface GatewayPorts {
-  /** Of gateway-1, gateway-2 … */
+  /** The number in the gateway's name: gateway-1, gateway-2 … */
   readonly number: number;
   readonly http: number;
   readonly grpc: number;
   readonly etcd?: number | undefined;
   readonly metrics: number;
-  /** The node's port for direct links; undefined: the nodes exchange it over NATS. */
+  /** The node's port for direct links. If undefined, the nodes announce their ports over NATS. */
   readonly link?: number;
 }
 
@@ -39,7 +39,7 @@ export interface PortPlan {
   readonly gateways: readonly GatewayPorts[];
   readonly consensus: readonly { readonly metrics: number }[];
   readonly storage: readonly { readonly metrics: number }[];
-  /** Undefined: there is no backup service. */
+  /** Undefined if there is no backup service. */
   readonly backup: { readonly metrics: number } | undefined;
   /** `route` is undefined when there is one server only. */
   readonly nats: readonly { readonly client: number; readonly route: number | undefined }[];
@@ -49,7 +49,7 @@ type Bases = Pick<
   ClusterOptions,
   'nats' | 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort' | 'natsPort' | 'backups'
 > & {
-  /** Their numbers, from 1 on. */
+  /** The gateway numbers, starting at 1. */
   readonly gateways: readonly number[];
   readonly nodes: number;
   /** See `MemberList.portsOf`. */
@@ -65,7 +65,7 @@ interface Use {
 
 type Random = (low: number, high: number) => number;
 
-/** `base` and each offset; of a base of 0, any that are free. */
+/** The ports `base + offset` for each offset. A base of 0 means any free ports. */
 interface Run {
   readonly base: number;
   readonly offsets: readonly number[];
@@ -79,8 +79,8 @@ const FREE_PORT_MIN = 10_081;
 const LATER_TRIES_MAX = 100;
 
 /**
- * Throws `CommandError` when a port is in use, taken twice or out of range. `random(low, high)` is a
- * whole number of [low, high): where to look for a free port.
+ * Throws `CommandError` when a port is in use, taken twice or out of range. `random(low, high)`
+ * returns an integer in [low, high) at which to look for a free port.
  */
 export async function planPorts(bases: Bases, random = randomInt as Random): Promise<PortPlan> {
   const { nodes, nats, portsOf } = bases;
@@ -148,7 +148,10 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
   };
 }
 
-/** For the metrics of processes that come later: behind those of the plan, if these have a base. */
+/**
+ * Returns metrics ports for processes that are added later. With a base port, they follow the ports
+ * of the plan.
+ */
 export async function laterMetricsPorts(
   count: number,
   plan: PortPlan,
@@ -171,7 +174,7 @@ export async function laterMetricsPorts(
   return found.length === count ? found : anyFreePorts(count);
 }
 
-/** They stay claimed until this process ends. */
+/** The ports stay claimed until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
   return freePorts([{ base: 0, offsets: offsets(count) }], randomInt);
 }
@@ -218,7 +221,10 @@ export async function laterGatewayPorts(
   return { ...own, metrics: metrics as number, ...linkOf(link) };
 }
 
-/** The successor takes over the place and the ports, except that of links, by which the other nodes know it. */
+/**
+ * The successor takes over the position and the ports, except the link port, by which the other
+ * nodes know it.
+ */
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const heir = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
@@ -237,7 +243,7 @@ function linkOf(link: number | undefined): Pick<GatewayPorts, 'link'> {
   return link === undefined ? {} : { link };
 }
 
-/** So that its metrics get none of its own other ports. */
+/** Adds the gateway to the plan, so that none of its ports is chosen for its metrics. */
 function withGateway(plan: PortPlan, ports: Omit<GatewayPorts, 'metrics'>): PortPlan {
   return { ...plan, gateways: [...plan.gateways, { ...ports, metrics: 0 }] };
 }
@@ -257,12 +263,12 @@ export function allPorts(plan: PortPlan): readonly number[] {
   ];
 }
 
-/** The numbers above a base, or the next free ones, which are then taken. */
+/** Returns the ports of a run. For a base of 0, takes them out of `free`. */
 function numbersOf({ base, offsets }: Run, free: number[]): readonly number[] {
   return base === 0 ? free.splice(0, offsets.length) : offsets.map((offset) => base + offset);
 }
 
-/** 0, 1 … */
+/** Returns 0 to `count - 1`. */
 function offsets(count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => i);
 }
@@ -301,7 +307,7 @@ async function refuseUnusable(all: readonly Use[]): Promise<void> {
   if (first !== undefined) throw new CommandError(first);
 }
 
-/** Why the port cannot be listened on. */
+/** Returns why the port cannot be bound, or undefined if it can. */
 async function fault({ port, process, flag, host }: Use): Promise<string | undefined> {
   const outcome = await tryListen(host, port);
   if (typeof outcome !== 'string') {
@@ -314,7 +320,7 @@ async function fault({ port, process, flag, host }: Use): Promise<string | undef
   return `${process} cannot listen on ${hostPort(host, port)} (${outcome}): check KVSTORE_HOST and ${flag}`;
 }
 
-/** A free port for each number of the runs without a base, outside the runs that have one. */
+/** Finds a free port for each offset of the runs with base 0, avoiding the ports of the other runs. */
 async function freePorts(runs: readonly Run[], random: Random): Promise<number[]> {
   const low = FREE_PORT_MIN;
   const high = firstOutgoingPort();
@@ -322,10 +328,11 @@ async function freePorts(runs: readonly Run[], random: Random): Promise<number[]
   const asked = (port: number): boolean =>
     runs.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
   const found: number[] = [];
-  // Bound: a machine without free ports is found out after a few thousand tries.
+  // Give up after a few thousand tries, in case the machine has no free ports.
   for (let tries = 0; found.length < count && tries < 5_000; tries++) {
     const port = random(low, high);
-    // Why claimed first: probing the port could collide with the start of its process.
+    // Claim the port before probing it, or the probe could collide with another supervisor's
+    // starting process.
     if (asked(port) || !(await claim(port))) continue;
     const server = await tryListen(LOOPBACK, port);
     if (typeof server === 'string') continue;
@@ -337,8 +344,8 @@ async function freePorts(runs: readonly Run[], random: Random): Promise<number[]
 }
 
 /**
- * False if a supervisor has claimed the port. A claim is the UDP port of the same number: it leaves the TCP port to the
- * process that needs it, and ends with this one.
+ * False if a supervisor has claimed the port. A claim binds the UDP port of the same number, which
+ * leaves the TCP port free, and is released when this process exits.
  */
 async function claim(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();

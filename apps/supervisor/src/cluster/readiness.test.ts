@@ -24,7 +24,7 @@ async function gateway(name: string, answer: () => readonly [number, string]) {
   return { name, grpc: '', http: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Takes connections, and closes them without an answer. */
+/** Accepts connections, and closes them without an answer. */
 async function silentGateway(name: string) {
   const server = createServer((request) => request.socket.destroy());
   servers.push(server.listen(0, '127.0.0.1'));

@@ -10,7 +10,7 @@ const POLL_MS = 100;
 const ANSWER_MS_MAX = 2_000;
 
 export class Readiness {
-  /** By gateway; empty when all are ready. */
+  /** The reason for each gateway that is not ready. Empty when all are ready. */
   readonly #missing = new Map<string, string>();
 
   /** The last reason given by each gateway that is not ready. */
@@ -18,7 +18,7 @@ export class Readiness {
     return [...this.#missing].map(([name, why]) => `${name}: ${why}`);
   }
 
-  /** Resolves when all gateways have been ready, or are not there any more; rejects when aborted. */
+  /** Resolves when all gateways have been ready, or no longer exist; rejects when aborted. */
   async untilReady(
     gateways: readonly GatewayEntry[],
     isThere: (name: string) => boolean,
@@ -45,7 +45,7 @@ export class Readiness {
   }
 }
 
-/** Undefined when it answers 200, else why not. */
+/** Returns why the gateway is not ready, or undefined if it answers 200. */
 export async function notReady(gateway: AskedGateway): Promise<string | undefined> {
   const answer = await askGateway(gateway, {
     method: 'GET',

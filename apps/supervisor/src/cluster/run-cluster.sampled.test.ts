@@ -1,4 +1,4 @@
-/** A whole cluster of stand-ins under a real supervisor, killed with real signals. */
+/** Runs a cluster of stand-in processes under a real supervisor, and kills them with real signals. */
 import { once } from 'node:events';
 import {
   existsSync,
@@ -61,7 +61,7 @@ describe('a cluster', () => {
       { name: 'nats-1', url: expect.any(String), pid: first.pid, log: first.log },
     ]);
     for (const { pid, log, exit } of processes) {
-      // This group exists only if the process leads one.
+      // This process group exists only if the process is a group leader.
       const group = -(pid as number);
       expect(process.kill(group, 0)).toBe(true);
       expect(exit).toBeNull();
@@ -279,7 +279,7 @@ describe('a cluster', () => {
     expect(harness.stopOrder).toEqual(['gateway-2 leaves', 'gateway-2']);
     expect(config()).not.toContain('"gateway-gateway-2"');
     expect(supervisor.state().processes.map(({ name }) => name)).not.toContain('gateway-2');
-    // The answer to the first one may have been lost.
+    // Repeating the removal succeeds, because the first response may have been lost.
     expect(await harness.command('remove', 'gateway-2')).toMatchObject({ code: 0 });
   });
 
@@ -459,7 +459,7 @@ describe('a cluster', () => {
         expect(supervisor.err).toContain('add-node failed, and can be run again: EISDIR: ');
         rmdirSync(path);
       }
-      // A disk that was mounted for it is no data.
+      // An empty disk that was mounted for the node does not count as data.
       mkdirSync(join(harness.dataDir, 'node-4/lost+found'), { recursive: true });
       rmSync(join(harness.dataDir, 'logs/nats-1.log'));
       expect(await add()).toMatchObject({ kind: 'done', node: 'node-4' });
@@ -649,7 +649,7 @@ describe('from another terminal', () => {
 describe('a supervisor that is killed', () => {
   beforeAll(needsLinux);
 
-  /** NaN: there is none just now. */
+  /** Returns NaN if no sentinel is running at the moment. */
   const sentinelOf = (pid: number): number => {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ');
     return Number(

@@ -1,6 +1,7 @@
 /**
  * Runs a cluster in the foreground: locks the data directory, plans, spawns all processes, reports
- * when it is ready, and stops gracefully on SIGINT, SIGTERM or SIGHUP. A second signal kills.
+ * when it is ready, and stops gracefully on SIGINT, SIGTERM or SIGHUP. A second signal kills the
+ * processes.
  */
 import { assertNever, crash } from '@kvstore/std';
 import { relative } from 'node:path';
@@ -56,7 +57,8 @@ export async function runCluster(
   const beside = dataBeside(options.dataDir, '');
   for (const each of [odd, beside]) if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
-  // Why before the ports: it takes a moment, in which another process could take one.
+  // Do this before choosing ports: it takes a moment, during which another process could take a
+  // chosen port.
   const programs = await findPrograms(directory);
   const isOfNodes = options.layout === 'nodes';
   const gateways = isOfNodes
@@ -97,8 +99,8 @@ export async function runCluster(
 }
 
 /**
- * A data directory keeps its members: those that it was founded with, and who came and went since. So it does with
- * gateways, until a start says how many there are.
+ * A data directory remembers its members: the founders, and later additions and removals. It also
+ * remembers its gateways, unless `--gateways` sets their number.
  */
 function memberList(options: ClusterOptions, directory: ClusterDirectory): MemberList {
   const members = memberNodes(options, directory);
@@ -181,7 +183,7 @@ interface Announcement {
   readonly options: ClusterOptions;
   readonly supervisor: Supervisor;
   readonly terminal: Terminal;
-  /** As `performance.now()` gave it. */
+  /** A `performance.now()` timestamp. */
   readonly beganAt: number;
   readonly signal: AbortSignal;
 }

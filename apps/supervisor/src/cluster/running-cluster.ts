@@ -143,7 +143,7 @@ export class RunningCluster {
         `there is no ${name}; there are ${numbers.map(gatewayName).join(', ')}`,
       );
     }
-    // Why also for one that has left: an earlier reload may have failed.
+    // Reload even if the gateway was already removed, because an earlier reload may have failed.
     await this.#reloadNats();
   }
 
@@ -163,7 +163,7 @@ export class RunningCluster {
     if (number === undefined) await this.#grow(withBegun(members, replaced));
     else if (!members.numbers.includes(number)) await this.#grow(this.#withNew(number));
     const node = nodeName(number ?? members.highest + 1);
-    // Why also for an existing one: an earlier reload may have failed.
+    // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
     this.supervisor.startAnyOf(node);
     return node;
@@ -178,11 +178,11 @@ export class RunningCluster {
     );
   }
 
-  /** By the last of `members`. */
+  /** Adds the last node of `members`. */
   async #grow(members: MemberList): Promise<void> {
     const { directory, ports, options } = this.#input;
     const node = nodeName(members.highest);
-    // Why not the folder itself: it may be a disk that was mounted for this node.
+    // Check the subfolders, because the folder itself may be a disk that was mounted for this node.
     if (PARTS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
       throw new CommandError(`${node} has a data directory already: name another node`);
     }
@@ -229,7 +229,7 @@ export class RunningCluster {
     this.supervisor.startAnyOf(node);
   }
 
-  /** Off the list, and its directory is still where it was. */
+  /** Whether the node is off the member list, but its directory has not been moved yet. */
   #isHalfRemoved(name: string): boolean {
     const { members, directory } = this.#input;
     const number = numberOf(name);
@@ -244,7 +244,10 @@ export class RunningCluster {
     throw new CommandError(`there is no ${name}; there are ${numbers.map(nodeName).join(', ')}`);
   }
 
-  /** Written before anything is started by it. What cannot be written changes nothing here either. */
+  /**
+   * Saves the new plan before any process starts from it. If saving fails, the in-memory state is
+   * unchanged too.
+   */
   #plan(members: MemberList, ports: PortPlan): void {
     const next = { ...this.#input, members, ports };
     const plan = planCluster(next);
@@ -273,7 +276,10 @@ export class RunningCluster {
     }
   }
 
-  /** A stopped server reads it at its next start; one whose log was removed cannot confirm. */
+  /**
+   * A stopped server reads the configuration at its next start. A server whose log was removed
+   * cannot confirm the reload.
+   */
   #hasReloaded({ pid, log, offset }: { pid: number; log: string; offset: number }): boolean {
     if (!this.supervisor.running(App.nats).some((each) => each.pid === pid)) return true;
     return writtenSince(log, offset)?.includes(RELOADED) ?? true;
@@ -294,8 +300,8 @@ function numberOf(name: string): number {
 }
 
 /**
- * Kept, in case something in it is needed later. A folder that is a mount of its own cannot be
- * moved, and stays: the node has left all the same.
+ * Moves the data aside instead of deleting it, in case it is needed later. A mount point cannot be
+ * moved and stays, but the node is still removed.
  */
 function setAside(dataDir: string, node: string): string {
   const from = join(dataDir, node);

@@ -1,7 +1,8 @@
 /**
- * Stands in for a service or a nats-server: starts at once, answers `/readyz` when it has an HTTP
- * port, and ends on SIGTERM after a line in `<data>/events`; SIGUSR2 is another line. A file `<data>/behaviour/<name>` makes it
- * different: `start-error`, `not-ready`, `stale` (to SIGHUP) or `deaf` (to SIGTERM).
+ * Stands in for a service or a nats-server. Starts immediately, and answers `/readyz` if it has an
+ * HTTP port. On SIGTERM it appends a line to `<data>/events` and exits; on SIGUSR2 it only appends
+ * a line. The file `<data>/behaviour/<name>` selects a fault: `start-error`, `not-ready`, `stale`
+ * (ignores SIGHUP) or `deaf` (ignores SIGTERM).
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

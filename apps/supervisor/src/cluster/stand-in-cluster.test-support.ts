@@ -1,4 +1,4 @@
-/** The command with stand-ins for the services and the nats-servers, to be run by a test. */
+/** The cluster command with stand-ins for the services and the nats-servers, to be run by a test. */
 import { join } from 'node:path';
 import { parseCommand } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';

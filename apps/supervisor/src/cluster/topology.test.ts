@@ -1,4 +1,4 @@
-/** What the processes are told, and that they understand it. */
+/** Tests the environment that each process gets, and that the process can parse it. */
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -27,7 +27,7 @@ export interface ProcessPlan {
   readonly app: App;
   readonly node: string | null;
   readonly environment: Readonly<Record<string, string>>;
-  /** After those of its program. */
+  /** Appended to the arguments of the process's program. */
   readonly arguments: readonly string[];
   readonly metrics: string | null;
   readonly log: string;
@@ -48,27 +48,27 @@ const LOOPBACK = '127.0.0.1';
 
 export interface TopologyInput {
   readonly options: ClusterOptions;
-  /** Each has the ports at its place in the list. */
+  /** Each member gets the ports at its index in the list. */
   readonly members: MemberList;
   readonly ports: PortPlan;
   readonly directory: ClusterDirectory;
-  /** Of each nats-server. */
+  /** The JetStream file store limit of each nats-server. */
   readonly fileStoreBytes: number;
-  /** Of the supervisor. */
+  /** The supervisor's own environment. */
   readonly environment: Environment;
 }
 
 interface Planned extends TopologyInput {
-  /** Undefined: the processes speak without TLS to each other. */
+  /** Undefined if the processes do not use TLS with each other. */
   readonly tls: ClusterTls | undefined;
 }
 
-/** Also generates what is missing of the secrets and certificates, and writes the configurations of the nats-servers. */
+/** Also generates any missing secrets and certificates, and writes the configurations of the nats-servers. */
 export function planCluster(given: TopologyInput): ClusterPlan {
   const { options, ports } = given;
   const isOfNodes = options.layout === 'nodes';
   const input = { ...given, tls: options.isSecure ? new ClusterTls(options) : undefined };
-  // Why: it is for the user, too.
+  // Always create the client certificate, because the user needs it too.
   input.tls?.client();
   if (ports.nats.length > 0) writeNatsConfigs(input);
   const host = reachableHost(options.host);
@@ -170,7 +170,7 @@ function nodePlan(ports: GatewayPorts, input: Planned): ProcessPlan {
   const user = { role: App.node, name: node };
   const service = { name: node, app: App.node, node, metrics: ports.metrics, user };
   return servicePlan(service, input, {
-    // Why: the log is written by the threads that also read and write the files of the storage.
+    // Enlarge the thread pool, because log writes share it with the storage's file I/O.
     UV_THREADPOOL_SIZE: input.environment['UV_THREADPOOL_SIZE'] ?? '8',
     ...linkVariables(ports, input),
     KVSTORE_NODE_ID: node,
@@ -185,7 +185,7 @@ function linkVariables(
   { ports, environment }: Planned,
 ): Readonly<Record<string, string>> {
   if (ports.nats.length > 0) {
-    // Any free port: the nodes exchange it.
+    // Any free port will do, because the nodes announce their ports to each other.
     return { KVSTORE_LINK_PORT: environment['KVSTORE_LINK_PORT'] ?? '0' };
   }
   const places = ports.gateways.map(
@@ -212,14 +212,14 @@ function gatewayVariables(
   };
 }
 
-/** Clients replace their endpoints with these. On a wildcard address, only the user knows them. */
+/** Clients replace their endpoints with these URLs. On a wildcard address, only the user knows them. */
 function etcdClientUrls({ options, ports }: Planned): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
   const urls = ports.gateways.map(({ etcd = 0 }) => publicUrl(etcd, options));
   return { KVSTORE_ETCD_CLIENT_URLS: urls.join(',') };
 }
 
-/** What the user has not set. */
+/** Fills in the TLS settings of the public ports that the user has not set. */
 function publicTls(name: string, { options, tls }: Planned): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
   const { certFile, keyFile } = tls.service(name, true);
@@ -256,7 +256,7 @@ function servicePlan(
     app,
     node,
     environment: {
-      // As under `npm start`: otherwise glibc keeps the memory of large values for good.
+      // As under `npm start`: otherwise glibc never releases the memory of large values.
       MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
       ...inherited(environment),
@@ -308,8 +308,8 @@ function secretOf(
 }
 
 /**
- * Half of this machine: the services need the other half, and threads of nats-server that wake each
- * other on two cores cost more than they do.
+ * Half of the cores. The services need the other half, and on two cores, nats-server threads that
+ * wake each other cost more than they gain.
  */
 const NATS_THREADS = Math.max(1, Math.floor(availableParallelism() / 2));
 

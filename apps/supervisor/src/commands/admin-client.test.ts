@@ -1,4 +1,4 @@
-/** What a store that asks for credentials answers to the commands of `npm run cluster`. */
+/** Tests the commands of `npm run cluster` against a store that requires credentials. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { AdminClient } from './admin-client.ts';

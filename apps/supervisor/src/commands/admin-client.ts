@@ -36,7 +36,7 @@ export class Refused extends CommandError {
 export const CREDENTIALS =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user of the store, KVSTORE_CERT_FILE and KVSTORE_KEY_FILE its certificate';
 const TIMEOUT_S = 15;
-/** A process that does not answer is waited for as long. */
+/** How long a status request waits for an unresponsive process. */
 const STATUS_TIMEOUT_S = 2;
 
 export class AdminClient {
@@ -54,7 +54,10 @@ export class AdminClient {
     return this.#ask('GET', 'status', undefined, STATUS_TIMEOUT_S);
   }
 
-  /** With a gateway before 0.4.0, the check runs here. Undefined: `node` is not a member there. */
+  /**
+   * With a gateway before 0.4.0, the check runs here. In that case, returns undefined if `node` is
+   * not a member.
+   */
   async canStop(node: string): Promise<StopVerdict | undefined> {
     try {
       return await this.#ask<StopVerdict>('GET', `members/${node}/can-stop`);
@@ -80,7 +83,7 @@ export class AdminClient {
     return this.#ask('PUT', `members/${node}/priority`, { priority });
   }
 
-  /** Throws `Refused`, also when no gateway answers: a restarting one will soon. */
+  /** Throws `Refused`, even if no gateway answers, because a restarting gateway will answer soon. */
   async #ask<Answer = Members>(
     method: string,
     path: string,

@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
-/** As one node leaves it. */
+/** Creates a data directory as a standalone node leaves it. */
 function standalone(identity: object = IDENTITY): void {
   for (const part of ['consensus', 'storage']) {
     mkdirSync(join(dataDir, 'standalone', part, 'g0'), { recursive: true });

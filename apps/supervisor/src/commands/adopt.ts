@@ -1,6 +1,6 @@
 /**
  * `kvstore cluster adopt`: the data of a standalone node becomes that of the first member of a
- * cluster. Both keep the same files, in other folders:
+ * cluster. Both keep the same files, in different folders:
  *
  *   standalone/{identity.json, consensus/g0, storage/g0}
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
@@ -28,11 +28,14 @@ interface Adopted {
 }
 
 interface Identity extends Adopted {
-  /** Absent in what the first version wrote: a later one adds it at its start. */
+  /** Absent in files of the first version. Later versions add it at startup. */
   readonly founders?: Readonly<Record<string, string>>;
 }
 
-/** Resolves with what to do next. Rejects with `CommandError`, and has then changed nothing. */
+/**
+ * Resolves with instructions for the next steps. Rejects with `CommandError`, and has then changed
+ * nothing.
+ */
 export async function adoptNode(dataDir: string): Promise<string> {
   const alone = join(dataDir, STANDALONE);
   if (!existsSync(join(alone, IDENTITY))) {
@@ -54,7 +57,7 @@ export async function adoptNode(dataDir: string): Promise<string> {
     } finally {
       nodeLock.release();
     }
-    // Why only now: closing the lock looks for its files where they were.
+    // Clean up only now, because closing the lock looks for its files at their old paths.
     const { clearMember } = await import('@kvstore/disk');
     clearMember(join(dataDir, adopted.node));
     return nextSteps(dataDir, adopted);
@@ -87,7 +90,7 @@ async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopte
       throw new CommandError(`cannot rename ${alone} to ${to} (${code ?? 'unknown error'})`);
     });
   } catch (error) {
-    // Why: the next start would found an empty cluster of that one node.
+    // Remove the member list, or the next start would found an empty cluster of that one node.
     removeMemberList(directory);
     throw error;
   }
@@ -130,7 +133,7 @@ function refuseCluster(dataDir: string): void {
   );
 }
 
-/** `wanted`, or with the first number that no file has yet. */
+/** Returns `wanted`, with the lowest free number appended if that name is taken. */
 function freeName(folder: string, wanted: string): string {
   const taken = new Set(readdirSync(folder));
   let name = wanted;

@@ -9,13 +9,13 @@ import { notReady } from '../cluster/readiness.ts';
 
 export interface GatewayCommands {
   /**
-   * Asks the supervisor; resolves when the process is spawned. Without a name: the pending one,
-   * else the next.
+   * Asks the supervisor; resolves when the process is spawned. Without a name, resumes the pending
+   * gateway, or else uses the next free name.
    */
   addGateway(
     name: string | undefined,
   ): Promise<{ readonly name: string; readonly state: ClusterState }>;
-  /** Notifies the supervisor that it is ready. */
+  /** Notifies the supervisor that the gateway is ready. */
   gatewayAdded(name: string): Promise<void>;
   /** The names of all gateways. */
   gateways(): Promise<readonly string[]>;

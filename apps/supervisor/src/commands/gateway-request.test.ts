@@ -1,4 +1,4 @@
-/** A gateway with TLS is known by its own certificate (openssl in PATH). */
+/** A TLS gateway is recognised by its own certificate. Requires openssl on PATH. */
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -17,7 +17,7 @@ withOpenssl(
     const authority = new Authority(folder.path, 'ca');
     const own = authority.issue('own', { name: 'gateway' });
     const other = authority.issue('other', { name: 'gateway' });
-    // As it is saved for clients: with what has signed it.
+    // The certificate as it is saved for clients, together with its issuer.
     const certFile = join(folder.path, 'chain.crt');
     writeFileSync(certFile, Buffer.concat([own.cert, authority.ca]));
     const answers = [own, other].map(async ({ cert, key }) => {

@@ -1,4 +1,4 @@
-/** Sends a request to a gateway. Not with `fetch`, which does not support IPv6 zone ids. */
+/** Sends a request to a gateway. Does not use `fetch`, which does not support IPv6 zone ids. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
@@ -8,7 +8,7 @@ import type { GatewayEntry } from '../files/cluster-file.ts';
 
 export interface GatewayRequest {
   readonly method: string;
-  /** With the query. */
+  /** The path, including the query string. */
   readonly path: string;
   readonly body?: string;
   readonly timeoutMs: number;
@@ -21,7 +21,7 @@ export interface GatewayAnswer {
 
 export type AskedGateway = Omit<GatewayEntry, 'name' | 'grpc'>;
 
-/** Undefined when nothing answers, or not in time. */
+/** Returns undefined if there is no answer within the timeout. */
 export async function askGateway(
   gateway: AskedGateway,
   { method, path, body, timeoutMs }: GatewayRequest,
@@ -54,7 +54,7 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
   };
   return {
     protocol: 'https:',
-    // Why not undefined: then all authorities of Node.js would be trusted.
+    // Fall back to an empty list, because undefined would trust all default authorities of Node.js.
     ca: orNothing(() => new X509Certificate(readFileSync(certFile)).toString()) ?? [],
     allowPartialTrustChain: true,
     checkServerIdentity: () => undefined,
@@ -65,13 +65,16 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
   };
 }
 
-/** For a cluster that was started without one, as when its gateways do not require it. */
+/**
+ * The user's client certificate, for a cluster that was started without one, for example because
+ * its gateways do not require it.
+ */
 function certificateOfUser(env = process.env): GatewayEntry['client'] {
   const { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile } = env;
   return certFile && keyFile ? { cert_file: certFile, key_file: keyFile } : undefined;
 }
 
-/** Of a store with users, as `kvstore` reads it. */
+/** Reads user credentials from the same variables as `kvstore` does. */
 function authorizationOfUser(env = process.env): Readonly<Record<string, string>> {
   const { KVSTORE_USER: user, KVSTORE_PASSWORD_FILE: file, KVSTORE_PASSWORD: text } = env;
   if (!user) return {};
@@ -84,7 +87,7 @@ function authorizationOfUser(env = process.env): Readonly<Record<string, string>
   }
 }
 
-/** Without a token that can be read, the gateway says what is missing. */
+/** If the token cannot be read, sends none, and lets the gateway report what is missing. */
 function authorizationIn(tokenFile: string): Readonly<Record<string, string>> {
   try {
     return { authorization: `Bearer ${tokensIn(readFileSync(tokenFile))[0]}` };

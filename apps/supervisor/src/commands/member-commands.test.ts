@@ -1,4 +1,4 @@
-/** The steps of the member commands, against a cluster that answers as a test says. */
+/** Tests the steps of the member commands against a scripted cluster. */
 import type { AdminClient, Member, Members } from './admin-client.ts';
 import { Refused } from './admin-client.ts';
 import {
@@ -21,7 +21,7 @@ const voter = (node: string): Member => ({
   held_back: null,
 });
 
-/** Every member that is added is a learner for two looks. */
+/** A fake cluster, in which each added member stays a learner for two polls. */
 class Cluster {
   readonly done: string[] = [];
   members: readonly Member[] = ['node-1', 'node-2', 'node-3'].map(voter);

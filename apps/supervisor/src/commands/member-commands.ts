@@ -6,7 +6,8 @@
  *             supervisor is told: until then `add` without a name means this node
  *   remove    the member first; done when its processes have ended
  *   replace   add, then remove: a node that lost its disk comes back under another name, which the supervisor
- *             keeps until the lost one is gone. In the layout `nodes`, it then restarts on the ports of that one
+ *             keeps until the lost one is gone. In the layout `nodes`, it then restarts on the
+ *             ports of the lost node
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
@@ -37,7 +38,7 @@ export interface MemberCommands {
 }
 
 const POLL_MS = 100;
-/** A process that was spawned answers after a second or so, a leader is elected sooner. */
+/** A spawned process normally answers within about a second, and a leader is elected even sooner. */
 const ANSWER_WAIT_MS = 30_000;
 /** How long to wait without progress of a log, and for storages to flush. */
 const STALL_MS_MAX = 120_000;
@@ -54,7 +55,7 @@ export async function addMember(
 
 async function admit(commands: MemberCommands, node: string): Promise<void> {
   commands.progress(`${node} runs; it is added to the members`);
-  // Its processes may still be starting.
+  // Retry, because the node's processes may still be starting.
   await retry(() => commands.admin.add(node));
   await untilVoter(commands, node);
   commands.progress(`${node} is a voter`);
@@ -109,7 +110,10 @@ export async function setPriority(
   for (const line of lines) commands.progress(line);
 }
 
-/** Which members leadership goes to by priority, and which it passes by. An earlier cluster does not say. */
+/**
+ * Describes which higher-priority members will take the leadership, and which are held back.
+ * Earlier versions do not report this.
+ */
 function prospectsOf({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {
     const why = `has priority ${priority}, which is higher than that of ${leader}`;
@@ -134,7 +138,7 @@ export async function listMembers(admin: AdminClient): Promise<string> {
   return membersTable(members, Object.fromEntries(faults));
 }
 
-/** `faults`: by the name of the node. */
+/** `faults` is keyed by node name. */
 export function membersTable(
   { leader, members }: Members,
   faults: Readonly<Record<string, readonly string[]>>,

@@ -13,7 +13,7 @@ const SERVICES = [
 interface Faults {
   /** A process that does not come back. */
   readonly broken?: string;
-  /** Until they are renewed. */
+  /** Processes that are down until the upgrade restarts them. */
   readonly down?: readonly string[];
   readonly last?: readonly string[];
   /** A node that may not be stopped. */

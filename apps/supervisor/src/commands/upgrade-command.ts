@@ -3,8 +3,8 @@
  * time. Followers come first, the leader hands over before its turn, and gateways come last. An
  * interrupted upgrade can be run again.
  *
- * Invariant: no process that is ready is stopped unless all members and gateways are, and
- * `member can-stop` allows it. So the upgrade takes no majority away. Those at which an earlier
+ * Invariant: no process that is ready is stopped unless all members and gateways are, and `member
+ * can-stop` allows it. So the upgrade never breaks the majority. Processes at which an earlier
  * upgrade failed are replaced first, while they are not ready.
  */
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,15 +15,18 @@ import type { Outdated } from '../cluster/control-socket.ts';
 import type { WaitRequest } from './wait.ts';
 
 export interface UpgradeCommands {
-  /** All but the nats-servers. */
+  /** All processes except the nats-servers. */
   readonly processes: readonly ProcessEntry[];
-  /** For each step. */
+  /** The timeout of each step. */
   readonly timeoutMs: number;
-  /** The supervisor renews processes with this version from now on. */
+  /** Makes the supervisor use this version for the processes that it renews from now on. */
   takeBuild(): Promise<Outdated>;
-  /** Resolves with what is missing after the timeout; with nothing once they are ready. */
+  /**
+   * Resolves with an empty list once the processes are ready, or with what is still missing at the
+   * timeout.
+   */
   untilReady(request: WaitRequest): Promise<readonly string[]>;
-  /** Stops them in this order, and starts them in reverse. */
+  /** Stops the processes in this order, and starts them in reverse. */
   renew(names: readonly string[]): Promise<void>;
   status(): Promise<ClusterStatus>;
   canStop(node: string): Promise<StopVerdict | undefined>;
@@ -76,7 +79,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   if (pending?.length) commands.progress('new features can be used within a minute');
 }
 
-/** If only the leader is left, another member leads when this resolves. */
+/** Returns the next node to upgrade. If only the leader is left, transfers the leadership first. */
 async function nextNode(commands: UpgradeCommands, left: ReadonlySet<string>): Promise<string> {
   const { leader, members = [] } = (await commands.status()).groups[0] ?? {};
   const [follower] = [...left].filter((node) => node !== leader);

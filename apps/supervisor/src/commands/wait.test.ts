@@ -1,4 +1,4 @@
-/** What `wait` waits for, against a gateway that answers as a test says. */
+/** Tests the `wait` command against a scripted gateway. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

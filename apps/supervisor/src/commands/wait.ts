@@ -1,12 +1,12 @@
 /**
- * `kvstore cluster wait [NAME…]`: until the cluster serves, or until the named nodes and processes
- * do their part. A cluster that is still being built and started is waited for, too.
+ * `kvstore cluster wait [NAME…]` waits until the cluster serves, or until the named nodes and
+ * processes do their part. A cluster that is still being built and started is waited for, too.
  *
  *   the cluster   every gateway answers 200 to `/readyz`
  *   consensus     it answers, and follows the leader's log
  *   storage       it serves, and has applied what was committed when it was first checked
  *   gateway       it answers 200 to `/readyz`
- *   nats          it takes connections
+ *   nats          it accepts connections
  *   a node        its consensus and its storage
  */
 import { once } from 'node:events';
@@ -27,7 +27,7 @@ export type WaitOutcome =
   | { readonly kind: 'no-cluster' };
 
 export interface WaitRequest {
-  /** Of nodes and processes; none: the cluster. */
+  /** The nodes and processes to wait for. Empty means the whole cluster. */
   readonly names: readonly string[];
   readonly timeoutMs: number;
 }
@@ -153,7 +153,7 @@ function groupIn(body: string): Group | undefined {
   }
 }
 
-/** `goals`: by process, the entry that it has to have applied. */
+/** `goals` maps each process to the log index that it must have applied. */
 function memberFault(
   { name, app, node }: ProcessEntry,
   group: Group | string,

@@ -2,7 +2,7 @@
  * The files of the command below the data directory, readable by their owner only.
  *
  *   cluster-secret                     key of the frames' MAC, shared with a standalone node
- *   cluster-secret-also                one more that is accepted while it is changed; else empty
+ *   cluster-secret-also                a second secret, accepted during rotation; else empty
  *   tls/                               certificates, where the cluster speaks TLS: `cluster-tls.ts`
  *   cluster/lock                       held for the life of the supervisor
  *   cluster/control.sock               where other terminals reach it
@@ -45,7 +45,7 @@ export class ClusterDirectory {
     return this.#secret(join(this.dataDir, 'cluster-secret'));
   }
 
-  /** Path of the second secret: a file without one, until the user writes it there. */
+  /** Path of the second secret. The file is empty until the user writes a secret into it. */
   secondSecret(): string {
     const path = join(this.dataDir, 'cluster-secret-also');
     if (contentOf(path) === undefined) this.write(path, '');

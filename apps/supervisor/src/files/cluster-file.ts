@@ -18,7 +18,7 @@ export const App = {
   consensus: 'consensus',
   storage: 'storage',
   gateway: 'gateway',
-  /** Consensus, storage and gateway in one. */
+  /** Consensus, storage and gateway in one process. */
   node: 'node',
   backup: 'backup',
   nats: 'nats',
@@ -28,12 +28,12 @@ export type App = (typeof App)[keyof typeof App];
 export interface ProcessEntry {
   readonly name: string;
   readonly app: App;
-  /** The member that it is a part of; null for gateways and nats-servers. */
+  /** The member that the process belongs to; null for gateways and nats-servers. */
   readonly node: string | null;
-  /** The pid of its last run if it has exited; null if it never ran. */
+  /** The pid of the current or last run, or null if the process never ran. */
   readonly pid: number | null;
   readonly state: 'running' | 'exited';
-  /** Exit code or signal of the last time that it ended; null when it runs or never ran. */
+  /** The last exit code or signal, or null if the process is running or never ran. */
   readonly exit: number | string | null;
   readonly metrics: string | null;
   readonly log: string;
@@ -41,19 +41,19 @@ export interface ProcessEntry {
 
 export interface GatewayEntry {
   readonly name: string;
-  /** Absent when it is a process of its own. */
+  /** The node that hosts the gateway. Absent if the gateway is a separate process. */
   readonly node?: string;
   readonly http: string;
   readonly grpc: string;
-  /** The URL of its etcd port, if it has one. */
+  /** The URL of the gateway's etcd port, if it has one. */
   readonly etcd?: string;
-  /** Absolute; absent when it asks for no token. */
+  /** An absolute path. Absent if the gateway requires no token. */
   readonly auth_token_file?: string;
-  /** Absolute; absent without TLS. The gateway has this certificate. */
+  /** The absolute path of the gateway's certificate. Absent without TLS. */
   readonly cert_file?: string;
-  /** Absolute: the authority of that certificate, where the command has made it. */
+  /** The absolute path of the CA certificate, if the command generated it. */
   readonly ca_file?: string;
-  /** What commands show when the gateway asks for a certificate. */
+  /** The client certificate that commands present if the gateway requires one. */
   readonly client?: { readonly cert_file: string; readonly key_file: string };
 }
 
@@ -78,7 +78,7 @@ export function clusterFilePath(dataDir: string): string {
 /** Room for the next state to grow. */
 const GROWTH_BYTES = 4096;
 
-/** Throws system errors, and then leaves the previous state. */
+/** Throws system errors, leaving the previous file intact. */
 export function writeClusterFile(dataDir: string, state: ClusterState): void {
   const path = clusterFilePath(dataDir);
   const next = `${path}.new`;
@@ -88,7 +88,7 @@ export function writeClusterFile(dataDir: string, state: ClusterState): void {
   try {
     writeInPlace(next, Buffer.alloc(bytes.length + GROWTH_BYTES, ' '));
   } catch {
-    // There may be room when it is needed.
+    // Preallocation is best effort: there may be space again by the next write.
   }
 }
 
@@ -102,7 +102,7 @@ function writeInPlace(path: string, bytes: Uint8Array): void {
   }
 }
 
-/** What the last supervisor wrote; undefined when there was none, or it cannot be read. */
+/** Returns the state that the last supervisor wrote, or undefined if it is missing or unreadable. */
 export function readClusterFile(dataDir: string): ClusterState | undefined {
   try {
     return JSON.parse(decodeText(readFileSync(clusterFilePath(dataDir)))) as ClusterState;

@@ -1,4 +1,7 @@
-/** One supervisor, or one command that changes the files of a cluster that does not run, per data directory. */
+/**
+ * Locks a data directory for one supervisor, or for one command that changes the files of a stopped
+ * cluster.
+ */
 import { DiskError } from '@kvstore/std';
 import type { ClusterDirectory } from './cluster-directory.ts';
 import { readClusterFile } from './cluster-file.ts';

@@ -1,6 +1,7 @@
 /**
- * The certificates of `kvstore cluster --tls`, below `<data>/tls`: an authority, made once, one certificate for each
- * process, and one for a client. While that authority is there, every start speaks TLS: clients know the cluster by it.
+ * The certificates of `kvstore cluster --tls`, below `<data>/tls`: an authority, made once, one
+ * certificate for each process, and one for a client. While that authority exists, every start uses
+ * TLS, because clients identify the cluster by it.
  */
 import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -38,7 +39,7 @@ export class ClusterTls {
     return this.#authority.caFile;
   }
 
-  /** For users, and for the command's own requests. */
+  /** The client certificate for users, and for the command's own requests. */
   client(): CertificateFiles {
     return this.#authority.keep('client', { name: 'admin', hosts: [] });
   }
@@ -47,14 +48,14 @@ export class ClusterTls {
     return this.#authority.keep(name, { name, hosts: LOCAL });
   }
 
-  /** For NATS, and of a gateway also for its public ports. */
+  /** A service's certificate for NATS. A gateway also uses it on its public ports. */
   service(name: string, isGateway: boolean): CertificateFiles {
     const hosts = isGateway ? [...new Set([...LOCAL, ...namesOf(this.#host)])] : [];
     return this.#authority.keep(name, { name, hosts });
   }
 }
 
-/** By which others reach what listens on `host`. */
+/** The names and addresses by which others can reach a server that listens on `host`. */
 function namesOf(host: string): readonly string[] {
   if (!ALL_ADDRESSES.includes(host)) return [host.replace(/%.*/, '')];
   const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);

@@ -8,7 +8,7 @@ import { CommandError } from '../command-error.ts';
 export const GATEWAYS_MAX = 16;
 
 export interface GatewayList {
-  /** Ascending. */
+  /** The gateway numbers, in ascending order. */
   readonly numbers: readonly number[];
   /** A gateway added without a name and not yet seen ready. Repeating the command resumes it. */
   readonly begun?: number | undefined;
@@ -20,7 +20,7 @@ export function gatewayName(number: number): string {
   return `gateway-${number}`;
 }
 
-/** Throws `CommandError` when it is not the name of a gateway. */
+/** Throws `CommandError` if `name` is not the name of a gateway. */
 export function gatewayNumber(name: string): number {
   const number = Number(GATEWAY_NAME.exec(name)?.[1]);
   if (number <= GATEWAYS_MAX) return number;

@@ -1,7 +1,8 @@
 /**
- * Who the members are, for the next start of the supervisor: `<data>/cluster/members.json`, replaced as a
- * whole. `highest` is the highest number that a node ever had: names of removed members are used up.
- * A directory of an earlier version has none; there the processes in `cluster.json` are the members.
+ * The member list, for the next start of the supervisor: `<data>/cluster/members.json`, replaced as
+ * a whole. `highest` is the highest number that a node ever had: names of removed members are never
+ * reused. A directory of an earlier version has no such file; the processes in `cluster.json` are
+ * the members.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,12 +25,12 @@ export interface Begun {
 export interface MemberList {
   /** The founders, which never change: a member that has not begun must agree with the others. */
   readonly founders: readonly number[];
-  /** Of node-1, node-2 …, in the order in which they came. */
+  /** The node numbers (node-1, node-2 …), in the order in which the nodes were added. */
   readonly numbers: readonly number[];
   readonly highest: number;
   /** At most one plain addition, and one for each node being replaced. */
   readonly begun: readonly Begun[];
-  /** Undefined until one was added or removed: the start's options then decide. */
+  /** Undefined until a gateway is added or removed. Until then, the start options decide. */
   readonly gateways?: GatewayList | undefined;
   /** For each replacement, the number of the node whose public ports it has taken over. */
   readonly portsOf?: Readonly<Record<number, number>>;
@@ -41,7 +42,7 @@ export function nodeName(number: number): string {
   return `node-${number}`;
 }
 
-/** Undefined when it is not the name of a node. */
+/** Returns undefined if `name` is not a node name. */
 export function nodeNumber(name: string): number | undefined {
   const digits = NODE_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
@@ -52,7 +53,7 @@ export function readMemberList(directory: ClusterDirectory): MemberList | undefi
   const path = pathOf(directory);
   try {
     const list = JSON.parse(decodeText(readFileSync(path))) as MemberList;
-    // Why: earlier versions kept none.
+    // Files of earlier versions lack these fields.
     return { ...list, founders: list.founders ?? list.numbers, begun: list.begun ?? [] };
   } catch (error) {
     if (error instanceof DecodeError || error instanceof SyntaxError) {

@@ -1,4 +1,4 @@
-/** Copies what the processes of a cluster run: a package, as `scripts/build-package.mjs` lays it out. */
+/** Copies the package that the processes of a cluster run, as `scripts/build-package.mjs` lays it out. */
 import {
   copyFileSync,
   existsSync,
@@ -17,19 +17,20 @@ import { dirname, join } from 'node:path';
 const ADDONS = ['snappy', 'lz4-napi'];
 
 export interface Build {
-  /** The Node.js that runs it. */
+  /** The Node.js executable that runs the build. */
   readonly node: string;
-  /** Of the package: holds `dist/<app>/main.js`, and all that its processes read. */
+  /** The package root, which holds `dist/<app>/main.js` and all files that the processes read. */
   readonly root: string;
 }
 
-/** By the list of inputs that `scripts/bundle.mjs` leaves beside the package. */
+/** Detects a checkout by the list of inputs that `scripts/bundle.mjs` writes next to the package. */
 export function isInCheckout(root: string): boolean {
   return existsSync(join(root, '../inputs.json'));
 }
 
 export function copyBuild({ node, root }: Build, to: string): void {
-  // What `scripts/kvstore.sh` has fetched may be replaced with the package; any other Node.js stays.
+  // A Node.js that `scripts/kvstore.sh` has fetched may be replaced together with the package. Any
+  // other Node.js stays in place.
   const isOwnNode = node === join(root, 'node');
   for (const name of readdirSync(root)) {
     if (name !== 'node' || isOwnNode) linkAll(join(root, name), join(to, name));
@@ -39,7 +40,8 @@ export function copyBuild({ node, root }: Build, to: string): void {
     // `npm ci` deletes the Node.js of a checkout before it installs it.
     if (isInCheckout(root)) linkSync(node, join(to, 'node'));
   } catch {
-    // It is the system's, or on another disk: too large to copy, and not of this checkout.
+    // This Node.js is the system's, or on another disk. It is too large to copy, and not part of
+    // this checkout.
   }
 }
 
@@ -59,7 +61,10 @@ export function copyAddons(importer: string, to: string, names: readonly string[
   }
 }
 
-/** Links take no room, and building and installing write new files; a copy where there can be no link. */
+/**
+ * Uses hard links, which take no space and are safe because builds and installs write new files.
+ * Falls back to copying.
+ */
 function linkAll(from: string, to: string): void {
   if (statSync(from).isDirectory()) {
     for (const name of readdirSync(from)) linkAll(join(from, name), join(to, name));

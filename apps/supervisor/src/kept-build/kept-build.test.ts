@@ -20,7 +20,7 @@ const FILES = ['dist/node/main.js', 'modules/kvstore/chunk.js', 'libs/process/pa
 /** Stands for `dist` of a checkout, or of the installed package. */
 let dist: string;
 let root: string;
-/** Of a cluster. */
+/** The cluster's folder. */
 let folder: string;
 
 beforeEach(() => {
@@ -50,7 +50,7 @@ function buildInCheckout(text: string): void {
 const textsIn = (build: string): readonly string[] =>
   FILES.map((file) => readFileSync(join(build, file), 'utf8'));
 
-/** Prints where the build is, and holds it until its input ends. */
+/** A script that prints the path of the kept build, and holds the build until stdin closes. */
 const holder = `
   import { keepBuild } from ${JSON.stringify(join(import.meta.dirname, 'kept-build.ts'))};
   const [root, folder] = process.argv.slice(1);
@@ -60,7 +60,7 @@ const holder = `
 `;
 const words = ['--conditions=kvstore-source', '--input-type=module-typescript', '-e', holder];
 
-/** Of a supervisor that has ended again. */
+/** Runs a supervisor until it exits, and returns the path of the build that it kept. */
 const keptFor = (node = process.execPath): string =>
   spawnSync(node, [...words, `${root}/`, folder], { input: '', encoding: 'utf8' }).stdout.trim();
 
@@ -92,7 +92,7 @@ test("if the build cannot be kept, the checkout's build runs, with a notice", ()
   ]);
 });
 
-/** What `npm install` puts there, with a Node.js that the package has fetched. */
+/** Simulates `npm install`, including a Node.js binary that the package has downloaded. */
 function installPackage(text: string): void {
   writePackage(text);
   copyFileSync(process.execPath, join(root, 'node'));
@@ -141,7 +141,7 @@ test('the addons that npm has installed beside the package are kept with it', ()
 });
 
 test('only starting a cluster triggers a build', () => {
-  // Stands in for the bundler, which inherits it.
+  // The bundler process inherits this preload script, which runs in its place.
   const preload = `if (process.argv[1].endsWith('bundle.mjs')) {
     require('node:fs').appendFileSync(${JSON.stringify(join(root, 'built'))}, 'once');
     process.exit(3);

@@ -1,11 +1,14 @@
 /**
- * The build that a cluster was started with, kept for as long as it runs: a process that is started again is of the
+ * Keeps a copy of the build that a cluster was started with, so that a restarted process has the
  * same version, whatever is pulled, installed or built meanwhile.
  *
- * Of a checkout a copy is `dist/running/<n>`, locked by the supervisor that runs it. The next one takes the first that is
- * free, and copies again only when there is another build: at the same place, V8 finds the code that it has compiled before.
- * Of the installed package it is `cluster/running` in the data directory: npm replaces the folder of the package, which may
- * belong to another user. Each upgrade makes a further copy, since processes of the build before still run.
+ * In a checkout, the copy is `dist/running/<n>`, locked by the supervisor that runs it. The next
+ * supervisor takes the first free folder, and copies again only if the build has changed: at the
+ * same path, V8 reuses its compiled code.
+ *
+ * For an installed package, the copy is `cluster/running` in the data directory, because npm
+ * replaces the package folder, which may also belong to another user. Each upgrade makes a further
+ * copy, since processes of the previous build are still running.
  */
 import {
   existsSync,
@@ -24,8 +27,8 @@ import { isExecutable } from '../processes/executables.ts';
 const COPIES_MAX = 64;
 
 /**
- * Of the package at `root`. `folder`: of the cluster, and of no other supervisor. Without room for a copy it is the
- * build at `root` itself, which is told.
+ * Keeps a copy of the package at `root`. `folder` belongs to this cluster alone. If there is no
+ * room for a copy, prints a notice and returns the build at `root` itself.
  */
 export async function keepBuild(
   root: string,
@@ -43,7 +46,10 @@ export async function keepBuild(
   }
 }
 
-/** For an upgrade. It is `present` if that is a copy of `from` already. Rejects with `CommandError`. */
+/**
+ * Keeps a copy of `from` for an upgrade. Returns `present` if that already is such a copy. Rejects
+ * with `CommandError`.
+ */
 export async function keepNewerBuild(from: Build, present: Build, folder: string): Promise<Build> {
   try {
     if (textOf(join(present.root, '../state')) === stateOf(from)) return present;
@@ -59,7 +65,7 @@ function upgradesIn(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).filter((name) => /^running-\d+$/.test(name)) : [];
 }
 
-/** `ofPackage`: where an installed package goes. */
+/** `ofPackage` is the destination if the build is an installed package. */
 async function keep(from: Build, ofPackage: string): Promise<Build> {
   const place = isInCheckout(from.root)
     ? await freePlace(join(from.root, '../running'))
@@ -76,7 +82,7 @@ async function keep(from: Build, ofPackage: string): Promise<Build> {
   return { node: isExecutable(node) ? node : from.node, root: build };
 }
 
-/** A part of a copy would only take room. */
+/** Removes a partial copy on failure, because it would only waste space. */
 function copy(from: Build, to: string): void {
   try {
     copyBuild(from, to);
@@ -86,7 +92,7 @@ function copy(from: Build, to: string): void {
   }
 }
 
-/** Throws where no program can be run, as on a disk that is mounted so. */
+/** Throws if programs cannot be run from `path`, as on a `noexec` mount. */
 function placeIn(path: string): string {
   mkdirSync(path, { recursive: true });
   const probe = join(path, 'probe');
@@ -102,7 +108,7 @@ async function freePlace(folder: string): Promise<string> {
   for (let number = 1; number <= COPIES_MAX; number += 1) {
     const place = join(folder, String(number));
     try {
-      // It is held until the supervisor ends.
+      // The lock is held until the supervisor exits.
       acquireDirectoryLock(place);
       return place;
     } catch (error) {
@@ -112,7 +118,7 @@ async function freePlace(folder: string): Promise<string> {
   throw new Error(`${COPIES_MAX} clusters run from this checkout`);
 }
 
-/** Differs after every build and every installation. */
+/** Returns a fingerprint that changes with every build and every installation. */
 function stateOf({ node, root }: Build): string {
   const apps = readdirSync(join(root, 'dist'));
   return [node, ...apps.map((app) => join(root, 'dist', app, 'main.js'))]

@@ -1,6 +1,7 @@
 /**
- * What a start does on a machine without nats-server. It falls back to the layout `nodes`, and says so, only if that
- * overrides nothing: no flag asks for NATS, and the cluster did not run on NATS the last time.
+ * Chooses the layout. On a machine without nats-server, the start falls back to the layout `nodes`,
+ * and says so, only if that overrides nothing: no flag asks for NATS, and the cluster did not run
+ * on NATS the last time.
  */
 import type { ClusterOptions, RunCommand } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';
@@ -9,7 +10,7 @@ import { findNatsServer, HOW_TO_INSTALL_NATS, type NatsSearch } from './nats-bin
 
 export interface ChosenLayout {
   readonly options: ClusterOptions;
-  /** Absent if the cluster runs none. */
+  /** Absent if the cluster runs no nats-server. */
   readonly natsServer?: string;
 }
 

@@ -1,4 +1,4 @@
-/** The nats-servers have room for what the configuration lets the archive take. */
+/** The file store of the nats-servers must have room for the configured size of the archive. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

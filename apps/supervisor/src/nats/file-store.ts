@@ -1,6 +1,7 @@
 /**
- * How much of its disk each nats-server may fill: the archived log, and as much again for what is about to
- * be deleted or was left by an earlier cluster. Beyond that the archive waits, and writes go on.
+ * How much of its disk each nats-server may fill: the archived log, and as much again for what is
+ * about to be deleted or was left by an earlier cluster. Beyond that the archive waits, and writes
+ * continue.
  */
 import { loadConfig, processSources } from '@kvstore/config';
 import type { Environment } from '../cli/arguments.ts';

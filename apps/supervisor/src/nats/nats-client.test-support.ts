@@ -1,4 +1,4 @@
-/** The few words of the NATS protocol that show what a user may do. */
+/** A minimal NATS client, sufficient to test a user's permissions. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { eventually } from '@kvstore/testing';
@@ -27,7 +27,7 @@ export class NatsClient {
     this.#socket.write(`${lines.join('\r\n')}\r\n`);
   }
 
-  /** Everything that came so far. */
+  /** Everything received so far. */
   get text(): string {
     return this.#received;
   }
@@ -39,7 +39,7 @@ export class NatsClient {
     );
   }
 
-  /** What the server says to the lines, up to its answer to a ping after them. */
+  /** Sends the lines followed by a PING, and returns the server's output up to the PONG. */
   async answerTo(...lines: readonly string[]): Promise<string> {
     this.#received = '';
     this.send(...lines, 'PING');

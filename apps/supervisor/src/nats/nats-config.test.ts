@@ -59,7 +59,7 @@ const FILE_STORE_BYTES = 1_000_000;
 
 const passwordOf = (role: string): string => `1e5 "secret" of ${role}`;
 
-/** With certificates by the authority in `by` of the test's folder. */
+/** Adds certificates signed by the authority in the subfolder `by` of the test's folder. */
 function withTls(config: NatsClusterConfig, by = 'tls'): NatsClusterConfig {
   const authority = Authority.open(join(directory, by), by);
   const { caFile } = authority;
@@ -199,7 +199,7 @@ test('servers speak TLS to each other, and reject a server with a certificate fr
   );
 });
 
-/** By the first server of `config`, the second one of `stranger`. */
+/** Asserts that the first server of `config` rejects the second server of `stranger`. */
 async function expectRefused(
   config: NatsClusterConfig,
   stranger: NatsClusterConfig,

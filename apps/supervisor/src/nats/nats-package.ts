@@ -2,8 +2,9 @@
  * Unpacks nats-server from the package of Debian or Ubuntu, without privileges. apt checks the download against the
  * signed lists of the machine's own sources.
  *
- * Invariant: the target appears by one rename, after the program has run and reported a supported version. So neither
- * an interrupted download nor two at once can leave a broken server in the cache.
+ * Invariant: the target appears by one rename, after the program has run and reported a supported
+ * version. So neither an interrupted download nor two concurrent ones can leave a broken server in
+ * the cache.
  */
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
@@ -15,7 +16,7 @@ export type NatsBinary =
 
 const VERSION_MIN = '2.9.10';
 const STEP_MS_MAX = 120_000;
-/** Without a network, the caller should get its answer soon. */
+/** Fail fast if there is no network. */
 const APT_OPTIONS = ['-qq', '-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10'];
 
 interface Workplace {
@@ -66,7 +67,8 @@ function download(place: Workplace): void {
       '-o',
       `Dir::Cache=${place.cwd}`,
     ];
-    // Its status is not checked: it also fails for a broken source that has nothing to do with this package.
+    // The exit status is ignored, because the update also fails for a broken source that has
+    // nothing to do with this package.
     spawnSync('apt-get', [...own, 'update'], { ...place, stdio: 'ignore', timeout: STEP_MS_MAX });
     run(place, 'apt-get', ...own, 'download', 'nats-server');
   }

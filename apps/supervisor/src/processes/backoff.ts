@@ -7,7 +7,7 @@ const STABLE_MS = 10_000;
 export class Backoff {
   #restarts = 0;
 
-  /** The pause after a run of this length. */
+  /** Returns the delay before a restart, given the uptime of the last run. */
   after(uptimeMs: number): number {
     if (uptimeMs >= STABLE_MS) this.#restarts = 0;
     return backoffMs(RESTART, this.#restarts++);

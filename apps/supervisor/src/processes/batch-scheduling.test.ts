@@ -3,7 +3,7 @@ import { needsLinux } from '@kvstore/testing';
 import { batchScheduled } from './batch-scheduling.ts';
 import type { Program } from './supervised-process.ts';
 
-/** Prints its scheduling policy (field 41 of proc_pid_stat(5); 3: SCHED_BATCH) and its pid. */
+/** A script that prints its scheduling policy (field 41 of proc_pid_stat(5); 3: SCHED_BATCH) and its pid. */
 const PRINT = `
   const stat = require('node:fs').readFileSync('/proc/self/stat', 'utf8');
   console.log(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[38], process.pid);

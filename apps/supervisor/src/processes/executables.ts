@@ -1,13 +1,13 @@
-/** Executable files by name. */
+/** Finds executable files by name. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** The first of these directories' files of this name that can be executed. */
+/** Returns the first executable file with this name in `directories`. */
 export function findExecutable(name: string, directories: readonly string[]): string | undefined {
   return directories.map((directory) => join(directory, name)).find(isExecutable);
 }
 
-/** `path`: what PATH says; undefined: nothing. */
+/** Splits the value of PATH. Returns no directories if it is undefined. */
 export function directoriesOf(path: string | undefined): readonly string[] {
   return (path ?? '').split(delimiter).filter((each) => each !== '');
 }

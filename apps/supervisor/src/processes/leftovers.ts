@@ -12,7 +12,10 @@ import { signal } from './signal.ts';
 const GONE_POLL_MS = 10;
 const GONE_WAIT_MS = 5_000;
 
-/** Resolves with their names when they are gone. Throws `CommandError` if they survive. */
+/**
+ * Resolves with the names of the killed processes once they have exited. Throws `CommandError` if
+ * they survive.
+ */
 export async function killLeftovers(dataDir: string): Promise<readonly string[]> {
   const processes = readClusterFile(dataDir)?.processes ?? [];
   const left = processes.filter(({ pid }) => pid !== null && belongsTo(pid, dataDir));

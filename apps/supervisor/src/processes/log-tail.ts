@@ -7,7 +7,10 @@ const SHOWN_LENGTH_MAX = 500;
 /** Skips stack frames, and what Node prints around an uncaught error. */
 const NOISE = /^(\s|Node\.js v|\}?$)/;
 
-/** Of what was written since `offset`; undefined when there is nothing, or the log cannot be read. */
+/**
+ * Returns the last meaningful line written since `offset`, or undefined if there is none or the log
+ * cannot be read.
+ */
 export function lastLine(path: string, offset: number): string | undefined {
   const lines = writtenSince(path, offset)?.split('\n') ?? [];
   return lines.findLast((line) => !NOISE.test(line))?.slice(0, SHOWN_LENGTH_MAX);

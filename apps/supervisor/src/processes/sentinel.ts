@@ -18,7 +18,7 @@ const AGAIN_MS = 1_000;
 
 export class Sentinel {
   #groups: readonly number[] = [];
-  /** Undefined while it cannot be spawned. */
+  /** Undefined while the shell cannot be spawned. */
   #shell: ChildProcess | undefined;
   #released = false;
 
@@ -31,7 +31,7 @@ export class Sentinel {
     this.#shell?.stdin?.write(`${groups.join(' ')}\n`);
   }
 
-  /** Nothing is killed any more. */
+  /** Lets the sentinel exit without killing anything. */
   release(): void {
     this.#released = true;
     this.#shell?.stdin?.end('\n');
@@ -52,13 +52,16 @@ export class Sentinel {
       return;
     }
     this.#shell = shell;
-    // Why: the pipe breaks when somebody kills the shell, and then there is a new one.
+    // Ignore the broken pipe if the shell is killed, because a new shell is spawned.
     shell.stdin?.on('error', () => undefined);
     shell.once('exit', () => this.#spawn());
     shell.once('error', () => this.#spawnLater());
   }
 
-  /** No process, no file descriptor: the cluster goes on without one for the moment. */
+  /**
+   * Retries after running out of processes or file descriptors. Meanwhile the cluster runs without
+   * a sentinel.
+   */
   #spawnLater(): void {
     setTimeout(() => this.#spawn(), AGAIN_MS).unref();
   }

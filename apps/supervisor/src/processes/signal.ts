@@ -3,7 +3,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {
-    // EPERM is what macOS says of a group in which everything has ended.
+    // macOS reports EPERM for a group whose processes have all exited.
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ESRCH' && code !== 'EPERM') throw error;
   }

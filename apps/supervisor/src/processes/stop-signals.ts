@@ -1,6 +1,6 @@
 /**
- * The signals that end a cluster: the first begins a graceful stop, a later one kills. npm passes a
- * signal on that the terminal has sent to both, so one Ctrl-C arrives twice, and counts once.
+ * The signals that end a cluster: the first begins a graceful stop, a later one kills. One Ctrl-C
+ * arrives twice, from the terminal and forwarded by npm, and counts once.
  */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const SAME_SIGNAL_MS = 500;

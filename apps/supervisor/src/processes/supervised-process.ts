@@ -3,7 +3,7 @@
  * log, restarted with backoff when it exits, unless it was stopped.
  *
  * Invariants
- *   1. at most one child lives; `pid` is its number and its group's
+ *   1. at most one child lives; `pid` is both its process id and its group id
  *   2. after `stop` or `kill` nothing is started until `start`
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -15,14 +15,14 @@ import { fatalWords, lastLine } from './log-tail.ts';
 import { signal } from './signal.ts';
 import type { ProcessPlan } from '../cluster/topology.ts';
 
-/** What runs an app: the command and its first arguments. */
+/** The command and the first arguments that run an app. */
 export type Program = readonly [command: string, ...rest: readonly string[]];
 
 export interface SupervisedProcessOptions {
   readonly plan: ProcessPlan;
   readonly program: Program;
   readonly restart: boolean;
-  /** After every change of `pid` or `exit`. */
+  /** Called after every change of `pid` or `exit`. */
   readonly changed: () => void;
   /** Prints a line to the terminal. */
   readonly notice: (line: string) => void;
@@ -31,7 +31,7 @@ export interface SupervisedProcessOptions {
 interface Run {
   readonly child: ChildProcess;
   readonly startedAt: number;
-  /** Where its output begins in the log. */
+  /** The offset in the log at which this run's output begins. */
   readonly logOffset: number;
 }
 
@@ -60,12 +60,12 @@ export class SupervisedProcess {
     return this.#plan;
   }
 
-  /** For its next start. */
+  /** Sets the plan for the next start. */
   replan(plan: ProcessPlan): void {
     this.#plan = plan;
   }
 
-  /** For its next start. */
+  /** Sets the program for the next start. */
   reprogram(program: Program): void {
     this.#program = program;
   }
@@ -74,7 +74,7 @@ export class SupervisedProcess {
     return this.#program;
   }
 
-  /** Undefined unless it runs. */
+  /** Undefined unless the process is running. */
   get pid(): number | undefined {
     return this.#run?.child.pid;
   }
@@ -89,19 +89,19 @@ export class SupervisedProcess {
     return this.#exit;
   }
 
-  /** It runs, or waits to be restarted. */
+  /** Whether the process is running, or waiting to be restarted. */
   get isWanted(): boolean {
     return this.#run !== undefined || this.#again !== undefined;
   }
 
-  /** Spawns it. No effect on a running one. */
+  /** Spawns the process, unless it is already running. */
   start(): void {
     this.#wanted = true;
     this.#backoff.reset();
     if (this.#run === undefined) this.#spawn();
   }
 
-  /** SIGTERM, and SIGKILL when it has not ended after the grace period. Resolves when it has. */
+  /** Sends SIGTERM, then SIGKILL after the grace period. Resolves when the process has exited. */
   async stop(graceMs: number): Promise<void> {
     this.#unwant();
     const child = this.#run?.child;
@@ -113,7 +113,7 @@ export class SupervisedProcess {
     clearTimeout(overdue);
   }
 
-  /** No effect on one that does not run. */
+  /** Has no effect if the process is not running. */
   send(name: NodeJS.Signals): void {
     this.#signal(name);
   }
@@ -141,7 +141,7 @@ export class SupervisedProcess {
     try {
       spawned = this.#launch();
     } catch (error) {
-      // No space for its log, no file descriptor or no process: treated like an exit.
+      // Running out of log space, file descriptors or processes is treated like an exit.
       this.#failed(error instanceof Error ? error.message : String(error));
       return;
     }

@@ -3,8 +3,8 @@
  * order, and described by `cluster.json` after every change.
  *
  * Invariants: the sentinel knows of every child that lives, so none outlives the supervisor; the
- * file names a child before anything else is done with it. It knows nothing of what the processes
- * do; their programs are given to it.
+ * file names a child before anything else is done with it. The supervisor knows nothing of what the
+ * processes do; their programs are given to it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOG_ROTATION, rotateByRename } from '@kvstore/lifecycle';
@@ -82,7 +82,7 @@ export class Supervisor {
     this.#changed();
   }
 
-  /** Spawns one that does not run. Throws `CommandError`. */
+  /** Spawns a stopped process. Throws `CommandError`. */
   start(name: string): void {
     const one = this.#find(name);
     if (one.pid !== undefined) throw new CommandError(`${name} is running (pid ${one.pid})`);
@@ -90,17 +90,20 @@ export class Supervisor {
     if (one.pid === undefined) throw new CommandError(`${name} cannot be started: see its log`);
   }
 
-  /** No effect when it runs. Throws `CommandError`. */
+  /** Like `start`, but has no effect if the process is running. Throws `CommandError`. */
   startIdle(name: string): void {
     if (this.#find(name).pid === undefined) this.start(name);
   }
 
-  /** Of a node: what does not run is spawned. Throws `CommandError`. */
+  /** Spawns the processes of a node that are not running. Throws `CommandError`. */
   startAnyOf(node: string): void {
     for (const { plan, pid } of this.#partsOf(node)) if (pid === undefined) this.start(plan.name);
   }
 
-  /** Another plan for the same data directory: whoever is new has not run yet, whoever is gone has ended. */
+  /**
+   * Switches to a new plan for the same data directory. Added processes are not started yet, and
+   * removed ones must have exited.
+   */
   replan(plan: ClusterPlan): void {
     if (this.#stopping) throw new CommandError('the cluster is stopping');
     const known = new Map(this.#processes.map((each) => [each.plan.name, each]));
@@ -125,8 +128,8 @@ export class Supervisor {
   }
 
   /**
-   * Stops them in this order, and starts them in reverse with the new programs. Rejects with
-   * `CommandError`.
+   * Stops the processes in this order, and starts them in reverse with the new programs. Rejects
+   * with `CommandError`.
    */
   async renew(names: readonly string[]): Promise<void> {
     const some = names.map((name) => this.#find(name));
@@ -136,7 +139,7 @@ export class Supervisor {
     for (const name of names.toReversed()) this.startIdle(name);
   }
 
-  /** Resolves when the processes of a node have ended; they stay so. */
+  /** Stops the processes of a node without restarting them, and resolves when they have exited. */
   async dismiss(node: string): Promise<void> {
     await Promise.all(this.#partsOf(node).map((each) => each.stop(STOP_GRACE_MS)));
   }
@@ -154,21 +157,21 @@ export class Supervisor {
     await one.stop(STOP_GRACE_MS);
   }
 
-  /** Those of an app that run now. */
+  /** The running processes of an app. */
   running(app: App): readonly { readonly pid: number; readonly log: string }[] {
     return this.#processes.flatMap(({ plan, pid }) =>
       plan.app === app && pid !== undefined ? [{ pid, log: plan.log }] : [],
     );
   }
 
-  /** Resolves when it has ended; it stays so until `start`. Rejects with `CommandError`. */
+  /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
     const one = this.#find(name);
     if (!one.isWanted) throw new CommandError(`${name} is not running`);
     await one.stop(STOP_GRACE_MS);
   }
 
-  /** Services first, then the bus under them. Resolves when all have ended. */
+  /** Stops the services first, then the bus that they use. Resolves when all have exited. */
   async stopAll(): Promise<void> {
     this.#stopping = true;
     clearInterval(this.#logs);

@@ -1,4 +1,4 @@
-/** `advise`: each finding as a paragraph, because its sentences do not fit a table. */
+/** `advise` prints each finding as a paragraph, because whole sentences do not fit a table. */
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 

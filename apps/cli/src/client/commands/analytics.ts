@@ -1,4 +1,4 @@
-/** `du`, `aggregate` and `top`. What a table covers goes to standard error. */
+/** `du`, `aggregate` and `top`. Notes on the scope of a table go to standard error. */
 import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';

@@ -10,7 +10,7 @@ import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Session } from '../session.ts';
 
-/** Of a line. No record is so long, so what is cut off here is a fault in any case. */
+/** No valid record is this long, so a line that is truncated here is a fault anyway. */
 const LINE_BYTES_MAX = 64 * 1024;
 
 export const auditVerify: ClientCommand = {
@@ -43,7 +43,8 @@ export const auditVerify: ClientCommand = {
     for (const path of former)
       notice(`${path}, the secret from before a recovery, is also used as a key`);
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
-    // Why in this order: the files then have at least what is anchored, even if a gateway writes and rotates them.
+    // Fetch the anchors before reading the files. The files then contain every anchored record,
+    // even if a gateway is writing and rotating them.
     const anchors = given.has('offline') ? [] : await anchorsOf(session);
     const opened: (readonly [string, FileHandle])[] = [];
     try {
@@ -83,7 +84,7 @@ function keyFilesOf(given: Arguments): readonly string[] {
   );
 }
 
-/** The copies that `kvstore recover` has left beside a cluster secret. */
+/** Returns the former secrets that `kvstore recover` has saved next to a cluster secret. */
 function formerSecretsOf(path: string): readonly string[] {
   const [folder, prefix] = [dirname(path), `${basename(path)}${FORMER_SECRET_MARK}`];
   try {
@@ -95,7 +96,7 @@ function formerSecretsOf(path: string): readonly string[] {
   }
 }
 
-/** As the gateway reads it. */
+/** Reads the secret the same way as the gateway. */
 function readSecret(path: string): string {
   try {
     const secret = decodeLine(readFileSync(path));

@@ -9,7 +9,7 @@ import type { Session } from '../session.ts';
 import { shownProgress } from './restore.ts';
 
 const POLL_MS = 100;
-/** Consecutive answers that report neither progress nor a result. */
+/** The maximum number of consecutive replies that report neither progress nor a result. */
 const QUIET_MAX = 10;
 const UNEXPLAINED = {
   code: 'UNAVAILABLE',
@@ -60,13 +60,13 @@ const now: ClientCommand = {
   summary: 'Makes a backup of the cluster, and waits for it',
   async run(session) {
     let before = await backupsOf(session);
-    // Why: one that is being made may lack what was written just now.
+    // Wait for a backup that is already running, because it may lack the latest writes.
     while (before.running?.job === 'backup') {
       await sleep(POLL_MS);
       before = await backupsOf(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
-      // Why: without the list, an old backup would be taken for the new one.
+      // Why: without the list, an old backup would be mistaken for the new one.
       throw errorOf(before.trouble);
     }
     const known = new Set(before.entries.map(({ id }) => id));
@@ -103,7 +103,7 @@ const verify: ClientCommand = {
 
 export const backupCommands: readonly ClientCommand[] = [list, now, verify];
 
-/** Fails if the ranges of a destination are unknown, because no rows would mean that it has none. */
+/** Fails if the ranges of a destination are unknown, because empty output would suggest that it has none. */
 async function listRanges({ output }: Session, backups: Backups): Promise<void> {
   await output.rows(periodsOf(backups));
   for (const each of destinationsOf(backups)) if (each.trouble) notice(shownHealth(each));
@@ -202,7 +202,10 @@ function shownHealth({ target, restorable_to: time, backup, trouble }: Destinati
   return `${target}: FAILING: ${trouble.message}. At the last check: ${point}. ${trouble.remedy}`;
 }
 
-/** `find` returns the result once the work is done. `explain` may know an error that is cleared already. */
+/**
+ * `find` returns the result once the work is done. `explain` can supply an error that has already
+ * been cleared.
+ */
 async function untilDone(
   session: Session,
   find: (entries: readonly Entry[]) => Entry | undefined,

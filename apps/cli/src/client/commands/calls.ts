@@ -1,4 +1,4 @@
-/** Operations with their fields as JSON. */
+/** Commands that take the request of an operation as JSON. */
 import { type Arguments, conflict, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
@@ -81,7 +81,10 @@ const call: ClientCommand = {
   },
 };
 
-/** A missing value is valid, but it is rarely meant. The store has accepted the form of the request. */
+/**
+ * A put without a value is valid, but rarely intended. The store has already validated the shape of
+ * the request.
+ */
 function warnOfEmptyPuts(request: object): void {
   const lists = {
     ...request,

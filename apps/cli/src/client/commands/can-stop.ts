@@ -1,4 +1,4 @@
-/** `member can-stop`: whether the cluster goes on without a node, as an exit code. */
+/** `member can-stop`: reports by exit code whether the cluster stays available without a node. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type KvClient, KvError, millisecondsOf } from '@kvstore/client';
 import { checkStop, type StopVerdict } from '@kvstore/contract';

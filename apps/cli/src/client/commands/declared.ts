@@ -1,6 +1,7 @@
 /**
- * A command for each declared operation that has none of its own: `MemberAdd` is `kvstore member add NODE`. Fields of its path
- * and required ones are positional arguments, the others are options; the comments of the declaration are the help.
+ * Generates a command for each declared operation that has no dedicated one: `MemberAdd` is
+ * `kvstore member add NODE`. Path fields and required fields are positional arguments, the others
+ * are options; the comments of the declaration are the help.
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';
@@ -18,14 +19,14 @@ const NAMES: Partial<Record<Declared, string>> = {
   WhoAmI: 'whoami',
 };
 
-/** Its last word is the verb: `ApiKeyCreate` is `api-key create`. */
+/** The last word of the operation is the verb: `ApiKeyCreate` is `api-key create`. */
 export function nameOf(operation: Declared): string {
   const words = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
   const verb = words.length > 1 ? words.pop() : undefined;
   return NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');
 }
 
-/** The client sets them. */
+/** Fields that the client sets itself. */
 const OWN = ['namespace', 'idempotency_key'];
 
 export function declaredCommand(name: OperationName): ClientCommand {
@@ -96,7 +97,7 @@ function optionOf(field: FieldSchema, text: string): Option {
   };
 }
 
-/** In the JSON form of the API. */
+/** Converts the command-line values of a field to the JSON form of the API. */
 async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<Row> {
   const { name, type, rule } = field;
   const [text = ''] = texts.slice(-1);

@@ -1,6 +1,9 @@
 import { KvError } from '@kvstore/client';
 
-/** Whether the gateway has refused a request because it does not know this field. It has no code of its own for that. */
+/**
+ * Whether the gateway has refused a request because it does not know this field. There is no
+ * dedicated error code for this case.
+ */
 export function lacksField(error: unknown, field: string): boolean {
   return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes(`"${field}"`);
 }

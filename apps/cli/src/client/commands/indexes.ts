@@ -109,7 +109,7 @@ const watch: ClientCommand = {
     const after = given.number('from-revision');
     const match = matchOf(given);
     const deliver = deliveryOf(session, given);
-    // This query also detects that there is no server.
+    // This query also fails early if no server is running.
     const { revision = 0 } = await session.kv.call('IndexQuery', {
       name: index,
       ...match,

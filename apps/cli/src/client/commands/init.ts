@@ -1,4 +1,4 @@
-/** `init`: says in a sentence whether it has founded a store, and returns when that store can be used. */
+/** `init` reports whether it has founded a store, and returns once the store is usable. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type KvClient, KvError } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
@@ -23,7 +23,7 @@ export const init: ClientCommand = {
   },
 };
 
-/** False: the time has run out. */
+/** Waits for `count` voters. Returns false on timeout. */
 async function untilVoters(kv: KvClient, count: number): Promise<boolean> {
   const endMs = performance.now() + JOIN_MS;
   while (performance.now() < endMs) {

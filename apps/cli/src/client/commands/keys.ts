@@ -1,4 +1,4 @@
-/** Commands for single keys, and several of them in one go. */
+/** Commands that read or write one key, or several keys at once. */
 import { type Arguments, conflict, type Options, UsageError, wholeNumber } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { Entry, KvClient, PutOptions, WriteConditions, Written } from '@kvstore/client';
@@ -59,7 +59,8 @@ const get: ClientCommand = {
       }
       return;
     }
-    // Why whole in JSON: it is asked for by name. A table shows the size.
+    // JSON output includes large values, because the keys were requested by name. A table shows
+    // only their size.
     const entries = await kv.getMany(given.words, { ...options, omitLarge: !output.isJson });
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
@@ -72,7 +73,7 @@ const get: ClientCommand = {
   },
 };
 
-/** The whole entry as JSON. */
+/** JSON output has the whole entry. A table has only the key and the value. */
 export function rowOf(entry: Entry, { isJson }: { readonly isJson: boolean }): Row {
   return isJson ? { ...entry.toJSON() } : { key: entry.key, value: shownValue(entry) };
 }
@@ -132,7 +133,7 @@ const put: ClientCommand = {
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
         const value = values[i] as string | Uint8Array;
-        // Why bytes: a text of the type JSON would be written as a string of JSON.
+        // Send bytes, because a string with a JSON content type would be encoded as a JSON string.
         const isTyped = type !== undefined && typeof value === 'string';
         const result = await kv.put(key, isTyped ? Buffer.from(value) : value, options);
         const stored =
@@ -154,9 +155,11 @@ const put: ClientCommand = {
 };
 
 /**
- * Programs read a value by its content type: the text `false` in place of JSON is truthy. Why after the write: a new key costs no
- * request, and the answer is about exactly the version that was replaced. A user who may not read it gets no warning.
- * Returns whether it has warned.
+ * Warns if a write has changed the content type, and returns whether it warned. Programs decode a
+ * value by its type: `false` stored as text instead of JSON is truthy.
+ *
+ * The check runs after the write, so a new key costs no extra request, and exactly the replaced
+ * version is compared. A user who may not read that version gets no warning.
  */
 async function warnOfNewType(
   kv: KvClient,
@@ -179,7 +182,7 @@ async function warnOfNewType(
   return true;
 }
 
-/** Why not numbers: counters and settings are usually kept as text. */
+/** Numbers do not count as JSON here, because counters and settings are usually stored as text. */
 function looksLikeJson(value: string | Uint8Array): boolean {
   try {
     return /^[[{tfn]/.test(jsonIn(value, 'the value'));
@@ -211,7 +214,8 @@ const patch: ClientCommand = {
   details:
     'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
     `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
-  // Why no --ttl: a gateway of 0.2.0 would set it, drop the patch and report success.
+  // There is no --ttl, because a 0.2.0 gateway would set the TTL, drop the patch and report
+  // success.
   options: VERSION_CONDITIONS,
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;

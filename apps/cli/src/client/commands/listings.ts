@@ -71,7 +71,7 @@ const ls: ClientCommand = {
   },
 };
 
-/** Keys and folders in their order; a folder ends with `/`. */
+/** Yields keys and folders in order. A folder name ends with `/`. */
 export async function* folder(
   kv: KvClient,
   { limit = Infinity, ...request }: RequestOf<'List'>,

@@ -1,4 +1,7 @@
-/** The lines of `mirror export`. It reads only the past, which a fenced region still serves. */
+/**
+ * Produces the lines of `mirror export`. All reads are at past revisions, which a fenced region
+ * still serves.
+ */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -21,11 +24,12 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
   }
 }
 
-/** `after`: the cursor before the change. */
+/** Fetches the value of a change if it was omitted. `after` is the cursor before the change. */
 async function withValue(kv: KvClient, change: Change, after: string): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;
   if (!omitted) return others;
-  // Why not always from the feed: a gateway of an earlier release cannot do that.
+  // Use the feed only for binary keys, because a gateway of an earlier release cannot serve large
+  // values from it.
   const whole = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
   if (whole === undefined) {
     throw new CommandError(
@@ -36,7 +40,10 @@ async function withValue(kv: KvClient, change: Change, after: string): Promise<R
   return { ...others, value, encoding, content_encoding };
 }
 
-/** The other lines must not be lost over one that an earlier release cannot complete. */
+/**
+ * If an earlier release cannot supply a large value, warn and continue, so that the other lines are
+ * not lost.
+ */
 function withoutValue(change: Change, error: unknown): Row {
   if (!lacksField(error, 'large_value')) throw error;
   notice(
@@ -50,7 +57,7 @@ async function fromFeed(kv: KvClient, { id }: Change, after: string) {
   return changes.find((change) => change.id === id && !change.omitted_bytes);
 }
 
-/** Why a listing: a gateway of 0.2.0 cannot `get` the keys `.` and `..` at a revision. */
+/** Uses a listing, because a 0.2.0 gateway cannot `get` the keys `.` and `..` at a revision. */
 async function fromListing(kv: KvClient, change: Change) {
   const { namespace = '', key = '', mod_revision: revision = 0 } = change;
   const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));

@@ -1,4 +1,4 @@
-/** Commands for the role of a store. */
+/** Commands that show and change the mirror role of a store. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
@@ -76,7 +76,7 @@ const promote: ClientCommand = {
     const request = {
       force: given.has('force'),
       incomplete: given.has('incomplete'),
-      // Why only if given: a gateway of an earlier release refuses these fields.
+      // Send these fields only if given, because a gateway of an earlier release rejects them.
       ...(given.has('skip-sinks') && { skip_sinks: true }),
       ...(given.has('dry-run') && { dry_run: true }),
     };
@@ -135,14 +135,17 @@ export const mirrorCommands: readonly ClientCommand[] = [
   exportWrites,
 ];
 
-/** For `kvstore status`. */
+/** Formats the mirror line of `kvstore status`. */
 export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror): string {
   const age = typeof ageMs === 'number' ? `, ${(ageMs / 1_000).toFixed(1)} s old` : '';
   const copying = state ? `, ${state}, lag ${lag ?? 0}${age}` : '';
   return `${role}${copying}${detail ? `. ${detail}` : ''}`;
 }
 
-/** A build may take longer than a request. The primary takes writes meanwhile. */
+/**
+ * Retries the call while indexes are being built, which may take longer than one request. The
+ * primary accepts writes meanwhile.
+ */
 async function afterIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Reply> {
   for (let tries = 1; ; tries++) {
     try {

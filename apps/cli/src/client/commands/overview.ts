@@ -1,4 +1,7 @@
-/** `status`, `metrics` and `member list`: what a person looks for, within the width of a terminal. `-o json` has the whole answer. */
+/**
+ * `status`, `metrics` and `member list` print a summary that fits the width of a terminal. `-o
+ * json` prints the full reply.
+ */
 import type { ReplyOf } from '@kvstore/client';
 import { faultLineOf } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
@@ -130,7 +133,7 @@ export function statusRow(reply: Status): Row {
   };
 }
 
-/** Why each field is named: an unset one keeps its column. */
+/** Lists each field explicitly, so that an unset field keeps its column. */
 function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>): Row {
   return {
     gateway,

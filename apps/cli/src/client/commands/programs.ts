@@ -10,7 +10,10 @@ import type { Ended, RunOptions } from '../programs/run-program.ts';
 import { durationOf, secondsOf } from '../session.ts';
 import { plainBytes } from '../values.ts';
 
-/** Why loaded here: most commands start no program, and loading what that needs takes as long as they do. */
+/**
+ * Imported lazily: most commands start no program, and loading this module takes as long as a whole
+ * command.
+ */
 export async function runProgram(program: readonly string[], options: RunOptions): Promise<Ended> {
   return (await import('../programs/run-program.ts')).runProgram(program, options);
 }
@@ -62,7 +65,7 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
   return warnings;
 }
 
-/** Linux takes no more for `NAME=value` and the NUL after it. */
+/** The Linux limit for `NAME=value`, including the terminating NUL. */
 const VARIABLE_BYTES_MAX = isLinux() ? 131_072 : Infinity;
 
 export async function variablesOf(
@@ -104,7 +107,7 @@ function variableOf(rest: string): string {
   return /^\d/.test(name) ? `_${name}` : name;
 }
 
-/** Undefined when no variable can hold it. */
+/** Returns undefined if an environment variable cannot hold the value. */
 export function decodeValue(bytes: Uint8Array): string | undefined {
   if (bytes.includes(0)) return undefined;
   try {
@@ -156,7 +159,8 @@ const lock: ClientCommand = {
     const held = await kv
       .lock(name, {
         ttl,
-        // So the program has exited before another process can acquire the lock.
+        // The margin ensures that the program has exited before another process can acquire the
+        // lock.
         margin: graceMs / 1_000,
         ...(waitMs !== undefined && { wait: waitMs / 1_000 }),
         ...(value !== undefined && { value }),
@@ -185,13 +189,16 @@ const lock: ClientCommand = {
       }
       process.exitCode = exitCode;
     } finally {
-      // It ends by itself, too.
+      // If the release fails, the lease expires anyway.
       await held.lease.release({ timeout: '2s' }).catch(() => undefined);
     }
   },
 };
 
-/** In milliseconds. It is taken from the time to live, and the renewals need the other half. */
+/**
+ * Returns the grace period in milliseconds. It may use at most half of the time to live, because
+ * renewals need the other half.
+ */
 function graceOf(given: Arguments, ttlSeconds: number): number {
   const ttlMs = ttlSeconds * 1_000;
   const grace = given.text('grace');
@@ -203,7 +210,10 @@ function graceOf(given: Arguments, ttlSeconds: number): number {
   );
 }
 
-/** The key of a lock has a lease. This only improves a message, so a read that fails counts as no. */
+/**
+ * A lock key has a lease, and an ordinary key has none. The result only improves a message, so a
+ * failed read returns false.
+ */
 async function isOrdinaryKey(kv: KvClient, name: string): Promise<boolean> {
   const entry = await kv.get(name, { omitLarge: true, timeout: '2s' }).catch(() => undefined);
   return entry !== undefined && entry.lease === undefined;

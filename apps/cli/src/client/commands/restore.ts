@@ -12,7 +12,7 @@ import type { Session } from '../session.ts';
 type State = NonNullable<ReplyOf<'Restore'>['restore']>;
 
 const POLL_MS = 300;
-/** The service resumes after a restart, so the command waits that long. */
+/** How long the command tolerates an unresponsive service, which resumes the restore after a restart. */
 const SILENCE_MS_MAX = 60_000;
 
 export const restore: ClientCommand = {
@@ -61,7 +61,7 @@ function warn(text: string): void {
   notice(`warning: ${text}`);
 }
 
-/** The same error whether the service refuses at once, or later. */
+/** Builds the same error whether the service rejects the restore immediately or later. */
 function failed(message: string, reason: string): CommandError {
   return new CommandError(`${message} (${reason})`, ExitCode.failed, reason);
 }
@@ -75,7 +75,8 @@ function refused(error: unknown): never {
 function requestOf(given: Arguments) {
   const prefix = given.text('prefix') ?? '';
   const variable = process.env['KVSTORE_NAMESPACE'] ?? '';
-  // Why not the variable alone: it would silently leave out all other namespaces.
+  // KVSTORE_NAMESPACE applies only with a prefix. On its own, it would silently exclude all other
+  // namespaces.
   const other = prefix === '' ? '' : variable;
   if (variable !== other && !given.has('namespace')) {
     warn('all namespaces are restored, whatever KVSTORE_NAMESPACE says: --namespace restores one');
@@ -93,7 +94,8 @@ function requestOf(given: Arguments) {
 
 /** Polls until the restore has ended. Throws if it failed. */
 async function ended({ kv }: Session, begun: State, progress: Progress): Promise<State> {
-  // Why a ticket: the restore may bring users back, and then the credentials of this command are no longer valid.
+  // Poll with a ticket, because the restore may bring users back, and then the credentials of this
+  // command are no longer valid.
   const asked = { restore_ticket: begun.ticket ?? '' };
   let state = begun;
   let heardMs = performance.now();
@@ -126,7 +128,10 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
   throw failed(`${message}. ${remedy}`, code);
 }
 
-/** A ticket does not show the key at which a restore has failed. The caller's own credentials may. */
+/**
+ * Polling by ticket does not reveal the key at which a restore failed, so ask again with the
+ * caller's own credentials.
+ */
 async function withKeyName(kv: Session['kv'], state: State): Promise<State> {
   try {
     const shown = (await kv.call('BackupList', {})).backups?.restore;
@@ -142,7 +147,7 @@ const UNITS: Readonly<Record<string, string>> = {
   replaying: 'entries of the log',
 };
 
-/** `copying, 1,200 of 5,000 keys`. */
+/** Formats progress, such as `copying, 1,200 of 5,000 keys`. */
 export function shownProgress({ phase = '', done = 0, of }: State): string {
   if (of === undefined) return phase;
   const [now, all] = [done, of].map((number) => number.toLocaleString('en'));
@@ -193,7 +198,7 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   none: 'not set in the backup or the cluster',
 };
 
-/** One line for all that had the same outcome. */
+/** Returns one line for each group of settings with the same outcome. */
 function settingsOf({ settings }: State): readonly string[] {
   if (settings === undefined) return [];
   const names = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).filter(

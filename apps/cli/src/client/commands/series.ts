@@ -122,7 +122,8 @@ const importFile: ClientCommand = {
     let done = { samples: 0, revision: 0 };
     await withSource(file, async (source) => {
       for await (const { series, samples: part } of appendsIn(source, fileName, options)) {
-        // Why dates: the client would repeat the warning about numbers that look like seconds.
+        // Pass `Date` objects, or the client would repeat the warning about numbers that look like
+        // seconds.
         const samples = part.map(({ time, value }) => ({ time: new Date(time), value }));
         const { revision } = await kv.series(series).append(samples, retention);
         done = { samples: done.samples + samples.length, revision };
@@ -223,7 +224,7 @@ async function showFirst(appends: AsyncIterable<Append>, output: Output): Promis
   notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
 }
 
-/** `onDoubt` gets the message about a number that does not look like milliseconds. */
+/** `onDoubt` receives the warning about a number that does not look like milliseconds. */
 function timesIn(
   given: Arguments,
   options: readonly string[],

@@ -18,7 +18,7 @@ import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
 
-/** The writer, or a dry run. */
+/** Receives the imported records: either the writer or a dry run. */
 interface Destination {
   add(record: Imported): Promise<void> | void;
   flush?(): Promise<void>;
@@ -51,7 +51,8 @@ const exportKeys: ClientCommand = {
     let hasExpiredKey = false;
     const at = revision === undefined ? {} : { revision };
     const doubtful = new Set<string>();
-    // A listing shows invalid UTF-8 as U+FFFD. No key has that name, unless it is listed twice.
+    // A listing shows invalid UTF-8 as U+FFFD. Such a name is not the real key if it cannot be read
+    // back, or if it is listed twice.
     const checkName = async (key: string): Promise<void> => {
       if (doubtful.has(key) || (await kv.get(key, at)) === undefined) throw notText(key);
       doubtful.add(key);

@@ -1,4 +1,4 @@
-/** `kvstore traverse`: the nodes that the edges of an index lead to. */
+/** `kvstore traverse` lists the graph nodes that are reachable over the edges of an index. */
 import { UsageError } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';

@@ -1,4 +1,7 @@
-/** User commands. A password is never an argument, which every process of the machine could read. */
+/**
+ * User commands. A password is never passed as an argument, because every process on the machine
+ * could read it.
+ */
 import { conflict, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
@@ -9,7 +12,7 @@ import { namespaceArgument } from './quotas.ts';
 
 const numbers = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
 
-/** Its namespace is a positional argument, like a user name. The default is `--namespace`. */
+/** The namespace is a positional argument, like a user name. The default is `--namespace`. */
 const setLimit: ClientCommand = {
   name: 'limit set',
   usage: '[NAMESPACE]',
@@ -94,7 +97,7 @@ const set: ClientCommand = {
   },
 };
 
-/** Why not empty: the store takes that for "keep the password". */
+/** Rejects an empty password, which the store would read as "keep the password". */
 async function passwordIn(file: string): Promise<string> {
   const password =
     file === '-' ? await typedPassword() : await readText(file, 'the password', decodeLine);

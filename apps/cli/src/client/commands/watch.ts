@@ -36,7 +36,7 @@ export const watch: ClientCommand = {
     const from = given.number('from');
     const current = given.has('current');
     const deliver = deliveryOf(session, given);
-    // Also detects that there is no server.
+    // This request also fails early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
     await deliver(range, current ? { current } : { fromRevision: from ?? revision });
   },
@@ -67,16 +67,16 @@ function rowOf(event: WatchEvent, isJson: boolean): Row {
     const why = isJson ? { left: true } : { value: '(left the result)' };
     return { revision, type, key, ...(event.left && why) };
   }
-  // `import` reads these lines, and has no use for the order of an index.
+  // Omit the index `order`, because `import` reads these lines and has no use for it.
   return isJson
     ? { ...event.entry.toJSON(), revision, type, order: undefined }
     : { revision, type, key, value: shownValue(event.entry) };
 }
 
-/** Linux takes 128 KiB for a variable with its name. */
+/** Linux limits an environment variable, including its name, to 128 KiB. */
 const VARIABLE_MAX = 65_536;
 
-/** Whether this process has to exit, too. */
+/** Runs the program for one event. Returns whether this process must exit too. */
 async function runFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;
   const input = event.type === 'put' ? await plainBytes(event.entry) : new Uint8Array();
@@ -97,7 +97,7 @@ async function runFor(event: WatchEvent, program: readonly string[]): Promise<bo
   return isStopped;
 }
 
-/** The newest event of each key that has come since the last one was taken, in the order of these events. */
+/** Yields events in order. While the consumer is busy, only the newest pending event of each key is kept. */
 async function* newest(events: ReturnType<KvClient['watch']>): AsyncGenerator<WatchEvent> {
   const waiting = new Map<string, WatchEvent>();
   let wake: (() => void) | undefined;

@@ -32,7 +32,7 @@ export type ColumnType = 'text' | 'number' | 'boolean';
 /** Numbers in other forms may be codes: `007`, `+4930123`, `555 123 456`, `12e3`, or an id of 16 digits. */
 const PLAIN_NUMBER = /^[−-]?(?:0|[1-9]\d{0,14})(?:[.,]\d+)?(?:e[+-]\d+)?$/i;
 const GROUPED_FRACTION = /^[^.]*[.]\d+$|^[^,]*,\d+$/;
-/** Tells `5 kg` and `$5` from codes such as `12a`. */
+/** Distinguishes `5 kg` and `$5` from codes such as `12a`. */
 const UNIT_SIGN = /[\p{Sc}%°\s]/u;
 const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
 const ESCAPE = /\\[nrt\\']/;
@@ -56,7 +56,7 @@ export class Column {
   #firstSentinel: Example | undefined;
   #firstRounded: Example | undefined;
   #firstComma: Example | undefined;
-  /** The first cell in quotes that needs none. */
+  /** The first cell that is quoted although it does not need quotes. */
   #firstQuoted: Example | undefined;
 
   constructor(header: Row, index: number, type: ColumnType | undefined, options: CellOptions) {
@@ -69,7 +69,7 @@ export class Column {
     this.#type = type;
   }
 
-  /** For the first pass over the file. */
+  /** Examines a row during the first pass over the file. */
   note(row: Row, isQuoted: boolean): void {
     const { line } = row;
     const whole = this.#cellOf(row);
@@ -91,7 +91,7 @@ export class Column {
     if (type !== 'number') this.#firstText ??= { cell, line };
   }
 
-  /** The name or the position of the column, for an option. */
+  /** The name or the position by which an option can refer to this column. */
   get reference(): string {
     return referenceTo(this.#header, this.index);
   }
@@ -140,8 +140,8 @@ export class Column {
   }
 
   /**
-   * `1,2` may be a list. Throws `Unreadable` if another column has decimal points, and returns a warning if
-   * commas also separate the cells.
+   * Checks decimal commas, since `1,2` may also be a list. Throws `Unreadable` if another column
+   * has decimal points, and returns a warning if commas also separate the cells.
    */
   checkCommas(withPoints: Column | undefined): string | undefined {
     if (this.#firstComma === undefined || !this.hasMark('comma')) return undefined;
@@ -161,7 +161,7 @@ export class Column {
     return this.#type === 'number' && this.decimals.mark === mark;
   }
 
-  /** `"name":value`. Undefined for an empty cell. Throws `Unreadable`. */
+  /** Returns the cell as `"name":value`, or undefined if it is empty. Throws `Unreadable`. */
   member(row: Row): string | undefined {
     const cell = this.#cellOf(row);
     if (cell === '' || this.#isMissingNumber(cell)) return undefined;
@@ -203,14 +203,17 @@ export class Column {
     );
   }
 
-  /** Says how a column with this cell can have numbers. */
+  /** Returns advice on how to store the column as numbers despite this cell. */
   #remedyFor(cell: string): string {
     if (isNumber(cell)) return `store numbers with ${advised('number-columns', this.reference)}`;
     return remedyForText(cell, this.#unit) ?? 'correct the cell';
   }
 }
 
-/** Names the option for a cell that stands in the place of a number. `unitInUse` is that of the other cells. */
+/**
+ * Suggests the option that handles a non-numeric cell in a numeric column. `unitInUse` is the unit
+ * of the other cells.
+ */
 export function remedyForText(cell: string, unitInUse: string | undefined): string | undefined {
   const unit = unitOf(cell);
   if (unit !== undefined) {

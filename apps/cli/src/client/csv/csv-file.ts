@@ -13,7 +13,7 @@ import { type CsvOptions, hasQuoting } from './options.ts';
 import { QuoteTracker } from './quote-tracker.ts';
 
 export interface Row {
-  /** Where it begins, from 1. */
+  /** The 1-based line on which the row begins. */
   readonly line: number;
   readonly cells: readonly string[];
   /** Has 1 at the position of each cell in quotes. Only `rowsWithQuotes` sets it. */
@@ -25,13 +25,13 @@ export interface Preview {
   readonly rows: readonly Row[];
 }
 
-/** The line of a header that `--header` gives. */
+/** The line number assigned to a header from `--header`. */
 export const GIVEN_HEADER_LINE = 0;
 
-/** The comma is last, because the cells of the other files often have one. */
+/** The comma is last, because files with other separators often have commas in their cells. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
-/** Parsed at once. A preview needs little more. */
+/** Bytes parsed at a time. A preview needs little more than one piece. */
 const PIECE_BYTES = 8_192;
 const PLAIN_QUOTES = 'if quotes are plain text, add --quote none';
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -92,12 +92,12 @@ export class CsvFile {
     return previews;
   }
 
-  /** Throws `Unreadable`, after the rows before the mistake. */
+  /** Throws `Unreadable` at a malformed row, after yielding the rows before it. */
   rows(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
     return this.#parse(separator, firstLine, {});
   }
 
-  /** Like `rows`, with the member `quotes`. */
+  /** Like `rows`, but also sets `quotes` on each row. */
   rowsWithQuotes(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
     const tracker = hasQuoting(this.#options)
       ? new QuoteTracker(separator, this.#options)
@@ -124,7 +124,8 @@ export class CsvFile {
       relax_column_count: true,
       trim: true,
       max_record_size: Limits.valueBytesMax,
-      // The parser does not count empty cells for the size of a row. Further separators become the text of one last cell.
+      // The parser does not count empty cells toward the row size limit. Separators beyond this
+      // number become the text of one last cell.
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
         const quotes = tracker?.takeRow();
@@ -179,7 +180,10 @@ async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
   }
 }
 
-/** Why not an option of the parser: it would check the quotes of the lines that it skips. */
+/**
+ * Skips lines before parsing, because the parser's own option would check the quotes in the skipped
+ * lines.
+ */
 async function* fromLine(texts: AsyncIterable<string>, firstLine: number): AsyncGenerator<string> {
   let [line, rest] = [1, ''];
   for await (const text of texts) {
@@ -207,7 +211,7 @@ export function widthOf({ cells }: Row): number {
   return cells.findLastIndex((cell) => cell !== '') + 1;
 }
 
-/** A row of another width has lost cells, or has them in the wrong columns. */
+/** A row with a different number of cells has either lost cells, or has them in the wrong columns. */
 export function checkWidth(
   row: Row,
   first: Row,
@@ -234,14 +238,17 @@ export function checkWidth(
   );
 }
 
-/** The line below a header in Markdown, or in the output of a database's shell. */
+/**
+ * Whether the row is the horizontal rule below a header, as in Markdown or the output of a database
+ * shell.
+ */
 export function isRule(row: Row): boolean {
-  // A row such as `-,-` has missing values.
+  // A row such as `-,-` holds missing values, and is not a rule.
   if (row.cells.every((cell) => cell === '-')) return false;
   return widthOf(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
 }
 
-/** Also true for its rule, and for its repetitions in joined files. */
+/** Also true for the rule below the header, and for repeated headers in concatenated files. */
 export function isHeader(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
   if (row.line === header.line + 1 && isRule(row)) return true;
@@ -254,14 +261,14 @@ export function isBorder({ cells }: Row): boolean {
   return cells.length === 1 && /^\+?-+\+[-+]+$/.test(cells[0] ?? '');
 }
 
-/** An exact match, or else one without regard to case. -1: there is none. */
+/** Finds a column by exact name, or else case-insensitively. Returns -1 if there is none. */
 export function columnNamed({ cells }: Row, name: string): number {
   if (cells.includes(name)) return cells.indexOf(name);
   const fold = (text: string): string => text.trim().normalize().toLowerCase();
   return cells.findIndex((cell) => fold(cell) === fold(name));
 }
 
-/** Throws unless exactly one column has the name, or else that position from 1. */
+/** Finds a column by name, or else by 1-based position. Throws unless exactly one column matches. */
 export function requireColumn(header: Row, name: string): number {
   const column = columnNamed(header, name);
   if (column < 0 && /^[1-9]\d*$/.test(name) && Number(name) <= header.cells.length)

@@ -6,16 +6,16 @@ import { quoted } from '../json-scanner.ts';
 import type { CsvOptions } from './options.ts';
 
 const WESTERN = 'windows-1252';
-/** What other alphabets and UTF-8 look like in Windows-1252. */
+/** Matches other alphabets and UTF-8 when they are misread as Windows-1252. */
 const NOT_WESTERN = /\P{ASCII}{4}|[\x80-\x9f]|[ÂÃ][\xa0-\xbf]|â€|ï»¿/u;
 const NON_ASCII_WORD = /\w{0,20}\P{ASCII}[\p{L}\d]{0,20}/u;
-/** By their first bytes, in hexadecimal. */
+/** Non-CSV file types, recognized by their first bytes in hexadecimal. */
 const OTHER_FILES = [
   [/^(504b0304|d0cf11e0)/, 'this is a workbook or an archive: save the sheet as CSV'],
   [/^(1f8b|28b52ffd)/, 'this is compressed: decompress it first'],
 ] as const;
 
-/** Reads the whole file. Throws `Unreadable` unless all of it is valid in the result. */
+/** Reads the whole file. Throws `Unreadable` unless all of it is valid in the detected encoding. */
 export async function encodingOf(source: Source, { encoding, warn }: CsvOptions): Promise<string> {
   const start = await firstBytes(source);
   const other = OTHER_FILES.find(([pattern]) => pattern.test(start));
@@ -57,7 +57,7 @@ function unicodeOf(start: string): string {
   return /^(feff|00..00..)/.test(start) ? 'utf-16be' : 'utf-8';
 }
 
-/** The first word that is not ASCII. Undefined: the file is probably in another encoding. */
+/** Returns the first non-ASCII word, or undefined if the file is probably in another encoding. */
 async function westernWord(source: Source): Promise<string | undefined> {
   const decoder = new TextDecoder(WESTERN);
   let word: string | undefined;

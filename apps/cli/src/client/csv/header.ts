@@ -27,7 +27,7 @@ export interface Heading {
   readonly separator: string;
   /** The names of all columns. */
   readonly header: Row;
-  /** The header as the file has it, and may repeat it. */
+  /** The header as written in the file, where it may be repeated. */
   readonly written: Row;
   readonly firstLine: number;
 }
@@ -81,7 +81,7 @@ function givenHeader(
 function lacksFirstCell(header: Row, { rows }: Preview): boolean {
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
-  // A preview splits a cell after `\"`. The parser names that cause later.
+  // A preview wrongly splits a cell after `\"`. The parser reports that problem later.
   if (body.some(({ cells }) => cells.some((cell) => cell.endsWith('\\') || cell.includes('\\"'))))
     return false;
   return (
@@ -105,7 +105,10 @@ function withFirstColumn(written: Row, preview: Preview, name: string | undefine
   );
 }
 
-/** A record may have the name of the key column as a value: `id` is also the code of Indonesia. */
+/**
+ * Warns if the chosen header may be a record whose value equals the key column's name: `id` is also
+ * the code of Indonesia.
+ */
 function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
   const { keyColumn, skipLines, warn } = options;

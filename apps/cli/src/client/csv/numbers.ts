@@ -1,4 +1,7 @@
-/** Numbers with a decimal point or a decimal comma. A whole column decides which one it has. */
+/**
+ * Parses numbers with a decimal point or a decimal comma. The decimal mark is detected for a whole
+ * column.
+ */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Decimal } from './options.ts';
@@ -13,7 +16,7 @@ function form(mark: string, group: string): RegExp {
 
 const FORMS = { point: form('.', ','), comma: form(',', '.') };
 
-/** The number as JSON, with all its digits. Undefined: the cell is no finite number. */
+/** Returns the number as JSON with all its digits, or undefined if the cell is not a finite number. */
 export function numberText(cell: string, decimal: Decimal): string | undefined {
   const [, sign, whole, fraction, exponent = ''] = FORMS[decimal].exec(cell.trim()) ?? [];
   if (whole === undefined) return undefined;
@@ -33,14 +36,14 @@ export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 /** The numbers that weather services and data loggers write for no value, such as `-999` and `-9999.9`. */
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
-/** Whether the cell may stand for no value, and none of the markers names it. */
+/** Whether the cell looks like a missing-value sentinel that is not listed in `markers`. */
 export function isUnmarkedSentinel(cell: string, markers: readonly string[] | undefined): boolean {
   return (
     SENTINEL.test(cell) && !isMarkedNumber(cell, cell.includes(',') ? 'comma' : 'point', markers)
   );
 }
 
-/** Whether the cell is the number of one of the markers, as `-999.0` is that of `-999`. */
+/** Whether the cell numerically equals one of the markers, as `-999.0` equals `-999`. */
 export function isMarkedNumber(
   cell: string,
   decimal: Decimal,
@@ -89,12 +92,15 @@ export function numberForm(decimal: Decimal): string {
 }
 
 export class DecimalSurvey {
-  /** Locales with a decimal comma save semicolons, and there 1.234 may be a thousand. */
+  /**
+   * Locales with a decimal comma separate cells with semicolons. In such a file, the point in 1.234
+   * may separate thousands.
+   */
   #doubtsPoints: boolean;
   #decimal: Decimal | undefined;
   #hasCommas = false;
   #trustsPoints = false;
-  /** The first cell with two readings. */
+  /** The first ambiguous cell. */
   #doubt: { readonly cell: string; readonly line: number } | undefined;
 
   constructor(separator: string, given: Decimal | undefined) {
@@ -102,7 +108,7 @@ export class DecimalSurvey {
     this.#decimal = given;
   }
 
-  /** The first cell that can be read in only one way decides. */
+  /** The first unambiguous cell determines the decimal mark. */
   note(cell: string, line: number): void {
     if (this.#decimal !== undefined || !/[.,]/.test(cell)) return;
     const [point, comma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
@@ -115,7 +121,7 @@ export class DecimalSurvey {
     }
   }
 
-  /** The mark that was given, or that a cell has decided. */
+  /** The decimal mark, as given by the user or detected from a cell. */
   get mark(): Decimal | undefined {
     return this.#decimal;
   }
@@ -126,7 +132,7 @@ export class DecimalSurvey {
     this.#trustsPoints = others.hasPoints;
   }
 
-  /** Reports that `result` takes the point, although each one may separate thousands. */
+  /** Warns if `result` assumes a decimal point, although every point could be a thousands separator. */
   get warning(): string | undefined {
     if (
       this.#doubt === undefined ||

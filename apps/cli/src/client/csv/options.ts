@@ -1,4 +1,4 @@
-/** The options of every command that reads CSV. Without one, the content decides. */
+/** The options of every command that reads CSV. Settings that are not given are detected from the content. */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { memoryLimitBytes } from '@kvstore/process';
 import { notice } from '../../terminal.ts';
@@ -24,7 +24,7 @@ export interface CsvOptions {
   readonly quote?: (typeof QUOTE_STYLES)[number] | undefined;
   /** An option that was given, and has a meaning only for CSV. */
   readonly csvOption?: string | undefined;
-  /** The most cells of one row that fit into memory. */
+  /** The maximum number of cells per row that fit into memory. */
   readonly cellsMax: number;
   readonly warn: (message: string) => void;
 }
@@ -55,7 +55,7 @@ export function csvOptionsOf(given: Arguments): CsvOptions {
     skipFooter,
     padsRows: given.has('pad-rows'),
     quote: choiceOf(given, 'quote', QUOTE_STYLES),
-    // A string in JSON may have a decimal comma, too.
+    // `--decimal` is not CSV-only, because a JSON string may have a decimal comma too.
     csvOption: Object.keys(CSV_OPTIONS).find((option) => option !== 'decimal' && given.has(option)),
     cellsMax: Math.min(Math.floor(memoryLimitBytes() / MEMORY_BYTES_PER_CELL), ARRAY_LENGTH_MAX),
     warn: notice,

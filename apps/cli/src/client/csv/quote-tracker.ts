@@ -2,7 +2,8 @@
  * Finds which cells are in quotes. The tracker reads each piece of text before the parser does, and agrees
  * with it on every row that the parser accepts.
  *
- * Why not the parser's options: `cast` builds several objects for every cell, and `raw` copies each row twice.
+ * The parser's own options are too costly: `cast` builds several objects for every cell, and `raw`
+ * copies each row twice.
  */
 import type { CsvOptions } from './options.ts';
 
@@ -11,7 +12,7 @@ const NONE = new Uint8Array();
 export class QuoteTracker {
   readonly #separator: string;
   readonly #options: CsvOptions;
-  /** The rows that have ended, but that the parser has not reported yet. */
+  /** Complete rows that the parser has not reported yet. */
   readonly #rows: Uint8Array[] = [];
   #flags = NONE;
   #column = 0;

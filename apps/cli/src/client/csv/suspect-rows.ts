@@ -19,7 +19,7 @@ export class SuspectRows {
     this.#names = header.cells.filter((name) => name !== '').map(folded);
   }
 
-  /** Names the first row of each kind. */
+  /** One warning for the first suspect row of each kind. */
   get warnings(): readonly string[] {
     return [this.#otherHeader, this.#roundedKey].filter((each) => each !== undefined);
   }
@@ -38,7 +38,7 @@ export class SuspectRows {
         `this header differs from that of ${placeOf(this.#header)} in order or spelling: import each table separately`,
       );
     }
-    // It may be a record: `id` is also the code of Indonesia.
+    // Only warn, because the row may be a record: `id` is also the code of Indonesia.
     this.#otherHeader ??= `line ${line} may be the header of another table, and is imported as a record: if it is a header, import each table separately`;
   }
 }

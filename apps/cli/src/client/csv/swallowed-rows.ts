@@ -1,4 +1,4 @@
-/** Finds quotes that may have another meaning than the one that the parser gave them. */
+/** Finds quotes that the parser may have misinterpreted. */
 import { type Row, widthOf } from './csv-file.ts';
 import type { CsvOptions } from './options.ts';
 
@@ -6,7 +6,7 @@ const LINES_EXAMINED_MAX = 100;
 
 /** In a file without quoting, `"Weird title` and a later `Vinyl 12"` enclose the rows between them. */
 export class SwallowedRows {
-  /** The warning about the first such cell. */
+  /** The warning about the first cell that seems to enclose rows. */
   warning: string | undefined;
   readonly #separator: string;
   readonly #widthMin: number;

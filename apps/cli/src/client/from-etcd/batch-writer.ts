@@ -23,10 +23,11 @@ export class BatchWriter {
     if (problem !== undefined) throw beyondLimits(problem);
     const bytes = key.length + (entry?.value.length ?? 0);
     const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
-    // A contender must not replace its pending delete, or it would keep its old place in the queue.
+    // A lock contender's put must not replace its pending delete, or the contender would keep its
+    // old position in the queue.
     const contends = entry !== undefined && isContender(entry);
     if (isFull || (contends && this.#batch.has(key))) await this.flush();
-    // Why a copy: the value is a view, which would keep a whole response in memory.
+    // Copy the value, because it is a view that would keep a whole response in memory.
     this.#batch.set(key, { key, entry: entry && { ...entry, value: Buffer.from(entry.value) } });
     this.#bytes += bytes;
     // Two contenders with the same create revision would both win.
@@ -42,7 +43,7 @@ export class BatchWriter {
     await this.#commit(changes);
   }
 
-  /** Index rows can take a batch above the work limit of the store. Then it is written in halves. */
+  /** Index rows can push a batch over the store's work limit. Such a batch is split in halves. */
   async #commit(changes: readonly Change[]): Promise<void> {
     try {
       await this.#marker.commit(changes.map(operationOf));

@@ -1,6 +1,6 @@
 /**
- * A gRPC client of etcd's API, for either side of an import. A call that fails for a transient reason is
- * repeated at the next endpoint, so every call must be safe to repeat.
+ * A gRPC client of etcd's API, for either side of an import. A call that fails for a transient
+ * reason is retried at the next endpoint, so every call must be safe to repeat.
  */
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,11 +28,11 @@ export type Sparse<Value> = Value extends Uint8Array
 export interface ConnectionOptions {
   /** Names this side in messages. */
   readonly name: string;
-  /** What the user should check if the first call fails. */
+  /** Advice for the user if the first call fails. */
   readonly remedy: string;
   readonly urls: readonly URL[];
   readonly security: Security;
-  /** For a call with its retries. */
+  /** The timeout of a call, including its retries. */
   readonly timeoutMs: number;
   readonly login?: RequestOf<'Authenticate'> | undefined;
   readonly token?: (() => Promise<string>) | undefined;
@@ -56,7 +56,7 @@ const TRANSIENT = new Set([
   status.CANCELLED,
   status.INTERNAL,
 ]);
-/** etcd tells these from permanent errors only by their text. */
+/** Transient etcd errors, which differ from permanent ones only by their text. */
 const TRANSIENT_TEXT = /too many requests|invalid auth token|revision of auth store is old/;
 const CHANNEL = {
   'grpc.max_reconnect_backoff_ms': RETRY.pauseMsMax,
@@ -69,7 +69,7 @@ const CHANNEL = {
 export class Connection {
   readonly #options: ConnectionOptions;
   readonly #clients: readonly Client[];
-  /** grpc-js limits the size of responses by client, not by call. */
+  /** Pages have separate clients, because grpc-js limits the response size per client, not per call. */
   readonly #pageClients: readonly Client[];
   #current = 0;
   #metadata: Promise<Metadata> | undefined;
@@ -135,7 +135,7 @@ export class Connection {
     return this.#clients[this.#current] as Client;
   }
 
-  /** An endpoint that hangs leaves time to try another one. */
+  /** Each attempt gets half of the timeout, which leaves time to try another endpoint if one hangs. */
   get #attemptMs(): number {
     return Math.ceil(this.#options.timeoutMs / 2);
   }
@@ -195,7 +195,7 @@ export class Connection {
     const { name, urls, remedy } = this.#options;
     const [detail = details] = metadata.get('kv-detail');
     const cause = String(detail)
-      // That is true of one request, but not of the import.
+      // "Nothing was changed" is true of one request, but not of the whole import.
       .replace(/Nothing was changed[.:] ?/, '')
       .replace(/[.\s]*(Resolution note:\s*)?$/, '');
     const where = `${name} (${urls[this.#current]?.origin})`;

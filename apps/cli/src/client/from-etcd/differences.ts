@@ -11,7 +11,7 @@ interface Pair extends Partial<Sides<Entry>> {
   readonly key: string;
 }
 
-/** Up to this many unchanged keys between two changed ones are read along, which saves a request. */
+/** Up to this many unchanged keys between two changed ones are read as well, which saves a request. */
 const GAP_KEYS_MAX = 8;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The copy of an etcd in the store, and the steps that bring it up to date. It never writes to etcd.
+ * Copies an etcd cluster into the store, and keeps the copy up to date. Never writes to etcd.
  *
  * Invariants
  *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `revision`.
@@ -36,7 +36,7 @@ export class EtcdCopy {
     report: Report,
   ): Promise<EtcdCopy> {
     const { source, target } = sides;
-    // This changes nothing. Only KVStore answers it, so swapped addresses end here.
+    // This call changes nothing. Only KVStore implements it, so swapped addresses fail here.
     await target.call('CheckImport', {});
     const { cluster, revision, marker: reserved } = await presentState(source);
     if (await isKvStore(source)) {
@@ -65,7 +65,7 @@ export class EtcdCopy {
     this.#report = report;
   }
 
-  /** Writes what differs from etcd's present state, whatever an earlier attempt has left. */
+  /** Writes the differences from etcd's current state, regardless of what an earlier attempt left. */
   async copy(): Promise<void> {
     await this.#writer.flush();
     await this.leases.hold(await listLeases(this.#target));
@@ -148,7 +148,7 @@ export class EtcdCopy {
   }
 }
 
-/** Only KVStore has this method. With revision 0 it changes nothing, and needs no permission. */
+/** Only KVStore implements `AdvanceRevision`. With revision 0 it changes nothing, and needs no permission. */
 async function isKvStore(side: Connection): Promise<boolean> {
   try {
     await side.call('AdvanceRevision', { revision: 0 });

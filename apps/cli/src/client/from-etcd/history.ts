@@ -1,4 +1,4 @@
-/** Reads the changes of etcd up to its present revision. Each of its revisions has at least one. */
+/** Reads etcd's changes up to its current revision. Every etcd revision has at least one change. */
 import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
 import { type Change, entryOf, keyBytes } from './keys.ts';
@@ -6,17 +6,17 @@ import { timesOf } from './leases.ts';
 import { presentState } from './snapshot.ts';
 
 interface Replay {
-  /** The revision after which it begins. */
+  /** The replay starts after this revision. */
   readonly after: number;
-  /** Without it, `previousLease` is always 0. */
+  /** If false, `previousLease` is always 0. */
   readonly withPrevious: boolean;
-  /** After a broken connection it may get the first changes of a revision again. */
+  /** After a reconnect, this callback may receive the first changes of a revision again. */
   onChange(change: Change, previousLease: bigint): Promise<void>;
 }
 
 const ALL_KEYS = { key: keyBytes('\0'), range_end: keyBytes('\0') };
 
-/** Returns the revision that it has reached. */
+/** Returns the revision that the replay has reached. */
 export async function replayChanges(source: Connection, replay: Replay): Promise<number> {
   const { revision: present } = await presentState(source);
   if (present <= replay.after) return present;
@@ -44,7 +44,10 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
   return present;
 }
 
-/** Finds a key that a program has written after a revision. Keys that have gone with their lease do not count. */
+/**
+ * Finds a key that a program has written after a revision. Keys that were deleted with their lease
+ * do not count.
+ */
 export async function writtenKey(source: Connection, after: number): Promise<string | undefined> {
   let written: string | undefined;
   let lastEnded: bigint | undefined;

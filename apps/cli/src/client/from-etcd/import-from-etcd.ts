@@ -29,7 +29,8 @@ export async function importFromEtcd(output: Output, given: Arguments): Promise<
 }
 
 async function followUntilEnter(migration: Migration, report: Report): Promise<void> {
-  // It reads from the start, so that an Enter during the copy is not taken for the answer.
+  // Read stdin from the start, so that pressing Enter during the copy does not answer the later
+  // prompt.
   const lines = createInterface({ input: process.stdin });
   const entered = new AbortController();
   let hasAsked = false;

@@ -8,7 +8,7 @@ export interface Entry extends Omit<KeyValue, 'key'> {
 
 export interface Change {
   readonly key: string;
-  /** Undefined: the key is deleted. */
+  /** Undefined if the key was deleted. */
   readonly entry: Entry | undefined;
 }
 

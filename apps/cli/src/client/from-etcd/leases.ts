@@ -1,7 +1,7 @@
 /**
- * The copies of etcd's leases. Until the switch their holders renew them at etcd, which no watch shows.
- * So a copy is held: it does not expire, and its keys are deleted when etcd deletes them. The hand-over
- * at the end gives each copy the times that it has in etcd.
+ * Copies of etcd's leases. Until the switch, holders renew their leases at etcd, and watches do not
+ * show renewals. So each copy is held: it does not expire, and its keys are deleted when etcd
+ * deletes them. The final hand-over gives each copy its remaining and granted TTL from etcd.
  */
 import { CommandError } from '../../command-error.ts';
 import type { Connection } from './connection.ts';
@@ -29,7 +29,7 @@ export class LeaseCopies {
     });
   }
 
-  /** Revokes the copies of ended leases, once their keys are deleted. */
+  /** Revokes the copies of leases that no longer exist in etcd, once their keys are deleted. */
   async prune(): Promise<void> {
     const live = new Set(await listLeases(this.#source));
     const ended = [...this.#held].filter((id) => !live.has(id));
@@ -65,11 +65,11 @@ export async function listLeases(connection: Connection): Promise<readonly bigin
   return leases.map(({ ID }) => ID);
 }
 
-/** Returns undefined if the lease has ended. */
+/** Returns undefined if the lease has expired or was revoked. */
 export async function timesOf(source: Connection, ID: bigint) {
   const { TTL = 0, grantedTTL = 0 } = await source.call('LeaseTimeToLive', { ID });
   if (grantedTTL === 0) return undefined;
-  // etcd rounds the remaining time down, and a copy must not end before its holder expects it.
+  // etcd rounds the remaining time down, and a copy must not expire before its holder expects it.
   return { TTL: Math.min(Math.max(TTL, 0) + 1, grantedTTL), grantedTTL };
 }
 

@@ -1,4 +1,4 @@
-/** Finds what etcd holds and the etcd port would refuse. */
+/** Finds keys and leases in etcd that the store's etcd port would reject. */
 import { Limits } from '@kvstore/contract';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -7,13 +7,13 @@ import type { Report } from './report.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
 
 const MARKER_BYTES_MAX = 64;
-/** The limit of a request, less room for the marker. */
+/** The request size limit, minus room for the marker. */
 const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - MARKER_BYTES_MAX;
 const LEASE_KEYS_MAX = 100_000;
 
 /**
- * Names each key and lease beyond a limit, and then throws `CommandError` if there was one.
- * Returns the size of the copy with its marker.
+ * Reports each key and lease that exceeds a limit, then throws `CommandError` if there were any.
+ * Returns the size of the copy, including its marker.
  */
 export async function checkLimits(
   source: Snapshot,

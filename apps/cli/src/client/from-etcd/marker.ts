@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. A write that is retried or delayed is applied at most once, and never after a later one.
- *   2. Of two imports at once, only the later one can write.
+ *   2. If two imports run concurrently, only the later one can write.
  *   3. A key that is newer than the marker was written by someone else.
  */
 import { randomBytes } from 'node:crypto';
@@ -30,7 +30,7 @@ export class Marker {
 
   /** Throws `CommandError`, unless the namespace is empty or has only an unfinished import of this source. */
   async checkTarget(): Promise<void> {
-    // This fails early for a user who may not read all values, as the comparison will.
+    // Fail early if the user may not read all values, which the comparison needs.
     await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
     const { revision, marker } = await presentState(this.#target);
     if (

@@ -1,4 +1,4 @@
-/** The course of an import: copy, follow until the user has stopped the programs, and hand over. */
+/** The phases of an import: copy, follow changes until the user has stopped the programs, and hand over. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CompactedError } from './connection.ts';
 import type { EtcdCopy } from './etcd-copy.ts';
@@ -9,7 +9,10 @@ import type { Report } from './report.ts';
 const POLL_MS = 200;
 /** etcd counts as unused when no program has written for this time. */
 const QUIET_MS = 2_000;
-/** Comparing while it follows keeps the last comparison short, during which the programs are stopped. */
+/**
+ * Periodic comparisons while following shorten the final comparison, during which the programs are
+ * stopped.
+ */
 const COMPARE_EVERY_MS = 300_000;
 const COMPACTIONS_IN_A_ROW_MAX = 5;
 
@@ -87,7 +90,10 @@ export class Migration {
     }
   }
 
-  /** Runs `work` on a complete copy. If a compaction overtakes either, both are repeated at a new revision. */
+  /**
+   * Runs `work` on a complete copy. If a compaction removes a needed revision, the copy and `work`
+   * are retried at a new revision.
+   */
   async #step<Result>(work: () => Promise<Result>): Promise<Result> {
     for (let compactions = 1; ; compactions++) {
       try {

@@ -1,4 +1,4 @@
-/** Shows the progress of the present phase of an import, and messages between its lines. */
+/** Shows the progress of the current import phase, and prints messages between progress lines. */
 import { notice } from '../../terminal.ts';
 import { Progress } from '../progress.ts';
 

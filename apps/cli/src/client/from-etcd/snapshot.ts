@@ -9,7 +9,7 @@ const KEYS_PER_PAGE = 5_000;
 const KEYS_PER_GROUP = 1_024;
 /** etcd builds a whole page in memory, even one that we refuse as too large. */
 const VALUES_PER_PAGE = { first: 16, max: 256 } as const;
-/** A full page below this size doubles the next one. */
+/** After a full page smaller than this, the next page requests twice as many values. */
 const SMALL_PAGE_BYTES = 2 * 1024 * 1024;
 const NO_END = keyBytes('\0');
 
@@ -18,7 +18,7 @@ export class Snapshot {
   readonly #connection: Connection;
   #valuesPerPage: number = VALUES_PER_PAGE.first;
 
-  /** With revision 0, each read sees the present. */
+  /** With revision 0, each read sees the latest revision. */
   constructor(connection: Connection, revision: number) {
     this.#connection = connection;
     this.revision = revision;

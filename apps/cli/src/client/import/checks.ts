@@ -1,4 +1,7 @@
-/** Whether the keys of a file can be written as they are. The store's limits are checked here too, before anything is sent. */
+/**
+ * Checks that the keys of a file can be written as they are. The store's limits are checked here
+ * too, before anything is sent.
+ */
 import { KvError } from '@kvstore/client';
 import {
   checkContentEncoding,
@@ -19,12 +22,15 @@ import { type Imported, Unreadable, utf8Of } from './imported.ts';
 export interface Target {
   readonly prefix: string;
   readonly namespace: string;
-  /** The user has named it, so keys of another namespace may be copied into it. */
+  /** Whether the user named the namespace explicitly, which allows importing keys from another namespace. */
   readonly isNamespaceGiven: boolean;
   readonly clock: StoreClock;
 }
 
-/** The records with the prefix before their keys. Throws `CommandError` at the first one that cannot be written. */
+/**
+ * Yields the records with the prefix prepended to their keys. Throws `CommandError` at the first
+ * record that cannot be written.
+ */
 export async function* checked(
   records: AsyncIterable<Imported>,
   target: Target,

@@ -1,4 +1,7 @@
-/** The rows of CSV as JSON records. A first pass finds the types of the columns, and warns of each doubtful reading. */
+/**
+ * Converts CSV rows to JSON records. A first pass detects the column types, and warns about
+ * ambiguous cells.
+ */
 import { UsageError } from '@kvstore/config';
 import { type CellOptions, Column, type ColumnType } from '../csv/column.ts';
 import {
@@ -138,7 +141,7 @@ function columnsOf(
     }
   }
   const ofValues = { ...options, separator };
-  // `NA` as a key is Namibia.
+  // Missing-value markers do not apply to keys: the key `NA` may mean Namibia.
   const ofKey = { ...ofValues, missing: undefined };
   return Array.from(
     stored,

@@ -1,6 +1,6 @@
 /**
- * A `.env` file, with the values that the package dotenv reads from it. Variables in values are not expanded. Where dotenv skips a
- * line in silence, the file is refused.
+ * Parses a `.env` file to the same values as the dotenv package. Variables in values are not
+ * expanded. If dotenv would silently skip a line, the file is rejected.
  */
 import { positionAfter } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
@@ -13,7 +13,10 @@ const QUOTES = new Set(['"', "'", '`']);
 
 export interface DotenvOptions {
   readonly firstLine: number;
-  /** `NAME: value` is an assignment only then. Otherwise YAML would be read as a `.env` file, and lose its structure. */
+  /**
+   * Whether the file is declared to be a `.env` file. Only then is `NAME: value` an assignment, or
+   * YAML would be read as `.env` and lose its structure.
+   */
   readonly isDeclared: boolean;
   readonly warn: (message: string) => void;
 }
@@ -21,7 +24,7 @@ export interface DotenvOptions {
 interface Assignment {
   readonly place: string;
   readonly key: string;
-  /** The offset of its line in the text. */
+  /** The offset of the assignment's line in the text. */
   readonly start: number;
   readonly source: string;
 }
@@ -76,7 +79,10 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
   return pattern.exec(text);
 }
 
-/** The longest value in quotes that only a comment follows in its line. It has its own quote only after a backslash. */
+/**
+ * Returns the longest quoted value that is followed by at most a comment on its line. Inside the
+ * value, the quote character must be escaped with a backslash.
+ */
 function quotedAt(text: string, start: number): string | undefined {
   const quote = text.charAt(start);
   if (!QUOTES.has(quote)) return undefined;

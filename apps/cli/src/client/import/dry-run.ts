@@ -32,7 +32,7 @@ export class DryRun {
   }
 }
 
-/** The fields are those of an export. */
+/** Uses the same fields as an export. */
 function rowOf({
   key,
   value,

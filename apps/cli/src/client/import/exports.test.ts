@@ -1,8 +1,9 @@
 /**
  * Imports files that imitate the exports of other programs, and follows the advice of each message.
  *
- * A case in `testdata` has a title, a file, and commands with the output of their dry runs. Each option that
- * the first command lacks must have been advised before. `REWRITE=1` writes what happens now.
+ * A case in `testdata` has a title, a file, and commands with the output of their dry runs. Each
+ * option that the first command lacks must have been advised before. `REWRITE=1` regenerates the
+ * expected output.
  *
  * The line below a title says where the format is described: in the program's `docs`, only in its `source`,
  * or `unconfirmed`. The data is invented.

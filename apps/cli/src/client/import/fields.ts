@@ -1,4 +1,7 @@
-/** The members of one JSON object of an import, read strictly: an unknown or repeated name is refused, and so is another type. */
+/**
+ * The members of one JSON object of an import, read strictly: an unknown or repeated name is
+ * refused, and so is a value of the wrong type.
+ */
 import { editDistance, nearestName } from '@kvstore/std';
 import { isRounded, quoted } from '../json-scanner.ts';
 import { Unreadable } from './imported.ts';
@@ -43,7 +46,7 @@ export class Fields<Name extends string> {
     return isExact ? Number(source) : this.wrong(name, 'a number of 0 or more');
   }
 
-  /** Of 64 bits. Tools write these as strings, too, or as `42.0`. */
+  /** Reads a 64-bit integer. Tools also write integers as strings, or as `42.0`. */
   integer(name: Name): bigint | undefined {
     const source = this.source(name);
     if (source === undefined) return undefined;

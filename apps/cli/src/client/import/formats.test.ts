@@ -7,7 +7,7 @@ beforeEach(() => {
   warnings = [];
 });
 
-/** `size`: of the pieces that the file comes in. */
+/** `size` is the size of the chunks in which the file is read. */
 async function read(file: string | Uint8Array, size = 7, format?: Format) {
   const bytes = Buffer.from(file);
   const pieces = async function* () {

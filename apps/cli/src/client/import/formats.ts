@@ -1,6 +1,7 @@
 /**
- * The formats that `kvstore import` reads, and how it detects them. The keys are exactly those that the file has, in its order.
- * A file that is incomplete, or could be of two formats, is refused with its line and the cause.
+ * The formats that `kvstore import` reads, and how it detects them. The keys are exactly those that
+ * the file has, in its order. A file that is incomplete, or matches two formats, is rejected with
+ * the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
 import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
@@ -14,20 +15,20 @@ export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
 export type Format = (typeof FORMATS)[number];
 
 export interface ReadOptions {
-  /** Without it, the content decides. */
+  /** If absent, the format is detected from the content. */
   readonly format?: Format | undefined;
-  /** The name of the file says that it is a `.env` file. JSON in it is read as JSON all the same. */
+  /** Whether the file name indicates a `.env` file. JSON content is still read as JSON. */
   readonly isNamedEnv?: boolean;
   readonly warn: (message: string) => void;
 }
 
 const [ARRAY, OBJECT] = [['[', ']'] as const, ['{', '}'] as const];
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
-/** An object with more members is no record of any format. */
+/** An object with more members than this cannot be a record in any format. */
 const FIELDS_MAX = 32;
-/** Of a JSON object, so many names are compared with those that follow. */
+/** The maximum number of member names of a JSON object that are remembered to detect duplicates. */
 const NAMES_MAX = 1_000_000;
-/** A dump of etcd that begins with so many empty values counts as one without values. */
+/** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
 
 /** A member of the outermost object. The array `kvs` has no source: it is still to be read. */
@@ -40,7 +41,7 @@ interface TopMember {
 export class ImportFile {
   readonly #input: Input;
   readonly #options: ReadOptions;
-  /** Whether it has turned out to be lines of an export, each of which stands for itself. */
+  /** Whether the file has turned out to be an export, in which each line is an independent record. */
   hasLines = false;
 
   constructor(chunks: AsyncIterable<Uint8Array>, options: ReadOptions) {
@@ -87,7 +88,7 @@ export class ImportFile {
     }
   }
 
-  /** Of Consul, or the lines of an export as `jq --slurp` joins them. */
+  /** Reads an array: a Consul export, or export lines joined by `jq --slurp`. */
   async *#list(): AsyncGenerator<Imported, void> {
     let { format } = this.#options;
     for await (const item of this.#input.elements(ARRAY)) {
@@ -109,7 +110,10 @@ export class ImportFile {
     return members;
   }
 
-  /** The first line of an export, a dump of etcd, or an object of keys. Its first members decide. */
+  /**
+   * Reads a top-level object. Its first members determine whether it is the first line of an
+   * export, an etcd dump, or an object of keys.
+   */
   async *#object(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     const { line } = this.#input;
@@ -194,7 +198,10 @@ export class ImportFile {
     }
   }
 
-  /** Returns their number. Empty values are held back until there is another one: `--keys-only` prints every value as empty. */
+  /**
+   * Returns the number of records. Empty values are buffered until a non-empty value appears,
+   * because `--keys-only` prints every value as empty.
+   */
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const held: Imported[] = [];
     let [count, hasValues] = [0, this.#options.format === 'etcd'];
@@ -232,7 +239,7 @@ function isEmptyEtcd(members: readonly Member[]): boolean {
   return hasRevision && members.every(([name]) => ETCD_FIELDS.some((each) => each === name));
 }
 
-/** A string is the value. Anything else is stored as JSON, with its numbers as they are written. */
+/** A string is stored as it is. Anything else is stored as JSON, with its numbers as they are written. */
 async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator<Imported, void> {
   const names = new Set<string>();
   for await (const { name: key, source, line } of members) {

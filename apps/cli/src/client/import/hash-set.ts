@@ -1,6 +1,9 @@
-/** A set of hashes below a limit. It becomes a bitmap once it has many, so that a small file needs little memory. */
+/**
+ * A set of integer hashes below a limit. The set starts sparse and becomes a bitmap as it grows, so
+ * that a small file needs little memory.
+ */
 
-/** A `Set` holds at most this share of all hashes. */
+/** The fraction of all possible hashes above which the `Set` is replaced by a bitmap. */
 const SPARSE_SHARE = 2 ** -12;
 
 export class HashSet {

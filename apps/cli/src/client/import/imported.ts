@@ -1,8 +1,8 @@
-/** What every import format is read into, and how a file is refused. */
+/** The record type shared by all import formats, and the error for a rejected file. */
 import { CommandError } from '../../command-error.ts';
 
 export interface Imported {
-  /** Its position in the file, for messages. */
+  /** The record's position in the file, for messages. */
   readonly place: string;
   readonly key: string;
   readonly value: Uint8Array;
@@ -12,7 +12,10 @@ export interface Imported {
   readonly ttlMs?: number;
   /** Milliseconds since 1970. */
   readonly expiresAt?: number;
-  /** In the store that the file is from: its namespace, the revision of its last write, and whether it had a lease. */
+  /**
+   * The key's metadata in the source store: its namespace, the revision of its last write, and
+   * whether it had a lease.
+   */
   readonly namespace?: string;
   readonly revision?: number;
   readonly isLeased?: boolean;
@@ -27,7 +30,7 @@ export class Unreadable extends CommandError {
   }
 }
 
-/** `Buffer.from` would replace half of a surrogate pair, which JSON can spell. */
+/** Rejects a lone surrogate, which JSON can express and `Buffer.from` would silently replace. */
 export function utf8Of(text: string, place: string): Uint8Array {
   if (text.isWellFormed()) return Buffer.from(text);
   throw new Unreadable(place, 'a string has half of a surrogate pair, which UTF-8 cannot hold');

@@ -1,16 +1,17 @@
 /**
- * The text of an import, read as far as it is needed: UTF-8, or UTF-16 with a byte-order mark. Only one JSON value is in memory at a
- * time, so a file may have any size. An error is thrown when the reader reaches it, after everything before it has been read.
+ * The text of an import, read on demand: UTF-8, or UTF-16 with a byte-order mark. Only one JSON
+ * value is in memory at a time, so a file may have any size. An error is thrown when the reader
+ * reaches it, after everything before it has been read.
  */
 import { Limits } from '@kvstore/contract';
 import { JsonError, JsonScanner, type Position, positionAfter } from '../json-scanner.ts';
 import { Unreadable } from './imported.ts';
 
-/** An export spells a control character with six characters, and has a little beside the value. */
+/** An export escapes a control character as six characters. The extra room is for the other fields. */
 export const RECORD_CHARS_MAX = 6 * Limits.valueBytesMax + 65_536;
-/** The same without what escapes add: the largest value in base64, and a little. */
+/** The record limit when each escape counts as one character: the largest value in base64, plus some room. */
 const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
-/** The longest start of a token that is not a token itself: `\u000`. */
+/** The length of the longest incomplete token: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
 
 export class NotText extends Error {}
@@ -45,12 +46,12 @@ export class Input {
     return true;
   }
 
-  /** `char`: '' for the end of the text. */
+  /** Pass '' as `char` to expect the end of the text. */
   async expect(char: string): Promise<void> {
     if (!(await this.takes(char))) throw this.#refusal(new JsonError(0));
   }
 
-  /** Pauses before each element of the array or object that comes next. */
+  /** Yields before each element of the next array or object, so that the caller can read it. */
   async *elements([open, close]: readonly [string, string]): AsyncGenerator<number> {
     await this.expect(open);
     if (await this.takes(close)) return;
@@ -62,7 +63,7 @@ export class Input {
     await this.expect(close);
   }
 
-  /** Of the member that comes next. Its value comes next afterwards. */
+  /** Reads the name of the next member, and stops before its value. */
   async name(): Promise<string> {
     if ((await this.peek()) !== '"') throw this.#refusal(new JsonError(0));
     const name = JSON.parse(await this.value()) as string;
@@ -83,7 +84,7 @@ export class Input {
     }
   }
 
-  /** The start of what is left: at least `chars` characters, if there are that many. */
+  /** Returns the start of the unread text: at least `chars` characters, if there are that many. */
   async lookAhead(chars: number): Promise<string> {
     while (this.#text.length < chars && (await this.#readMore()));
     return this.#text;
@@ -101,7 +102,10 @@ export class Input {
     return consumed;
   }
 
-  /** False at the end. Why several times as much: the caller scans its value again from the start. */
+  /**
+   * Returns false at the end of the input. Grows the buffer severalfold, because the caller rescans
+   * its value from the start.
+   */
   async #readMore(): Promise<boolean> {
     const before = this.#text.length;
     const content = contentChars(this.#text);
@@ -180,7 +184,10 @@ export async function* decoded(
 class Decoder {
   readonly #encoding: string;
   readonly #first;
-  /** Stays one chunk behind, to find the bad byte in a chunk that the first one refuses. */
+  /**
+   * A second decoder that stays one chunk behind, to locate the invalid byte in a chunk that the
+   * first decoder rejects.
+   */
   readonly #second;
 
   constructor(encoding: string) {
@@ -189,7 +196,7 @@ class Decoder {
     this.#second = new TextDecoder(encoding, { fatal: true });
   }
 
-  /** `chunk`: none at the end. */
+  /** Omit `chunk` at the end of the input. */
   *texts(chunk?: Uint8Array): Generator<string> {
     const stream = chunk !== undefined;
     let text = '';
@@ -212,7 +219,7 @@ class Decoder {
     try {
       for (const byte of chunk) text += this.#second.decode(Uint8Array.of(byte), { stream: true });
     } catch {
-      // This is the bad byte.
+      // Decoding has reached the invalid byte.
     }
     return text;
   }

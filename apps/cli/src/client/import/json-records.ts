@@ -18,7 +18,7 @@ export async function isJson(source: Source): Promise<boolean> {
     if (await input.takes('[')) return /^[[{\]]$/.test(await input.peek());
     return (await input.peek()) === '{';
   } catch (error) {
-    // CSV has more encodings.
+    // The file may still be CSV, which supports more encodings.
     if (error instanceof Unreadable) return false;
     throw error;
   } finally {
@@ -88,7 +88,10 @@ export function pointerTo(path: readonly string[]): string {
   return path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 }
 
-/** Many APIs wrap their records in one object. Returns the advice for that, if the object has a list of objects. */
+/**
+ * Many APIs wrap their records in one object. Returns advice on unwrapping them, if the object
+ * contains an array of objects.
+ */
 export function unwrappingAdvice(object: string): string | undefined {
   for (const [path, json] of leavesOf(object)) {
     if (/^\[\s*\{/.test(json) && path.every((name) => /^[a-z_]\w{0,60}$/i.test(name))) {

@@ -11,7 +11,7 @@ async function read(source: Source, options: Partial<RecordOptions> = {}) {
     warn: () => undefined,
     ...options,
   });
-  // The command reads them twice, too.
+  // The import command also reads the records twice.
   await Array.fromAsync(records());
   return Array.fromAsync(records(), ({ key, value }) => `${key}=${Buffer.from(value).toString()}`);
 }

@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 
-/** `a=` and a line break. So the table always has a free slot. */
+/** The shortest assignment is `a=` and a line break. Sizing the table by this guarantees a free slot. */
 const ASSIGNMENT_CHARS_MIN = 3;
 const FREE = -1;
 
@@ -24,7 +24,7 @@ export class LastAssignments {
     this.#offsets[slot] = offset;
   }
 
-  /** Takes an assignment that was set. */
+  /** The assignment must have been recorded with `set`. */
   isLast(name: string, offset: number): boolean {
     return !this.#hasRepeats || this.#offsets[this.#slotOf(name)] === offset;
   }

@@ -5,11 +5,14 @@ import { JsonScanner, quoted } from '../json-scanner.ts';
 import { Fields, type Member } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
-/** The target store assigns these itself. */
+/** The target store assigns these fields itself. */
 const COUNTERS = ['version', 'create_revision', 'mod_revision', 'revision'] as const;
 const TIMES = ['created_at', 'updated_at'] as const;
 
-/** Of `export`, then what `-o json` adds in `get`, `ls`, `history` and `watch`. */
+/**
+ * The fields of `export`, followed by the fields that `-o json` adds in `get`, `ls`, `history` and
+ * `watch`.
+ */
 export const OWN_FIELDS = [
   'key',
   'value',
@@ -87,7 +90,7 @@ function valueOf(fields: OwnFields): Uint8Array {
   return value;
 }
 
-/** Far more than the tags of a key can take. */
+/** Far above the size of any valid set of tags. */
 const TAGS_CHARS_MAX = 65_536;
 
 function tagsOf(fields: OwnFields): Record<string, string> | undefined {
@@ -121,12 +124,12 @@ function timeOf(fields: OwnFields, name: 'expires_at' | (typeof TIMES)[number]) 
   const text = fields.text(name);
   if (text === undefined) return undefined;
   const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];
-  // `Date` takes February 30 for a day in March.
+  // `Date` accepts February 30 as a day in March, so check the round trip.
   const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
   return isTime ? time : fields.wrong(name, 'a time as in 2026-01-02T03:04:05Z');
 }
 
-/** Of `consul kv export`, and in capitals of Consul's HTTP API. */
+/** Fields of `consul kv export`. Consul's HTTP API has the same fields, capitalized. */
 const CONSUL_INDEXES = ['createindex', 'modifyindex', 'lockindex'] as const;
 const CONSUL_FIELDS = [
   'key',
@@ -159,13 +162,13 @@ export function consulRecord(members: readonly Member[], place: string): Importe
 const EMPTY = new Uint8Array();
 const ETCD_COUNTERS = ['version', 'create_revision', 'mod_revision'] as const;
 
-/** etcd leaves out what is empty or 0. */
+/** etcd omits fields that are empty or 0. */
 export function etcdRecord(members: Iterable<Member>, place: string): Imported {
   const fields = new Fields(members, ['key', 'value', 'lease', ...ETCD_COUNTERS], place);
   for (const name of ETCD_COUNTERS) fields.integer(name);
   const key = fields.base64('key') ?? fields.missing('key');
   if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
-  // The id of a lease has a sign, and only matters when it is 0.
+  // A lease id may be negative. All that matters is whether it is 0.
   const lease = fields.source('lease') ?? '0';
   if (!/^("?)-?\d+\1$/.test(lease)) fields.wrong('lease', 'a whole number');
   return {

@@ -28,7 +28,7 @@ export class Repeats<Place> {
     this.#seenTwice = new HashSet(hashes);
   }
 
-  /** For the first pass. */
+  /** Records a text during the first pass. */
   note(text: string): void {
     const hash = this.#hashOf(text);
     if (this.#seen.has(hash)) this.#seenTwice.add(hash);
@@ -46,11 +46,11 @@ export class Repeats<Place> {
     }
   }
 
-  /** For the last pass, after `narrow`. Returns the place of an earlier occurrence. */
+  /** Returns the position of an earlier occurrence of the text. Call it in the last pass, after `narrow`. */
   earlier(text: string, place: Place): Place | undefined {
     if (!this.#suspects.has(this.#hashOf(text))) return undefined;
     const earlier = this.#places.get(text);
-    // Why a copy: a slice would keep the whole text that it was cut from in memory.
+    // Copy the string, because a slice would keep the whole text that it was cut from in memory.
     this.#places.set(structuredClone(text), place);
     return earlier;
   }

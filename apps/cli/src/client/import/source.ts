@@ -51,7 +51,7 @@ export async function withSource(
   }
 }
 
-/** It vanishes with the process, however that ends. */
+/** Opens an unlinked temporary file, which disappears however the process exits. */
 async function unnamedFile(): Promise<FileHandle> {
   const path = join(tmpdir(), `kvstore-import-${randomUUID()}`);
   const file = await open(path, 'wx+', 0o600);
@@ -59,7 +59,7 @@ async function unnamedFile(): Promise<FileHandle> {
   return file;
 }
 
-/** Why no stream: one that ends early closes the file. */
+/** Does not use a stream, because a stream that ends early closes the file. */
 async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
   for (let position = 0; ;) {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), { position });

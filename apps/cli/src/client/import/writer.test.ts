@@ -3,7 +3,10 @@ import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
 import { ImportWriter } from './writer.ts';
 
-/** Imports keys that each time out so many times, and resolves with the number of written ones. */
+/**
+ * Imports keys that each time out the given number of times, and resolves with the number of
+ * written ones.
+ */
 async function importWithTimeouts(timeouts: number[]): Promise<number> {
   const put = async (key: string): Promise<void> => {
     if (timeouts[Number(key)]!-- > 0) throw new KvError('DEADLINE_EXCEEDED', 'too late');

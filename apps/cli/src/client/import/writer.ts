@@ -1,4 +1,4 @@
-/** Writes the keys of an import, many at a time. Of a key that comes twice, the last value stays. */
+/** Writes the keys of an import in batches. If a key occurs twice, the last value wins. */
 import { type KvClient, KvError } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { quoted } from '../json-scanner.ts';
@@ -7,7 +7,7 @@ import type { StoreClock } from '../store-clock.ts';
 import { needsTransaction, writeError } from './checks.ts';
 import type { Imported } from './imported.ts';
 
-/** What is written at once, as several requests. */
+/** The number of keys written concurrently, across several requests. */
 const PART_KEYS = 4_000;
 const PART_BYTES = 8_388_608;
 const RETRY_DIVISOR = 16;
@@ -22,7 +22,7 @@ export class ImportWriter {
   readonly #clock: StoreClock;
   #part = new Map<string, Imported>();
   #bytes = 0;
-  /** Keys that were not written. */
+  /** Counts of keys that were not written. */
   existed = 0;
   leased = 0;
   expired = 0;
@@ -41,7 +41,7 @@ export class ImportWriter {
     this.#bytes += record.value.length;
   }
 
-  /** Waits for every write, also if one fails, so that the counts are true. */
+  /** Waits for every write, even if one fails, so that the counts are accurate. */
   async flush(): Promise<void> {
     const part = [...this.#part.values()];
     this.#part = new Map();
@@ -61,7 +61,10 @@ export class ImportWriter {
     throw new CommandError(sentences.join('. '), exitCode, code);
   }
 
-  /** Keys with many index rows take longer than one time limit. Late ones are sent again, fewer at a time. */
+  /**
+   * Keys with many index rows can exceed the timeout. Writes that time out are retried in smaller
+   * batches.
+   */
   async #writeAll(records: readonly Imported[]): Promise<readonly Written[]> {
     const results: Written[] = [];
     const waiting = [...records.keys()];
@@ -87,7 +90,7 @@ export class ImportWriter {
     if (record.isLeased === true) return void this.leased++;
     const leftMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
     if (leftMs !== undefined && leftMs <= 0) return void this.expired++;
-    // Why whole seconds, as in an export: only those can be sent in a batch.
+    // Round to whole seconds, as an export does, because only whole seconds can be sent in a batch.
     const ttl = leftMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(leftMs / 1_000);
     const options = {
       contentType,

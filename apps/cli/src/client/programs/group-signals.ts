@@ -1,8 +1,10 @@
 /**
- * Distinguishes a signal of the terminal from one that was sent to this process alone. The terminal signals the whole process group, so a
- * program that we started has the first kind already, and must not get it twice: many take a second Ctrl-C for "at once".
+ * Distinguishes a signal from the terminal from a signal sent to this process alone. The terminal
+ * signals the whole process group, so a child program has already received a terminal signal and
+ * must not get it twice: many programs treat a second Ctrl-C as "exit immediately".
  *
- * Node.js does not say who sent a signal. So a small shell waits in our process group: what it got too went to the group.
+ * Node.js does not report who sent a signal. So a small shell waits in our process group: any
+ * signal that it also receives was sent to the group.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -11,7 +13,7 @@ import { createInterface } from 'node:readline';
 
 const TERMINAL_SIGNALS = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
 
-/** Prints the name of each signal, and answers each line with an empty one. It ends with its input. */
+/** Prints the name of each signal, and answers each line with an empty one. Exits when its input closes. */
 const SCRIPT = `
 for name; do trap "echo SIG$name; interrupted=1" "$name"; done
 trap '' HUP TERM USR1 USR2 ALRM
@@ -26,7 +28,10 @@ export class GroupSignals {
   readonly #waiting: (() => void)[] = [];
   #hasEnded = false;
 
-  /** Those from now on. Undefined without a terminal. One shell serves the whole process. */
+  /**
+   * Monitors group signals from now on. Returns undefined without a terminal. One shell serves the
+   * whole process.
+   */
   static async monitor(): Promise<GroupSignals | undefined> {
     if (!hasTerminal()) return undefined;
     const signals = (this.#shared ??= new GroupSignals());

@@ -1,4 +1,4 @@
-/** The processes of this machine that have not ended: from /proc on Linux, else from `ps`. */
+/** Lists the live processes of this machine: from /proc on Linux, otherwise from `ps`. */
 import { execFileSync } from 'node:child_process';
 import { listProc, readProc } from '@kvstore/system';
 
@@ -6,7 +6,7 @@ export interface ProcessRow {
   readonly pid: number;
   readonly parent: number;
   readonly group: number;
-  /** When it started: distinguishes it from a later process with the same id. */
+  /** The start time, which distinguishes the process from a later one with the same pid. */
   readonly start: string;
 }
 

@@ -1,9 +1,11 @@
 /**
- * A program and all that it has started, whatever their process group or session.
+ * A program and all its descendants, whatever their process group or session.
  *
- * Why no process group of its own: it would lose the terminal, and a descendant can leave it. A descendant is found by its chain
- * of parents. When a parent ends the chain breaks, so those once seen are remembered, and on Linux orphans are also found by a
- * variable that they inherit. Not found: an orphan that was never seen and has dropped its environment.
+ * The program gets no process group of its own, because it would lose the terminal, and a
+ * descendant could leave the group anyway. Descendants are found through their chain of parents.
+ * The chain breaks when a parent exits, so descendants are remembered once seen, and on Linux
+ * orphans are also found by an inherited environment variable. An orphan that was never seen and
+ * has dropped its environment is missed.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,22 +13,28 @@ import { notice } from '../../terminal.ts';
 import { hasVariable, processTable } from './process-table.ts';
 
 const POLL_MS = 50;
-/** After SIGKILL, until a warning names the processes that are left. */
+/** How long to wait after SIGKILL before warning about the remaining processes. */
 const NOTICE_MS = 2_000;
 
 export class ProcessTree {
-  /** To be set for the program. Why a name of its own: with nested locks, a process is in several trees. */
+  /**
+   * The environment variable to set for the program. Its name is unique, because with nested locks
+   * a process is in several trees.
+   */
   readonly variable = `KV_LOCK_${randomBytes(8).toString('hex').toUpperCase()}`;
-  /** The start of each member by its id. */
+  /** The start time of each process in the tree, by pid. */
   #members = new Map<number, string>();
   readonly #root: () => number | undefined;
 
-  /** `root`: the id of the program while it runs. */
+  /** `root` returns the pid of the program while it runs. */
   constructor(root: () => number | undefined) {
     this.#root = root;
   }
 
-  /** The ids of those that run now. Call it before a signal can break a chain of parents. */
+  /**
+   * Returns the pids of the running processes in the tree. Call it before a signal can break a
+   * chain of parents.
+   */
   scan(): readonly number[] {
     const table = processTable();
     const root = this.#root();
@@ -37,24 +45,26 @@ export class ProcessTree {
       ),
     );
     const children = Map.groupBy(table, ({ parent }) => parent);
-    // The loop also visits what it adds.
+    // The loop also visits the children that it adds.
     for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
     this.#members = new Map([...found].map(({ pid, start }) => [pid, start]));
     return [...this.#members.keys()];
   }
 
   /**
-   * SIGTERM now, and SIGKILL after `graceMs`. What they start in between, as for cleaning up, may run until then. Resolves when none
-   * is left, however long that takes: one that cannot be killed still does the work that a lock guards.
+   * Sends SIGTERM now, and SIGKILL after `graceMs`. Processes started in between, such as for
+   * cleanup, may run until then. Resolves only when no process is left, because an unkillable
+   * process may still be doing the work that a lock guards.
    */
   async end(graceMs: number): Promise<void> {
     const killAt = performance.now() + graceMs;
     let left = this.scan();
     send(left, 'SIGTERM');
-    // One that is stopped would not handle it.
+    // A stopped process would not handle SIGTERM.
     send(left, 'SIGCONT');
     let hasWarned = false;
-    // Why twice: a scan is no snapshot, and can miss a process that forks and ends meanwhile.
+    // Confirm an empty result with a second scan: a scan is not atomic, and can miss a process that
+    // forks and exits meanwhile.
     while (left.length > 0 || (left = this.scan()).length > 0) {
       const lateMs = performance.now() - killAt;
       if (lateMs >= 0) send(left, 'SIGKILL');
@@ -73,7 +83,7 @@ function send(pids: readonly number[], signal: NodeJS.Signals): void {
     try {
       process.kill(pid, signal);
     } catch {
-      // It has ended, or it belongs to another user and is waited for.
+      // The process has exited, or it belongs to another user and can only be waited for.
     }
   }
 }

@@ -1,6 +1,7 @@
 /**
- * A program that a command starts: it has the terminal, its signals and its exit code, as if it had been started without the
- * command. It stays in our process group, so a signal of the terminal reaches it by itself; every other one is passed on.
+ * Runs a child program with the same terminal, signals and exit code as if it had been started
+ * directly. The program stays in our process group, so terminal signals reach it directly. All
+ * other signals are forwarded.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -11,11 +12,14 @@ import { GroupSignals } from './group-signals.ts';
 import { processTable } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
 
-/** They also ask this process to exit. */
+/** Signals that also ask this process to exit. */
 const ENDING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
-/** From the terminal they suspend this process, too: a shell waits for that. */
+/**
+ * Signals that also suspend this process if they come from the terminal, because the shell waits
+ * for that.
+ */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
-/** All but those that cannot be caught, and those that concern this process: its children, pipes and faults. */
+/** All signals except the uncatchable ones, and those about this process's own children, pipes and faults. */
 const FORWARDED: readonly NodeJS.Signals[] = (
   [
     ...ENDING,
@@ -42,17 +46,18 @@ const FORWARDED: readonly NodeJS.Signals[] = (
 
 export interface Ended {
   readonly exitCode: number;
-  /** It was asked to exit, and so was this process. */
+  /** Whether a signal asked both the program and this process to exit. */
   readonly isStopped: boolean;
 }
 
 export interface RunOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** What it reads; else it has the standard input of this process. */
+  /** The program's standard input. By default it inherits that of this process. */
   readonly input?: Uint8Array;
   /**
-   * With it, the program and all its descendants are ended when `lost` aborts: SIGTERM, and SIGKILL after `graceMs`. So are the
-   * descendants that are left when it ends after a signal. Those that it leaves at a normal exit run on.
+   * If set, the program and all its descendants are terminated when `lost` aborts: SIGTERM, then
+   * SIGKILL after `graceMs`. Remaining descendants are also terminated if the program exits after a
+   * signal. After a normal exit they keep running.
    */
   readonly guard?: { readonly lost: AbortSignal; readonly graceMs: number };
 }
@@ -76,20 +81,22 @@ export async function runProgram(
     if (!isOfGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
     if (!isOfGroup || !SUSPENDING.includes(signal)) return;
     if (!process.listeners(signal).includes(listener)) return;
-    // Without a listener the signal does what it does by default. This returns when the process is continued.
+    // Without a listener the signal has its default action. The call returns when the process is
+    // continued.
     process.off(signal, listener).kill(process.pid, signal);
     process.on(signal, listener);
   };
   const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
   let ending: Promise<void> | undefined;
   const endTree = (): void => void (ending ??= guard && tree?.end(guard.graceMs))?.catch(crash);
-  // Why first: a signal that comes while the program starts would end this process alone.
+  // Listen before spawning, or a signal that arrives during startup would terminate only this
+  // process.
   for (const signal of FORWARDED) process.on(signal, listener);
   try {
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
         child = spawn(command, words, {
-          // KV_SHELL is from the launcher, for this process alone.
+          // The launcher sets KV_SHELL for this process only.
           env: {
             ...process.env,
             KV_SHELL: undefined,
@@ -98,10 +105,10 @@ export async function runProgram(
           },
           stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
         });
-        // Once it runs, an error is a signal that could not be sent.
+        // Once the child is running, an error only means that a signal could not be sent.
         child.on('error', (error) => child?.pid === undefined && reject(error));
         child.once('exit', (code, signal) => resolve([code, signal]));
-        // It need not read all of it, or anything.
+        // Ignore write errors, because the program need not read its input.
         child.stdin?.on('error', () => undefined).end(input);
       },
     );
@@ -120,7 +127,7 @@ export async function runProgram(
   }
 }
 
-/** A program may leave it, as `timeout` does. */
+/** A program may leave our process group, as `timeout` does. */
 function isInOurGroup(pid: number | undefined): boolean {
   const table = processTable();
   const [own, other] = [process.pid, pid].map((id) => table.find((row) => row.pid === id)?.group);

@@ -1,4 +1,7 @@
-/** A file may have the samples of several sensors. Columns of labels then choose the rows, or name their series. */
+/**
+ * A file may have the samples of several sensors. Label columns then filter the rows, or name the
+ * series of each row.
+ */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
 import { referenceTo, type Row, widthOf } from '../csv/csv-file.ts';
@@ -12,17 +15,17 @@ import { isWeekday, respelled } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
 export interface LabelOptions {
-  /** The name of the series, or the start of all names. */
+  /** The name of the series, or the prefix of all series names. */
   readonly series: string;
   readonly ignoresLabels?: boolean;
 }
 
 const SERIES_MAX = 100_000;
 const NAME_BYTES_MAX = 256;
-/** The search for unused labels compares so many columns, within so many series. */
+/** The maximum number of columns, and of series, that the search for unused labels compares. */
 const COMPARED_MAX = 500;
 const LABEL_CHARS_MAX = 256;
-/** Under such a name, an integer is a label too. */
+/** Names of columns in which integers also count as labels. */
 const LABEL_NAME =
   /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
 const FRACTION = /^-?\d+[.,]\d+$/;
@@ -32,11 +35,11 @@ export class Labels {
   readonly #layout: Layout;
   readonly #name: string;
   readonly #unused: readonly number[];
-  /** By series, the lengths of its labels, which tell `a/b,c` from `a,b/c`. */
+  /** The label lengths of each series, which distinguish `a/b,c` from `a,b/c`. */
   readonly #names = new Map<string, string>();
-  /** By series, the checksum of the first label in each unused column. */
+  /** Maps each series to the checksum of the first label in each unused column. */
   readonly #firstLabels = new Map<string, number[]>();
-  /** By column, the first label that differs from an earlier one of its series. */
+  /** Maps each column to the first label that differs from an earlier label of the same series. */
   readonly #changes = new Map<number, { readonly cell: string; readonly line: number }>();
 
   constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
@@ -79,7 +82,7 @@ export class Labels {
     );
   }
 
-  /** For the first pass. */
+  /** Records the labels of a row during the first pass. */
   note(series: string, { cells, line }: Row): void {
     if (!this.#firstLabels.has(series) && this.#firstLabels.size < COMPARED_MAX)
       this.#firstLabels.set(series, []);
@@ -97,7 +100,7 @@ export class Labels {
 
   /** Names a column whose labels differ within one series, and the options that separate them. */
   get warning(): string | undefined {
-    // An id that counts the rows is no label.
+    // A row number is not a label.
     const changes = [...this.#changes].filter(
       ([column]) => !ROW_NUMBER_NAME.test(nameOf(this.#layout, column)),
     );

@@ -22,7 +22,7 @@ import { isWeekday, respelled } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
 export interface LayoutOptions extends TimePartOptions {
-  /** A name, or a position from 1. */
+  /** A column name, or a 1-based position. */
   readonly valueColumn?: string | undefined;
   readonly seriesColumns?: readonly string[] | undefined;
   readonly where?: readonly (readonly [column: string, cell: string])[] | undefined;
@@ -38,7 +38,7 @@ export interface Layout {
   readonly value: number;
   /** The cells of these columns name the series of a row. */
   readonly labels: readonly number[];
-  /** Whether `--where` takes the row. */
+  /** Whether `--where` selects the row. */
   readonly isChosen: (row: Row) => boolean;
 }
 
@@ -46,7 +46,7 @@ const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
 const VALUE_NAME = /^_?value$/i;
 const POSITION = /^\d+$/;
 
-/** Undefined: no row looks like a sample. Throws `Unreadable`. */
+/** Returns undefined if no row looks like a sample. Throws `Unreadable`. */
 export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layout | undefined {
   const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
   const preview =
@@ -110,14 +110,14 @@ export function splitPair(row: Row): Row {
     : { line: row.line, cells: [text.slice(0, at).trim(), text.slice(at + 1).trim()] };
 }
 
-/** Pairs with a varying number of tabs are for `splitPair`. */
+/** Detects pairs aligned with a varying number of tabs, which `splitPair` handles. */
 function isAlignedByTabs({ separator, rows }: Preview): boolean {
   const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
   const shapeOf = (row: Row): string => row.cells.slice(0, widthOf(row)).map(Boolean).join();
   return separator === '\t' && rows.every(isPair) && new Set(rows.map(shapeOf)).size > 1;
 }
 
-/** A cell that ends with a comma is of a line such as `1,<tab>2`. */
+/** A cell that ends with a comma comes from a line such as `1,<tab>2`. */
 function isData(cell: string): boolean {
   return (isNumber(cell) || isDate(respelled(cell))) && !cell.endsWith(',');
 }
@@ -165,7 +165,7 @@ function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
   return named ?? candidates.at(-1);
 }
 
-/** Such as `NULL,NULL` or `#REF!,#REF!`. */
+/** Whether the row has only missing or error values, such as `NULL,NULL` or `#REF!,#REF!`. */
 function isFailedSample(row: Row): boolean {
   return (
     widthOf(row) > 1 && row.cells.every((cell) => NO_VALUE.test(cell) || /^#.+[!?]$/.test(cell))
@@ -223,7 +223,7 @@ function valueColumn(table: Table, taken: readonly number[]): number {
   return onlyColumn(table, rules, 'value');
 }
 
-/** The first rule that has found columns must have found one. */
+/** Uses the first rule that matches any columns. Throws unless it matches exactly one. */
 function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], role: string): number {
   const [column, other] = rules.find(({ length }) => length > 0) ?? [];
   if (column !== undefined && other === undefined) return column;
@@ -233,7 +233,10 @@ function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], rol
   );
 }
 
-/** Under a header, those with a name or with dates: pandas writes its index without a name. */
+/**
+ * Returns the candidate columns. With a header, they need a name or must hold dates, because pandas
+ * writes its index as an unnamed column.
+ */
 function columnsOf(table: Table): readonly number[] {
   const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);
   if (all.length === 2) return all;

@@ -7,7 +7,7 @@
 import type { Instants } from './times.ts';
 
 const DAY_MS = 86_400_000;
-/** Further hours stay undecided. */
+/** The maximum number of repeated hours tracked. Further hours stay undecided. */
 const HOURS_MAX = 200_000;
 
 export class RepeatedHours {
@@ -18,7 +18,7 @@ export class RepeatedHours {
     { readonly time: number; readonly hour: Hour | undefined }
   >();
 
-  /** For the first pass. `position` counts the rows. */
+  /** Records a row during the first pass. `position` is the row's index. */
   note(series: string, [time, second]: Instants, position: number): void {
     const hour = second === undefined ? undefined : this.#hourOf(series, time);
     const previous = this.#previous.get(series);
@@ -50,7 +50,10 @@ function keyOf(series: string, time: number): string {
   return `${Math.floor(time / DAY_MS)} ${series}`;
 }
 
-/** The rows of one series in one repeated hour. A step is the sign of the change of the clock from the row before. */
+/**
+ * The rows of one series in one repeated hour. A step is the sign of the time difference from the
+ * previous row.
+ */
 class Hour {
   #entries = 0;
   #mayAscend = true;
@@ -64,7 +67,7 @@ class Hour {
     this.leave(step);
   }
 
-  /** The rows around the hour show the direction of the file. */
+  /** The rows around the hour show whether the file is in ascending or descending order. */
   leave(step: number): void {
     this.#mayAscend &&= step >= 0;
     this.#mayDescend &&= step <= 0;

@@ -50,10 +50,10 @@ interface SampleRow {
 
 type SeriesSample = Sample & { readonly series: string };
 
-/** Not a heading or a footer, such as `UTC`, `Total` or `(3 rows)`. */
+/** Excludes headings and footers such as `UTC`, `Total` or `(3 rows)`. */
 const MAY_BE_TIME = /^[^(]*\d/;
 const HOUR_MS = 3_600_000;
-/** Samples that are sorted together, so that a file in another order still gives large blocks. */
+/** The number of samples sorted together, so that an unsorted file still produces large blocks. */
 const SORTED_MAX = 100_000;
 
 /** Checks the whole file before the first append. `name` is for messages. Throws `UsageError`. */
@@ -83,7 +83,7 @@ class SampleFile {
   readonly #labels: Labels;
   readonly #hours = new RepeatedHours();
   readonly #repeats = new Repeats<number>();
-  /** The first line whose instant the order of the rows has decided. */
+  /** The first line whose ambiguous time was resolved by the order of the rows. */
   #orderedLine: number | undefined;
 
   constructor(table: SampleRows, options: SampleOptions) {
@@ -93,7 +93,7 @@ class SampleFile {
     this.#labels = new Labels(table.layout, options);
   }
 
-  /** Returns whether there was one. */
+  /** Returns whether any append was yielded. */
   async *appends(): AsyncGenerator<Append, boolean> {
     const { decimal, rowCount } = await this.#survey();
     const skipped = rowCount - (await this.#check(decimal));
@@ -130,7 +130,8 @@ class SampleFile {
         if (isUnmarkedSentinel(value, missing))
           sentinel ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.note(series, row);
-        // The instant is not decided yet. Noting both only adds a suspect.
+        // The time may still be ambiguous. Recording both instants at worst adds a suspected
+        // repeat.
         for (const time of instants)
           if (time !== undefined) this.#repeats.note(identityOf({ series, time }));
       }
@@ -175,7 +176,10 @@ class SampleFile {
     }
   }
 
-  /** In plain pairs a repeated time is a correction. Otherwise the rows may be of different sensors or instants. */
+  /**
+   * A repeated time in plain TIME,VALUE pairs is a correction. Otherwise the rows may belong to
+   * different sensors or instants.
+   */
   #reportRepeat(line: number, earlier: number): void {
     const cause = `line ${line} has the same millisecond as line ${earlier}`;
     if (widthOf(this.#table.layout.first) > 2 || this.#times.hasTruncated) {
@@ -192,7 +196,7 @@ class SampleFile {
     for await (const rows of this.#rows(decimal)) yield* rows.map(identityOf);
   }
 
-  /** For the passes after the first one. */
+  /** Reads the rows in the second and later passes. */
   async *#rows(decimal: Decimal): AsyncGenerator<readonly SampleRow[], void> {
     let position = 0;
     for await (const rows of this.#table.read()) {
@@ -236,7 +240,7 @@ class SampleFile {
     throw new Unreadable(`line ${line}`, 'a part of the time is empty: complete or remove the row');
   }
 
-  /** Undefined: the row is left out. */
+  /** Returns undefined if the row is skipped. */
   #valueOf({ cells }: Row): string | undefined {
     const { skipsEmpty = false, missing = [], valueUnit } = this.#options;
     const cell = cells[this.#table.layout.value] ?? '';
@@ -267,7 +271,10 @@ function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
   }
 }
 
-/** In order of time, cut at the limits of an append. Samples with the same time keep their order. */
+/**
+ * Sorts the samples by time, and splits them at the limits of an append. Samples with the same time
+ * keep their order.
+ */
 function* partsOf(samples: readonly Sample[]): Generator<readonly Sample[], void> {
   let [part, hours] = [[] as Sample[], new Set<number>()];
   for (const sample of samples.toSorted((a, b) => a.time - b.time)) {

@@ -31,10 +31,10 @@ export interface SampleRows {
 
 const PREVIEW_RECORDS = 200;
 const PREVIEW_CHARS = 1_000_000;
-/** Further members are columns only if an option names them by a pointer. */
+/** Members beyond this number become columns only if an option names them by a pointer. */
 const MEMBERS_MAX = 1_000;
 
-/** Undefined: no row looks like a sample. Throws `Unreadable`. */
+/** Returns undefined if no row looks like a sample. Throws `Unreadable`. */
 export async function sampleRows(
   source: Source,
   options: LayoutOptions,
@@ -82,7 +82,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   };
 }
 
-/** InfluxDB starts each table of a result with such rows, in a first column without a name. */
+/** InfluxDB starts each table of a result with annotation rows, in a first column without a name. */
 function isAnnotation({ cells }: Row, header: Row): boolean {
   return header.cells[0] === '' && /^#(?:group|datatype|default)$/.test(cells[0] ?? '');
 }

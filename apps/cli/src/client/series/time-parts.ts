@@ -10,7 +10,7 @@ import { cellsOf, nameOf, type Table } from './table.ts';
 import { isDate } from './times.ts';
 
 export interface TimePartOptions extends CsvOptions {
-  /** A name or a position from 1, or several with commas between them. */
+  /** A column name or 1-based position, or a comma-separated list of them. */
   readonly timeColumn?: string | undefined;
 }
 
@@ -20,7 +20,7 @@ const TWELVE_HOUR_END = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
 const LOCAL_END = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
 const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
 const HALF_OF_DAY = /^[AP]\.?M\.?$/i;
-/** 20261227, or the serial number of a spreadsheet. */
+/** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
 const DETAIL_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;

@@ -1,6 +1,6 @@
 /** Rewrites the times of mail, HTTP, logs and programming languages as a date, a time of day and an offset. */
 
-/** Most times have no names in them. */
+/** Matches times without month, day or zone names, which is the common case. */
 const ONLY_DIGITS = /^[\d\s:.+TZ-]*$/;
 const WEEKDAY = /^(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?(?:,\s*|\s+|$)/i;
 /** `Dec 27 12:00:00 UTC 2026`, as `date`, git and Java print it after the weekday. */

@@ -4,12 +4,15 @@ import { quoted } from '../json-scanner.ts';
 
 const DAY_MS = 86_400_000;
 const DAYS_MAX = 50_000;
-/** `Intl` takes BST for Bangladesh, and applies summer time to PST but not to EST. */
+/**
+ * Zone abbreviations are rejected: `Intl` reads BST as Bangladesh, and applies summer time to PST
+ * but not to EST.
+ */
 const ABBREVIATION = /^(?!UTC|GMT)[a-z]{2,3}T$/i;
 
 export class TimeZone {
   readonly #format: Intl.DateTimeFormat;
-  /** The offsets that are in force around a day. `Intl` is too slow to ask for each sample. */
+  /** Caches the offsets in force around each day, because `Intl` is too slow to call for each sample. */
   readonly #offsets = new Map<number, readonly number[]>();
 
   /** Throws `UsageError`. */
@@ -28,7 +31,7 @@ export class TimeZone {
     }
   }
 
-  /** `local` is the time on the clock, read as UTC. When clocks are changed, it has no instant or two. */
+  /** `local` is the wall-clock time, read as UTC. At a clock change, it maps to zero or two instants. */
   instantsOf(local: number): readonly number[] {
     const instants = this.#offsetsAround(Math.floor(local / DAY_MS)).map(
       (offset) => local - offset,
@@ -59,7 +62,7 @@ export class TimeZone {
   }
 }
 
-/** Of `+01`, `-0330` or `+05:45`. It is 0 for `Z` and `UTC`. */
+/** Parses an offset such as `+01`, `-0330` or `+05:45`. Returns 0 for `Z` and `UTC`. */
 export function offsetMs(text: string): number {
   const [hours = 0, minutes = 0, seconds = 0] = text.match(/\d\d/g)?.map(Number) ?? [];
   return (text.includes('-') ? -1_000 : 1_000) * (3_600 * hours + 60 * minutes + seconds);

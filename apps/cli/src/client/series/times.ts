@@ -1,4 +1,4 @@
-/** Times as people and their programs write them. Neither a zone nor the order of day and month is guessed. */
+/** Parses times in common formats. Never guesses a time zone, or the order of day and month. */
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { parseTime } from '@kvstore/options';
@@ -10,7 +10,7 @@ export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
 export const DATE_ORDERS = ['dmy', 'mdy'] as const;
 export const OCCURRENCES = ['first', 'second'] as const;
 
-/** A local time has a second instant if the clocks were put back over it. */
+/** A local time has a second instant if it occurs twice because the clocks were set back. */
 export type Instants = readonly [first: number, second?: number | undefined];
 
 export interface TimeOptions {
@@ -20,7 +20,7 @@ export interface TimeOptions {
   readonly repeatedHour?: (typeof OCCURRENCES)[number] | undefined;
 }
 
-/** By how many places the decimal mark moves to the right, to give milliseconds. */
+/** The power of ten that converts each unit to milliseconds. */
 const SHIFTS = { s: 3, ms: 0, us: -3, ns: -6 };
 /** The serial number of 1970-01-01 in spreadsheets. */
 const EXCEL_EPOCH_DAYS = 25_569;
@@ -52,11 +52,11 @@ export function isDate(text: string): boolean {
   return DATES.some((pattern) => pattern.test(text));
 }
 
-/** Its message is the remedy. */
+/** An invalid time. The message tells the user how to fix it. */
 class BadTime extends Error {}
 
 export class TimeReader {
-  /** About the first number that was read as milliseconds, but looks like something else. */
+  /** A warning about the first number that was read as milliseconds, but looks like something else. */
   doubt: string | undefined;
   /** Whether digits below a millisecond were dropped. */
   hasTruncated = false;
@@ -103,7 +103,7 @@ export class TimeReader {
     }
   }
 
-  /** About an option that no time has needed. */
+  /** A warning about an option that had no effect on any time. */
   get unused(): string | undefined {
     const isUnused = (name: keyof TimeOptions): boolean =>
       this.#options[name] !== undefined && !this.#used.has(name);
@@ -145,7 +145,7 @@ export class TimeReader {
     return this.#date(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
   }
 
-  /** Why on the digits: nanoseconds do not fit a float. */
+  /** Shifts the digits as text, because a nanosecond timestamp does not fit a float. */
   #shifted(whole: string, fraction: string, shift: number): number {
     const digits = whole + fraction.padEnd(shift, '0');
     const end = Math.max(whole.length + shift, 0);
@@ -178,7 +178,7 @@ export class TimeReader {
     );
   }
 
-  /** In ISO 8601. */
+  /** Returns the date in ISO 8601. */
   #day({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
     if (mark !== undefined) {
       const order = this.#option('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
@@ -224,7 +224,7 @@ function isoOf(time: number): string {
   return new Date(time).toISOString();
 }
 
-/** Returns the unit in which the number is a time of our decades, after a space. */
+/** Returns the unit that makes the number a present-day time, with a leading space. */
 function likelyUnitOf({ length }: string): string {
   const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];
   return unit === undefined ? '' : ` ${unit}`;

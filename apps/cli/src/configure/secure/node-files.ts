@@ -8,7 +8,7 @@ export const ADMIN = 'admin';
 
 /** Links get no certificates: the cluster secret encrypts them, and does not expire. */
 export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string): string {
-  // Why not bound to a name: many systems resolve their own one to a loopback address.
+  // Do not bind to a host name, because many systems resolve their own name to a loopback address.
   const isBound = isIP(host) !== 0 || isLoopback(host);
   return yamlOf({
     cluster: plan.cluster,
@@ -28,7 +28,10 @@ export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string
   });
 }
 
-/** A drop-in for kvstore.service. Its dynamic user could neither read the secrets nor share a backup folder. */
+/**
+ * A systemd drop-in for kvstore.service, whose default dynamic user could neither read the secrets
+ * nor share a backup folder.
+ */
 export function serviceDropIn({ storage: { folder } }: SecurePlan): string {
   // The minus lets the node start while the folder is missing.
   const writable = folder && JSON.stringify(`-${folder.replaceAll('%', '%%')}`);

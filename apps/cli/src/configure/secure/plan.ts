@@ -76,7 +76,7 @@ function hostOf(word: string): string {
   return host;
 }
 
-/** A change between a folder and a bucket drops the earlier settings. Otherwise they stay. */
+/** Switching between a folder and a bucket drops the earlier settings. Otherwise they are kept. */
 function storageOf(given: Arguments, known: BackupStorage): BackupStorage {
   const isReplaced =
     given.has('backup-folder') || (given.has('backup-bucket') && known.bucket === undefined);

@@ -4,7 +4,8 @@
  *
  * Invariants
  *   1. No machine's folder has the authority's key or the administrator's password.
- *   2. Secrets are generated only for a new cluster. A new one would not fit the data, the backups or the other nodes.
+ *   2. Secrets are generated only for a new cluster. A new secret would not match the data, the
+ *      backups or the other nodes.
  */
 import { join, resolve } from 'node:path';
 import { hashPasswordSync, invalidPassword } from '@kvstore/identity/password-hash';
@@ -22,10 +23,10 @@ const SHARED_SECRETS = {
   'backup-key': 'base64',
 } as const;
 const PASSWORD = 'admin-password';
-/** X.509 limits a common name. Clients check the alternative names. */
+/** X.509 limits the length of a common name. Clients check the alternative names. */
 const COMMON_NAME_LENGTH_MAX = 64;
 
-/** Returns what to print. Throws `CommandError`. */
+/** Returns the text to print. Throws `CommandError`. */
 export function writeFolders(to: string, plan: SecurePlan, isNew: boolean): string {
   const secrets = join(to, 'secrets');
   if (!isNew) requireSecrets(secrets);

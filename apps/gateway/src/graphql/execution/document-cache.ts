@@ -1,5 +1,5 @@
 /**
- * Keeps the documents that were used last, so that each is parsed, checked and planned once.
+ * Caches the most recently used documents, so that each is parsed, checked and planned once.
  *
  * Invariant: together they need at most `CACHE_BYTES_MAX`, whatever clients send.
  */

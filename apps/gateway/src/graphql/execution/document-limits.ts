@@ -47,12 +47,12 @@ interface Measure {
   readonly aliases: number;
   /** The number of fields, if each root field has one entry. */
   readonly fields: number;
-  /** For each root field, what each further entry adds. */
+  /** For each root field, the number of fields that each further entry adds. */
   readonly fieldsPerEntry: ReadonlyMap<FieldNode, number>;
 }
 
 interface MeasuredOperation extends Measure {
-  /** How messages about it begin. */
+  /** The opening words of error messages about this operation. */
   readonly what: string;
   readonly defaults: Variables;
 }
@@ -61,7 +61,7 @@ const NOTHING: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new 
 
 /** Number of entries in a listing without a limit. */
 export const PAGE_SIZE = 100;
-/** The estimated complexity of the schema, which has some thousand fields. */
+/** The estimated complexity of introspecting the schema, which has a few thousand fields. */
 const INTROSPECTION = 100;
 
 /** Throws `FailureException`, or `GraphQLError` if the text is not a valid document. */
@@ -154,7 +154,7 @@ class Walk {
   }
 
   check(): readonly MeasuredOperation[] {
-    // Why also unused fragments: the validation of the document would follow a cycle in them.
+    // Check unused fragments too, because validation would follow a cycle in them.
     for (const name of this.#fragments.keys()) this.#fragment(name);
     return this.#operations.map((operation) => {
       const measure = this.#selections(operation.selectionSet, true);
@@ -169,7 +169,7 @@ class Walk {
     });
   }
 
-  /** `isRoot`: the selections of the operation itself, whose fields are the store's operations. */
+  /** `isRoot` is true for the selections of the operation itself, whose fields are the store's operations. */
   #selections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
     let { depth, aliases, fields } = NOTHING;
     const fieldsPerEntry = new Map<FieldNode, number>();
@@ -230,7 +230,7 @@ function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variab
   };
   const first = argument('first');
   const keys = argument('keys');
-  // Each of these may read the entry that it wrote.
+  // Each write in these lists may read back the entry that it wrote.
   const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
   const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));

@@ -36,13 +36,13 @@ export class Document {
   readonly #fragments: Fragments;
   /** The variables of `@skip` and `@include`. */
   readonly #conditions: readonly string[];
-  /** By the name of the operation and the values of the conditions. */
+  /** Cached plans, keyed by operation name and the values of the conditions. */
   readonly #plans = new Map<string, Plan>();
 
   /** Throws `FailureException`, `GraphQLError`, or an `AggregateError` of those. */
   constructor(schema: GraphQLSchema, text: string, variables: Variables) {
     const { syntax, checkComplexity } = parseWithinLimits(text);
-    // Why first: the limits bound the time that the validation takes.
+    // Check the limits first, because they bound the time that the validation takes.
     checkComplexity(variables);
     const errors = validate(schema, syntax);
     if (errors.length > 0) throw new AggregateError(errors);
@@ -117,7 +117,7 @@ function textBytes(text: string): number {
   return text.length * CHARACTER_BYTES + escapes * ESCAPE_BYTES;
 }
 
-/** With comments, which the syntax tree keeps, too. */
+/** Counts the tokens including comments, which the syntax tree also keeps. */
 function tokensOf({ loc }: DocumentNode): number {
   let count = 0;
   for (let token = loc?.startToken ?? null; token !== null; token = token.next) count++;

@@ -26,7 +26,7 @@ class ErrorsAsValues implements ExceptionFilter {
   }
 }
 
-/** It has no routes to start: `GraphqlEdge` serves the schema, and `execute.ts` runs it. */
+/** A driver that starts no routes: `GraphqlEdge` serves the schema, and `execute.ts` runs it. */
 class SchemaDriver extends AbstractGraphQLDriver {
   async start(): Promise<void> {}
   async stop(): Promise<void> {}
@@ -67,7 +67,7 @@ export class Engine {
   }
 }
 
-/** Fields without their own resolver are those of a message. */
+/** Gives each field without a resolver one that reads the matching field of the reply message. */
 function withMessageFields(schema: GraphQLSchema): GraphQLSchema {
   for (const type of Object.values(schema.getTypeMap())) {
     if (!isObjectType(type) || type.name.startsWith('__')) continue;

@@ -1,4 +1,4 @@
-/** Plans beside graphql-js, on random documents with random data, errors and nulls. */
+/** Compares our execution plans with graphql-js, on random documents with random data, errors and nulls. */
 import { crc32 } from 'node:zlib';
 import { type Dice, forSeeds } from '@kvstore/testing';
 import {
@@ -24,13 +24,13 @@ const schema = buildSchema(
 );
 
 interface World {
-  /** One value in so many is null, and as many fail. */
+  /** One in this many values is null, and the same share fails. */
   readonly faultOneIn: number;
   readonly hasPromises: boolean;
   readonly mutations: string[];
 }
 
-/** Each value is its own path, which also decides whether it is null, fails or is late. */
+/** Each value is its own path, which also decides whether it is null, fails or resolves asynchronously. */
 function valueAt(path: string, declared: GraphQLOutputType, world: World): unknown {
   const lot = crc32(path);
   if (world.hasPromises && lot % 3 === 0) {

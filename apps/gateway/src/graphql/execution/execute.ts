@@ -53,11 +53,11 @@ const ERROR_CHARACTERS = 1_000;
 
 type Json = string | Promise<string>;
 
-/** A place in the answer. */
+/** A position in the result tree. */
 interface Position {
   readonly parent: Position | undefined;
   readonly key: string | number;
-  /** An error has made it null. Later errors below it are not reported. */
+  /** Whether an error has made this position null. Later errors below it are not reported. */
   isNulled: boolean;
 }
 
@@ -231,7 +231,7 @@ class Execution {
   }
 }
 
-/** Why: a call of `JSON.stringify` costs several times as much as the digits of an integer. */
+/** Fast path for integers: `JSON.stringify` is several times slower than `String`. */
 function leafJson(value: unknown): string {
   return Number.isSafeInteger(value) ? String(value) : JSON.stringify(value);
 }
@@ -245,7 +245,10 @@ function joined(start: Json, between: string, end: Json): Json {
   return end.then((text) => start + between + text);
 }
 
-/** Why `join`: it makes one flat string, so the thousands of pieces of a listing are garbage at once. */
+/**
+ * `join` makes one flat string, so the thousands of pieces of a listing can be garbage-collected
+ * immediately.
+ */
 function withCommas(parts: readonly Json[]): Json {
   if (parts.every((part) => typeof part === 'string')) return parts.join(',');
   return Promise.all(parts.map((part) => Promise.resolve(part))).then((texts) => texts.join(','));

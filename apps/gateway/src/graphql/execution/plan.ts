@@ -49,7 +49,7 @@ export interface PlannedField {
   readonly shape: Shape;
 }
 
-/** What resolvers get of `GraphQLResolveInfo`: the members that are the same in every request. */
+/** The part of `GraphQLResolveInfo` that resolvers get: the members that are the same in every request. */
 export type FieldInfo = Pick<
   GraphQLResolveInfo,
   'schema' | 'parentType' | 'fieldName' | 'fieldNodes' | 'fragments'
@@ -62,7 +62,10 @@ export type Shape =
   | { readonly kind: 'list'; readonly isNullable: boolean; readonly item: Shape }
   | ObjectShape;
 
-/** `invalid`: the condition of a field is null. That is an error only where there is such an object. */
+/**
+ * `invalid` means that the condition of a field is null. The error is raised only if the result
+ * contains such an object.
+ */
 type ObjectShape =
   | {
       readonly kind: 'object';
@@ -73,7 +76,7 @@ type ObjectShape =
 
 type Collected = ReadonlyMap<string, readonly FieldNode[]>;
 
-/** An error with its stack counts for the size as so many fields. */
+/** An error with its stack counts as this many fields in the plan size. */
 const ERROR_SIZE = 8;
 
 const META_FIELDS = new Map(

@@ -1,6 +1,7 @@
 /**
- * Bounds the input that a document makes by naming one variable many times: each use becomes a copy in a request to the
- * store. The fields of a mutation run one after another, so each has the limit for itself. All other fields share it.
+ * Bounds the input that a document makes by naming one variable many times: each use becomes a copy
+ * in a request to the store. The fields of a mutation run one after another, so the limit applies
+ * to each separately. All other fields share it.
  */
 import { refuse } from '@kvstore/contract';
 import {
@@ -14,7 +15,7 @@ import {
 import type { Variables } from './plan.ts';
 
 const REPEATED_BYTES_MAX = 8 * 1024 * 1024;
-/** Counted for each field and list item, beside its text. */
+/** The overhead counted for each field and list item, in addition to its text. */
 const ITEM_BYTES = 16;
 
 /** Returns the check of a request's coerced variables, which throws `FailureException`. */

@@ -3,15 +3,15 @@ import { type FieldNode, Kind, type SelectionSetNode } from 'graphql';
 import type { FieldInfo, Fragments } from '../execution/plan.ts';
 
 interface AskedFields {
-  /** Its own fields. */
+  /** The directly selected fields. */
   readonly own: readonly string[];
-  /** For a page, the fields of its entries. */
+  /** The fields selected on the entries, if the field is a page. */
   readonly ofEntries: readonly string[];
 }
 
 const COUNTED = new Set(['totalCount', 'revision', '__typename']);
 
-/** A plan passes the same `FieldInfo` in every request. */
+/** Cached by `FieldInfo`, which is the same object in every request of a plan. */
 const known = new WeakMap<FieldInfo, AskedFields>();
 
 export function askedFields(info: FieldInfo): AskedFields {

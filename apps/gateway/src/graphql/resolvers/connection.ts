@@ -9,10 +9,13 @@ import { DEFAULT_NAMESPACE } from '@kvstore/service';
 export type ListedEntry = Draft<Entry>;
 
 export interface Page {
-  /** It is called for each field that needs them. */
+  /** Called for each field that needs the entries. */
   readonly entries: () => readonly ListedEntry[];
   readonly next: string | null | undefined;
-  /** The next page begins right after the last entry. `next` would skip keys that are created before its own first one. */
+  /**
+   * Whether the next page must begin right after the last entry. `next` would skip keys that are
+   * created between the two pages.
+   */
   readonly endsAtLastEntry?: boolean;
 }
 
@@ -33,8 +36,9 @@ interface Edge {
 }
 
 /**
- * `request` is that of the page. Entries without a value have no namespace of their own, and get
- * that of the request. `cursorBehind` returns the cursor of a page that begins after an entry.
+ * `request` is the request that produced the page. Entries without a value have no namespace of
+ * their own, and get that of the request. `cursorBehind` returns the cursor of a page that begins
+ * after an entry.
  */
 export function connectionOf(
   { entries, next, endsAtLastEntry }: Page,
@@ -57,7 +61,7 @@ export function connectionOf(
   };
 }
 
-/** The limit as requests have it, where 0 stands for the default. */
+/** Converts `first` to the limit of a request. Rejects 0, which a request would read as the default. */
 export function limitOf({ first }: { readonly first?: number | null }): number | undefined {
   if (first === undefined || first === null) return undefined;
   if (first >= 1) return first;

@@ -1,5 +1,5 @@
 /**
- * What normalised caches need: ids of entries, and the entries that mutations wrote.
+ * Support for normalised client caches: ids of entries, and the entries that mutations wrote.
  *
  * Invariant: a past version never has the id of the present key. Otherwise a history would overwrite
  * the present value in a cache, and all its versions would be one object.
@@ -20,7 +20,7 @@ interface Identified extends KeyPlace {
   readonly isPast?: boolean;
 }
 
-/** Marks an entry that was read from the past. */
+/** Marks an entry that was read at a past revision. */
 export function asPast<Entry extends object>(entry: Entry): Entry {
   return { ...entry, isPast: true };
 }
@@ -39,7 +39,7 @@ export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
   return { namespace, key, revision: Number(revision) };
 }
 
-/** Reads exactly what a mutation wrote, whatever was written since. It need not ask the leader. */
+/** Reads exactly what a mutation wrote, whatever was written since. The read does not need the leader. */
 export function writtenEntry(
   { namespace, key }: KeyPlace,
   revision: number | undefined,

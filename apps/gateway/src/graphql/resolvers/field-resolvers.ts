@@ -12,7 +12,7 @@ import { asPast, entryId, type KeyPlace, writtenEntry } from './entry-identity.t
 /** Part of the context of an answer or an event. */
 type Counting = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
-/** Longer values are parsed in a turn of their own. */
+/** Longer values are parsed in their own event loop turn. */
 const QUICK_JSON_BYTES_MAX = 32 * 1024;
 /** The memory of one parsed array, object or member. */
 const JSON_NODE_BYTES = 64;
@@ -70,7 +70,7 @@ const valueFields = {
   ) => {
     const names = pointerOf(pointer ?? '', 'pointer');
     if (value === undefined) return null;
-    // Why the whole value: all of it is parsed for each pointer.
+    // Count the whole value, because all of it is parsed for each pointer.
     context.countValue(value.length);
     const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
     const select = (): unknown => {
@@ -84,7 +84,8 @@ const valueFields = {
 
 /** An estimate of the memory that parsing takes: the text, its strings, and its nodes. */
 function parsedBytesOf(json: Uint8Array): number {
-  // The nodes of a value without chunks fit the garbage that the memory budget allows for.
+  // Do not count the nodes of an unchunked value: they fit within the memory budget's allowance for
+  // garbage.
   if (json.length <= Limits.inlineBytesMax) return 2 * json.length;
   let nodes = 0;
   for (let at = 0; at < json.length; at++) {

@@ -1,6 +1,6 @@
 /**
- * The scalar `JSON`. Numbers keep their digits in literals, variables and answers: those that a double
- * would change are `ExactNumber`s, which `JSON.stringify` writes as they came.
+ * The scalar `JSON`. Numbers keep their digits in literals, variables and answers: those that a
+ * double would change are `ExactNumber`s, which `JSON.stringify` writes verbatim.
  */
 import { FieldError, JsonSource, levelsIn, NESTING_MAX, storedJson } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
@@ -20,7 +20,7 @@ import {
   type VariableDefinitionNode,
 } from 'graphql';
 
-/** What resolvers get for an input of the type `JSON`. */
+/** The value that resolvers receive for an input of the type `JSON`. */
 export interface JsonInput {
   readonly jsonText: string;
 }
@@ -84,7 +84,7 @@ function variableText(value: unknown): string {
   return objectText(Object.entries(value).map(([name, each]) => [name, variableText(each)]));
 }
 
-/** The names of GraphQL need no escapes. */
+/** GraphQL names need no escaping. */
 function objectText(members: readonly (readonly [string, string | undefined])[]): string {
   const given = members.filter(([, text]) => text !== undefined);
   return `{${given.map(([name, text]) => `"${name}":${text}`).join()}}`;

@@ -1,6 +1,6 @@
 /**
- * A page after a cursor shows the revision of the first page, so its entries may be outdated. The argument
- * `present` makes it read the present instead.
+ * A page after a cursor shows the revision of the first page, so its entries may be outdated. The
+ * argument `present` makes it read the latest revision instead.
  *
  * Invariant: such an entry has the id of the present key only if a read after the page has found it
  * unchanged. Otherwise it would replace a newer value in a normalised cache.
@@ -14,7 +14,10 @@ type Arguments = Readonly<Record<string, unknown>>;
 type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
-/** The arguments of a paged field as its request has them. `presentCursor` unpins the cursor of such a request. */
+/**
+ * Converts the arguments of a paged field for its request. `presentCursor` returns the cursor
+ * without its pinned revision.
+ */
 export function pageArguments(
   args: Arguments,
   presentCursor: (asked: Arguments) => string,
@@ -26,7 +29,10 @@ export function pageArguments(
   return present && after ? { ...asked, cursor: presentCursor(asked) } : asked;
 }
 
-/** Returns a function that marks an entry of the page unless it is the present version of its key. */
+/**
+ * Returns a function that marks an entry of the page as past, unless it is the current version of
+ * its key.
+ */
 export async function pastMarker(
   page: { readonly entries?: Entries | null | undefined },
   args: Arguments,
@@ -41,7 +47,10 @@ export async function pastMarker(
   return (entry) => (revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry));
 }
 
-/** For a page of a listing. It reads no values, and needs no further permission. */
+/**
+ * Reads the current versions of the keys on a listing page. Reads no values, and needs no further
+ * permission.
+ */
 export async function presentOfRange(
   keys: readonly string[],
   args: Arguments,
@@ -59,7 +68,7 @@ export async function presentOfRange(
   return (await context.run('List', range)).entries ?? [];
 }
 
-/** For a page of an index, whose keys are not adjacent. */
+/** Reads the current versions of the keys on an index page, which are not adjacent. */
 export async function presentOfKeys(
   keys: readonly string[],
   args: Arguments,
@@ -68,7 +77,7 @@ export async function presentOfKeys(
   return (await context.run('BatchGet', { ...args, keys })).results ?? [];
 }
 
-/** The page itself was read, and the id of its own version is right for any entry. */
+/** A failed check is harmless: the page was already read, and a versioned id is correct for any entry. */
 function noneIfRefused(error: unknown): Versions {
   if (error instanceof FailureException) return [];
   throw error;

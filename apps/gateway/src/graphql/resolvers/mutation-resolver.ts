@@ -125,7 +125,7 @@ export class MutationResolver {
   }
 }
 
-/** Gives each result the namespace and the revision of the reply, to find its entry by. */
+/** Gives each result the namespace and the revision of the reply, so that its entry can be read. */
 function withPlaces<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transaction'>>(
   reply: Reply,
   { namespace }: Input,

@@ -1,4 +1,4 @@
-/** For fields that answer null where their operation finds nothing. */
+/** Converts "not found" to null, for nullable fields. */
 import { type ErrorCode, FailureException } from '@kvstore/contract';
 
 export function orNull<Reply>(

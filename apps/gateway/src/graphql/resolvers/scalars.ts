@@ -23,7 +23,7 @@ const Bytes = new GraphQLScalarType<Uint8Array, string>({
   },
 });
 
-/** Clients that store large numbers as text send them as strings. */
+/** Also accepts strings, because some clients keep large numbers as text. */
 const BigInteger = new GraphQLScalarType<number, number>({
   name: 'BigInt',
   description: 'An integer within ±(2^53-1), as a JSON number. Inputs also accept it as a string.',
@@ -35,7 +35,7 @@ const BigInteger = new GraphQLScalarType<number, number>({
   },
 });
 
-/** No input has this type. A variable of it can only be part of a JSON literal, so it stays text. */
+/** No input has this type. A variable of this type can only be part of a JSON literal, so it stays text. */
 const DateTime = new GraphQLScalarType<number | string, string>({
   name: 'DateTime',
   description: 'A time in UTC with milliseconds, as ISO 8601 text.',

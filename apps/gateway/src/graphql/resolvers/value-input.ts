@@ -1,4 +1,4 @@
-/** The value of an input, which is given as text, as JSON or as bytes. A field that is null is not given. */
+/** The value of an input, which is given as text, as JSON or as bytes. A null field counts as absent. */
 import { JSON_CONTENT_TYPE } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import { checkedText } from '../messages.ts';
@@ -10,21 +10,22 @@ export interface ValueInput extends Readonly<Record<string, unknown>> {
   readonly value?: Uint8Array | null;
 }
 
-/** Undefined: no value was given. */
+/** Returns undefined if no value was given. */
 export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefined {
   const hasText = typeof text === 'string';
   if (json && (hasText || value)) {
     refuse(`Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`);
   }
   if (json) return Buffer.from(json.jsonText);
-  // Why: a condition on the JSON value null would be no condition at all.
+  // Reject `json: null`, because a condition on the JSON value null would silently become no
+  // condition.
   if (json === null && !hasText && !value) refuse(NULL_VALUE);
   if (!hasText) return value ?? undefined;
   if (value) refuse('Give the value either as text or as value, not both.');
   return Buffer.from(checkedText(text));
 }
 
-/** For an input that must have a value: the fields of its request. */
+/** Returns the request fields for an input that must have a value. */
 export function withValue(input: ValueInput): Readonly<Record<string, unknown>> {
   const value = valueOf(input) ?? refuse(NO_VALUE);
   if (!input.json) return { ...input, value };

@@ -36,7 +36,7 @@ afterEach(async () => {
 });
 afterAll(() => gateway.close());
 
-/** Resolves when it is open, with a function for the next result. */
+/** Resolves once the subscription is open, with a function that returns the next result. */
 async function subscribe(scheme: 'ws' | 'http', query: string, variables = {}, user = 'admin') {
   const url = `${scheme}://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
   const headers = headersOf(user);

@@ -4,7 +4,8 @@
  * Invariants
  *   1. The result depends only on the change and the selection: its resolvers cannot reach the store.
  *      Who receives a change is decided before, by the watch of each subscriber.
- *   2. A result with errors is not shared, because errors name a request and places in its document.
+ *   2. A result with errors is not shared, because errors name a request and locations in its
+ *      document.
  *   3. Results are kept as long as their revision, whose watches have reserved the memory.
  */
 import { hash } from 'node:crypto';
@@ -22,7 +23,7 @@ export interface Selection extends Prepared {
 }
 
 type MaybePromise<T> = T | Promise<T>;
-/** Undefined: the result has errors. */
+/** Undefined if the result has errors, and so cannot be shared. */
 type Shared = MaybePromise<Buffer | undefined>;
 
 export class ChangeEncoder {
@@ -70,7 +71,10 @@ export class ChangeEncoder {
   }
 }
 
-/** It leaves out the arguments of the root field, so a client that has resumed shares results, too. */
+/**
+ * The fingerprint leaves out the arguments of the root field, so a client that has resumed shares
+ * results, too.
+ */
 export function fingerprintOf({ name, shape }: PlannedField, variables: Variables): string {
   return hash('sha256', JSON.stringify([name, outlineOf(shape, variables)]), 'base64');
 }

@@ -1,4 +1,7 @@
-/** The payload of `connection_init`, in which a browser sends its credentials. The protocol gives it no form. */
+/**
+ * The payload of `connection_init`, in which a browser sends its credentials. The protocol does not
+ * define its format.
+ */
 import type { Sender } from '@kvstore/service';
 import { credentialsFrom } from '../../tls/client-certificate.ts';
 
@@ -7,7 +10,7 @@ type ConnectionParams = Readonly<Record<string, unknown>>;
 const CREDENTIAL_NAME =
   /^(?:x-)?(?:auth(?:orization|entication)?|(?:auth|access|id|bearer)?[_-]?token|bearer|jwt|password|api[_-]?key)$/i;
 
-/** Only `authorization` and `Authorization` at the top replace the credentials of the handshake. */
+/** Only `authorization` and `Authorization` at the top level replace the credentials of the handshake. */
 export function withCredentials(sender: Sender, parameters: ConnectionParams): Sender {
   const given = sender.credentials === undefined ? valuesNamed(/^authorization$/i, parameters) : [];
   const authorization = [parameters['Authorization'], parameters['authorization'], ...given].find(
@@ -17,7 +20,10 @@ export function withCredentials(sender: Sender, parameters: ConnectionParams): S
   return { ...sender, credentials: credentialsFrom(sender, authorization) };
 }
 
-/** Whether a parameter looks like credentials, so that its sender does not mean to be a guest. */
+/**
+ * Whether a parameter looks like credentials, which means that the sender does not intend to
+ * connect as a guest.
+ */
 export function seemsToLogIn(parameters: ConnectionParams): boolean {
   return valuesNamed(CREDENTIAL_NAME, parameters).some(Boolean);
 }

@@ -33,13 +33,16 @@ export const SUBSCRIPTIONS_MAX = 1_000;
 const ID_LENGTH_MAX = 128;
 const INIT_TIMEOUT_MS = 3_000;
 const MESSAGE_END = Buffer.from('}');
-/** A client shows the reason of a close, which may have 123 bytes. */
+/** Clients display the close reason, which is limited to 123 bytes. */
 const SEND_CREDENTIALS = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
 const CHECK_CREDENTIALS = 'the credentials were refused; check the token, or the user and password';
 const UNREAD_CREDENTIALS = failure('UNAUTHENTICATED', 'The credentials have an unknown form.');
 
 export class GraphqlSocket implements SocketHandler {
-  /** graphql-ws does not reconnect after 1008, which a laptop would get when it wakes up. */
+  /**
+   * The close code for a silent client. Not 1008, after which graphql-ws would not reconnect when a
+   * laptop wakes up.
+   */
   readonly silenceCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
   readonly #parts: SubscriptionParts;
@@ -194,7 +197,8 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   #askToReconnect({ code }: Failure): void {
-    // Why later: a gateway that stops ends its watches, and then closes its sockets with 1001.
+    // Defer the close, because a stopping gateway first ends its watches, and then closes its
+    // sockets with 1001.
     queueMicrotask(() => this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`));
   }
 

@@ -32,7 +32,8 @@ export class GraphqlStream implements Subscriber {
   async subscribe(prepared: Prepared, extensions: unknown): Promise<void> {
     const subscription = new Subscription(this.#parts, prepared, this);
     const caller = await this.#parts.service.calls.authenticateWatcher(this.sender.credentials);
-    // A comment sends the head now: the watch may have to wait for the store.
+    // Write an SSE comment to flush the headers now, because the watch may have to wait for the
+    // store.
     this.#response.write(':\n\n');
     if (this.sender.hasLeft() || this.sender.method === 'HEAD') return this.#response.end();
     if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
@@ -52,7 +53,7 @@ export class GraphqlStream implements Subscriber {
     for (const part of [NEXT, result, EVENT_END]) this.#response.write(part);
   }
 
-  /** Resolves when the client has taken it, or has gone. */
+  /** Resolves when the client has received the result, or has disconnected. */
   async complete(lastResult: string): Promise<void> {
     this.next([Buffer.from(lastResult)]);
     this.#response.write('event: complete\ndata:\n\n');

@@ -26,7 +26,7 @@ export class Outbox {
   }
 
   add(subscription: Sending): void {
-    // Why not always through the set: it allocates a new table every few changes.
+    // Bypass the set when possible, because it allocates a new table every few changes.
     if (this.#isFree && this.#waiting.size === 0) this.#send(subscription);
     else this.#waiting.add(subscription);
     this.flush();

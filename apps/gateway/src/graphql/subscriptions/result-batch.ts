@@ -3,7 +3,10 @@
  * writes them together. A write for each result costs more than the result.
  */
 
-/** A batch is written at once when it reaches this size, so that it counts as unread. */
+/**
+ * A batch is written immediately when it reaches this size, so that it counts toward the
+ * connection's unread bytes.
+ */
 const BYTES_MAX = 16 * 1024;
 
 export class ResultBatch {

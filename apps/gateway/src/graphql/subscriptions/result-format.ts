@@ -3,9 +3,9 @@ import { type MessageFormat, pointerOf } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 
-/** A number, a time or a checksum. */
+/** The maximum size of a number, a time or a checksum. */
 const SCALAR_BYTES = 26;
-/** An error with its stack. */
+/** The estimated size of an error with its stack. */
 const ERROR_BYTES = 2_000;
 /** `{"name":"a","value":""}`, the least that a tag adds to `attributeJson`. */
 const TAG_BYTES_MIN = 23;
@@ -50,7 +50,7 @@ export function resultFormat(
   const [names, values, attributes] = [most('names'), most('values'), most('attributes')];
   return {
     name: most('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
-    // Why `rawBytes`: previous values are held even if no field selects them.
+    // `rawBytes` is included, because previous values are held even if no field selects them.
     bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
       Math.ceil(
         rawBytes +

@@ -2,12 +2,13 @@
  * The extension `store` ties the position of a subscription to its store. A request has the id that came with its
  * `fromRevision`, or null, and the first result then has the id of this store.
  *
- * Why not an argument and a field: a client can add it to any document, and released gateways ignore it.
+ * It is an extension rather than an argument and a field, because a client can add it to any
+ * document, and released gateways ignore it.
  */
 import { refuse } from '@kvstore/contract';
 import { isStoreId } from '@kvstore/service';
 
-/** Undefined: the request does not use the extension. */
+/** Returns undefined if the request does not use the extension. */
 export function storeIn(extensions: unknown): string | null | undefined {
   const { store } = (extensions ?? {}) as { readonly store?: unknown };
   if (store === undefined || store === null || isStoreId(store)) return store;

@@ -29,7 +29,7 @@ import { ResultBatch } from './result-batch.ts';
 import { resultFormat } from './result-format.ts';
 import { storeIn, withStore } from './store-extension.ts';
 
-/** What all subscriptions of a gateway share. */
+/** The dependencies that all subscriptions of a gateway share. */
 export interface SubscriptionParts {
   readonly service: Service;
   readonly encoder: ChangeEncoder;
@@ -42,13 +42,16 @@ export interface Subscriber {
   next(results: readonly Buffer[]): void;
   /** Sends a large result without copying it. */
   nextShared(result: Buffer): void;
-  /** The last call. Clients do not subscribe again after an error. */
+  /** Ends the subscription with an error, after which clients do not resubscribe. No calls follow. */
   fail(error: unknown): void;
-  /** The last call, in an outage. */
+  /** Ends the subscription during an outage. No calls follow. */
   askToReconnect(why: Failure): void;
 }
 
-/** History is kept for at least two minutes, so a client can resume from its last revision. */
+/**
+ * The interval of progress results. History is kept for at least two minutes, so a client can
+ * resume from its last revision.
+ */
 const PROGRESS_MS = 30_000;
 
 export class Subscription implements WatchOutput, Sending {

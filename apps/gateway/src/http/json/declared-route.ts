@@ -31,7 +31,7 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
   });
 }
 
-/** A failed condition of one key is reported as on the routes of its value, with the present tag. */
+/** A failed condition of one key is reported as on the routes of its value, with the current entity tag. */
 export function answerProblem(call: HttpCall, why: Failure, { path, method }: Route): void {
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();

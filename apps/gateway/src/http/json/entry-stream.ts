@@ -2,7 +2,7 @@
  * `GET /api/v1/keys` with `Accept: application/x-ndjson`: all entries of one revision, one per
  * line. The next part is read when the client has received the one before, so memory does not grow
  * with the listing. If the rest cannot be read, the connection is closed within the body. So a
- * client never takes a part for the whole.
+ * client never mistakes a partial listing for a complete one.
  */
 import { setImmediate } from 'node:timers/promises';
 import { failure, FailureException } from '@kvstore/contract';
@@ -13,7 +13,7 @@ import { isDrained } from '../node-response.ts';
 
 export const STREAM_TYPE = 'application/x-ndjson';
 
-/** Limit for a client that reads nothing. */
+/** Timeout for a client that reads nothing. */
 const STALL_MS_MAX = 60_000;
 
 /** Throws if the listing is incomplete. */

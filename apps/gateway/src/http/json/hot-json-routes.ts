@@ -18,7 +18,7 @@ const INDEX_ROUTE = '/api/v1/indexes/:name';
 /** A name that needs decoding is left to the router. */
 const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
 
-/** `others` have no POST, and their prefix is longer than the path of listings. */
+/** `others` must have no POST routes, and their prefix must be longer than the listing path. */
 export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
   const posted = new Map(
     OPERATIONS.map((name) => [(operationOf(name).routes[0] as Route).path, hotRoute(calls, name)]),

@@ -16,7 +16,7 @@ export function listRoute(calls: Calls, route: Route): Endpoint<HttpCall> {
   return (call) => (wantsStream(call.field('accept')) ? stream(call) : pages(call));
 }
 
-/** Streams are only for clients that name their type. */
+/** A client gets a stream only if its `Accept` names the stream type explicitly. */
 export function wantsStream(accept: string | undefined): boolean {
   return namedType(accept, [STREAM_TYPE, 'application/json']) === STREAM_TYPE;
 }

@@ -18,7 +18,7 @@ export function operationRoutes(calls: Calls): Type {
   class Routes {}
   for (const name of operationNames) {
     if (name === 'Put' || name === 'Get' || name === 'Delete') continue;
-    // It shares the route of `Patch`.
+    // `SetTtl` shares the route of `Patch`.
     if (name === 'SetTtl') continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
       const serve = endpointOf(calls, name, route);

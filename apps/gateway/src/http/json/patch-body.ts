@@ -6,7 +6,7 @@ import { queryOf } from '../request-target.ts';
 
 export const MERGE_PATCH_TYPE = 'application/merge-patch+json';
 
-/** What HTTP libraries send in place of no body. */
+/** Placeholders that HTTP libraries send instead of an empty body. */
 const PLACEHOLDER = /^\s*(\{\s*\}|null|"")?\s*$/;
 const PLACEHOLDER_BYTES_MAX = 16;
 
@@ -17,7 +17,10 @@ export function hasPatch(call: HttpCall): boolean {
   return !PLACEHOLDER.test(body.toString());
 }
 
-/** Throws `FailureException`. Why no other type: a JSON Patch (RFC 6902) is a list, which would replace the value. */
+/**
+ * Throws `FailureException`. Other content types are rejected, because a JSON Patch (RFC 6902) is a
+ * list, which would replace the value.
+ */
 export function patchIn(call: HttpCall, body: Uint8Array): string {
   if (!isMergePatch(call)) {
     refuse(

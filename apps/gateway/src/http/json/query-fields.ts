@@ -1,6 +1,6 @@
 /**
  * Decides which request fields of a route are in its query: all that are neither in the path nor in
- * the body. A field that ends in `_seconds` is a duration, and its parameter lacks that ending.
+ * the body. A field that ends in `_seconds` is a duration, and its parameter omits that suffix.
  * Conditions and the idempotency key are header fields, as on the routes of a key. Throws
  * `FailureException`.
  */
@@ -18,8 +18,8 @@ import type { ParameterTable, Query } from '../query.ts';
 import { takesValueForm } from './value-form.ts';
 
 /**
- * These are in the query even if a route has a body, because they say where and how a request is
- * carried out.
+ * Fields that are in the query even if a route has a body, because they say where and how a request
+ * is carried out.
  */
 const WITH_A_BODY: ReadonlySet<string> = new Set(['namespace', 'consistency', 'min_revision']);
 const SECONDS = '_seconds';

@@ -1,6 +1,6 @@
 /**
- * The JSON of requests beside `JSON.parse`. We refuse more, for exactly two reasons: a name that an
- * object has twice, and deep nesting. We never read another value.
+ * Compares our request JSON parser with `JSON.parse`. Ours rejects more input, for exactly two
+ * reasons: duplicate member names and deep nesting. It never returns a different value.
  */
 import { isUtf8 } from 'node:buffer';
 import { FieldError } from '@kvstore/api';
@@ -37,13 +37,13 @@ function reference(text: string): unknown {
 
 /**
  * The `JSON.parse` of Node 24 can misread a name with an escape: once it has seen `{"a":1,"\\":2}`,
- * it reads `{"a":1,"\u0062":2}` with the same names. Such a text has no reference. The wrong name
- * has a backslash, which no field or tag has, so a request is refused.
+ * it reads `{"a":1,"\u0062":2}` with the same names. Such a text has no reference result. The wrong
+ * name has a backslash, which no field or tag has, so a request is refused.
  */
 function isMisreadByNode(text: string): boolean {
   const names: string[] = [];
   try {
-    // Why twice: the text itself may have the name that misleads.
+    // Parse twice, because the misleading name may be in this same text.
     JSON.parse(text);
     JSON.parse(text, (_name, each: unknown) => {
       if (typeof each === 'object' && !Array.isArray(each)) names.push(...Object.keys(each ?? {}));

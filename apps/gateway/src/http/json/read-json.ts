@@ -1,7 +1,7 @@
 /**
  * Reads the JSON of a request strictly. If a body is nested more deeply than any valid request, it
- * is refused before it is parsed. Parsing a million brackets takes some tenths of a second, in
- * which nothing else is served. Throws `FieldError`.
+ * is refused before it is parsed. Parsing a million brackets takes several hundred milliseconds,
+ * during which nothing else is served. Throws `FieldError`.
  */
 import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
 

@@ -68,7 +68,10 @@ export function requestDecoder<Message>(
   };
 }
 
-/** The same for the hot edge, where a body has arrived. The caller reads the fields of the path. */
+/**
+ * Like `requestDecoder`, for the hot edge, where the body has already arrived. The caller reads the
+ * fields of the path.
+ */
 export function hotRequestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
@@ -126,8 +129,8 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
   const values: Fields = {};
   const key = fields.field('idempotency-key');
   if (key !== undefined) {
-    // Why checked here: in the message, an empty key means "none", and a retry would be applied
-    // again.
+    // Check the key here, because in the message an empty key means "none", and a retry would be
+    // applied again.
     const refusal = checkIdempotencyKey(key);
     if (refusal !== undefined) throw new FailureException(refusal);
     values['idempotency_key'] = key;
@@ -158,7 +161,7 @@ function messageOf(conditions: readonly Condition[]): Conditions | undefined {
   };
 }
 
-/** Two bodies also have a more convenient form in JSON. */
+/** Converts the convenient JSON forms of transaction and lease bodies to the declared fields. */
 function namedAsDeclared(schema: MessageSchema, body: unknown): unknown {
   if (schema === operationOf('Transaction').request) return transactionBody(body);
   return schema === operationOf('LeaseGrant').request ? leaseBody(body) : body;

@@ -1,7 +1,7 @@
 /**
- * The convenient JSON form of a transaction, with the declared names: the outer `transaction` may
- * be left out, relations may be signs, and one `value` holds whatever a comparison compares. Throws
- * `FieldError` if one of two values would be lost.
+ * Converts the convenient JSON form of a transaction to the declared fields. In that form, the
+ * outer `transaction` may be left out, relations may be operator symbols, and one `value` holds
+ * whatever a comparison compares. Throws `FieldError` if one of two values would be lost.
  */
 import { FieldError } from '@kvstore/api';
 
@@ -25,7 +25,10 @@ function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fie
   throw new FieldError(`The body has ${twice.slice(0, 64)} both in transaction and beside it.`);
 }
 
-/** Why checked here: the declaration has no such field, and its error would not explain more. */
+/**
+ * Rejects a namespace on a single item with a specific message, which the generic unknown-field
+ * error would lack.
+ */
 function checkNamespaces(body: Fields): void {
   for (const name of ON_KEYS) {
     const items = body[name];

@@ -1,4 +1,7 @@
-/** The option `values=json` of the routes that answer with stored values. It belongs to JSON, so the proto does not declare it. */
+/**
+ * The option `values=json` of the routes that answer with stored values. The option is specific to
+ * JSON, so the proto does not declare it.
+ */
 import {
   type MessageSchema,
   operationNames,

@@ -28,7 +28,7 @@ import { HttpCall } from '../http-call.ts';
 import { writeParts } from '../node-response.ts';
 import { httpAttributes } from '../../span-attributes.ts';
 
-/** The header fields that handlers use. A name that is missing here does not compile there. */
+/** The header fields that handlers use. A handler that uses an unlisted name fails to compile. */
 export const KEY_FIELDS = [
   'accept',
   'accept-encoding',
@@ -50,7 +50,7 @@ export const KEY_FIELDS = [
 ] as const;
 export type KeyField = (typeof KEY_FIELDS)[number];
 
-/** What decoders need. */
+/** The part of an exchange that decoders need. */
 export interface KeyFields {
   field(name: KeyField): string | undefined;
 }
@@ -68,21 +68,22 @@ export interface KeyExchange extends TraceableCall {
   readValue(): ReadValue | Promise<ReadValue>;
   /**
    * Sends the answer. Called once. `fields` are complete header lines, each with CRLF, without
-   * Content-Length. `body` is bytes, or text in which every character is one byte. Undefined: the
-   * answer has no length.
+   * Content-Length. `body` is bytes, or text in which every character is one byte. If `body` is
+   * undefined, no Content-Length is sent.
    */
   respond(status: number, fields: string, body: string | Uint8Array | undefined): void;
   /**
-   * Sends an answer whose body comes in parts, and resolves when it is sent or the client has gone. When
-   * `parts` throws, it cuts the connection, so that a short body does not look whole, and throws the same.
+   * Sends an answer whose body comes in parts, and resolves when it is sent or the client has
+   * disconnected. If `parts` throws, closes the connection, so that a truncated body does not look
+   * complete, and rethrows.
    */
   respondParts(status: number, fields: string, value: OutgoingValue): Promise<void>;
 }
 
-/** A client that reads nothing for so long is gone. */
+/** A client that reads nothing for this long is treated as disconnected. */
 const STALLED_MS = 75_000;
 
-/** For requests through node:http, Fastify and Nest. */
+/** The exchange for requests through node:http, Fastify and Nest. */
 export class NodeExchange extends HttpCall implements KeyExchange {
   constructor(request: HttpRequest, reply: HttpReply) {
     super(request, reply);
@@ -119,7 +120,7 @@ function nameAndValue(line: string): string[] {
   return colon === -1 ? [] : [line.slice(0, colon), line.slice(colon + 2)];
 }
 
-/** For the hot routes of `HttpApp`. The body has arrived and is not chunked. */
+/** The exchange for the hot routes of `HttpApp`. The body has arrived and is not chunked. */
 export class HotExchange implements KeyExchange {
   readonly requestId: string;
   timeoutMs: number = Limits.timeoutMsDefault;
@@ -169,7 +170,7 @@ export class HotExchange implements KeyExchange {
     return this.#forwarded?.address;
   }
 
-  /** Unlike node:http, the hot edge keeps a socket that its client has closed until it has answered. */
+  /** Unlike node:http, the hot edge keeps a half-closed socket open until the answer is sent. */
   hasLeft(): boolean {
     return this.socket.destroyed || this.socket.readableEnded;
   }

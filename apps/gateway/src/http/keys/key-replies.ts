@@ -35,7 +35,7 @@ const CACHE_LINES = 'cache-control: no-cache\r\nvary: Accept\r\n';
 
 /**
  * Size limit for the header lines with tags. Many proxies allow 4 KiB for all headers. The rest is
- * for lines that the edge, the rules for other origins, and caches add.
+ * for lines that the edge, CORS and caches add.
  */
 const TAGGED_BYTES_MAX = 3 * 1024;
 
@@ -54,7 +54,8 @@ export function answerPut(exchange: KeyExchange, done: PutOutcome, name: KeyName
   const fields =
     `content-type: application/json\r\netag: ${entityTag(done.revision)}\r\n` +
     `kv-revision: ${done.revision}\r\n${requestIdLine(exchange)}`;
-  // Invariant: text is as long as its UTF-8 only if it is ASCII. The rest of the body is ASCII.
+  // Invariant: a string has as many characters as UTF-8 bytes only if it is ASCII. The rest of the
+  // body is ASCII.
   const isAscii = key.length === name.key.length;
   exchange.respond(done.version === 1 ? 201 : 200, fields, isAscii ? body : Buffer.from(body));
 }
@@ -74,7 +75,7 @@ export function answerValue(
   return sendBytes(exchange, { status: 200, fields }, entry.value, memory);
 }
 
-/** Sends a large value as it is stored. Throws what its parts throw. */
+/** Sends a large value as it is stored. Propagates errors from reading the parts. */
 export async function answerParts(
   exchange: KeyExchange,
   found: Found,
@@ -86,14 +87,14 @@ export async function answerParts(
   await exchange.respondParts(200, lines, value);
 }
 
-/** Of a value that is stored compressed, in the form in which it is sent. */
+/** The header lines for a value that is stored compressed. `coding` is the coding in which it is sent. */
 function codingLines(coding: string | undefined): string {
   expectSendable(coding === undefined || /^[a-z]+$/.test(coding), 'content encoding');
   const line = coding === undefined ? '' : `content-encoding: ${coding}\r\n`;
   return `vary: Accept-Encoding\r\n${line}`;
 }
 
-/** For a value that is stored compressed. `found` has it in the form that the client accepts. */
+/** Sends a value that is stored compressed. `found` has it in the form that the client accepts. */
 export function answerCodedValue(
   exchange: KeyExchange,
   found: Found,
@@ -124,14 +125,14 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
   exchange.respond(304, fields, undefined);
 }
 
-/** A failed condition names the present tag, so that the client can try again with it. */
+/** A failed condition includes the current entity tag, so that the client can retry with it. */
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
   const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
   const tag = presentTag(failure);
   answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
 }
 
-/** `more`: whole header lines. */
+/** `more` holds additional complete header lines. */
 export function answerProblem(exchange: KeyExchange, failure: Failure, more = ''): void {
   if (exchange.hasBegun) return;
   const { status, headers, body } = problemAnswer(failure, exchange.requestId);
@@ -177,7 +178,10 @@ function requestIdLine({ requestId }: KeyExchange): string {
   return `${REQUEST_ID_HEADER}: ${requestId}\r\n`;
 }
 
-/** Why no assertion: the key may come from another region or a backup, and must fail only its own request. */
+/**
+ * Throws instead of asserting, because the key may come from another region or a backup, and must
+ * fail only its own request.
+ */
 function expectSendable(isValid: boolean, attribute: string): void {
   if (!isValid) throw new Error(`the stored ${attribute} of this key cannot be sent in a header`);
 }

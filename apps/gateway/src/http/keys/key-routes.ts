@@ -114,8 +114,8 @@ function decodeTarget(
   parameters: ParameterTable,
 ): { readonly key: Uint8Array; readonly query: Query } {
   const target = orThrow(parseKeyTarget(exchange.target));
-  // Why before the query: the request was probably meant for the listing, and its error must name
-  // the extra slash.
+  // Check this before the query: the request was probably meant for the listing, and its error must
+  // name the extra slash.
   if (target.key.length === 0 && parameters !== PUT_PARAMETERS) refuse(NO_KEY);
   const query = orThrow(parseQuery(target.query, parameters));
   exchange.timeoutMs = timeoutOf(query);
@@ -142,7 +142,10 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
 
 const NO_VALUE = new Uint8Array(0);
 
-/** The value is set when the body is read. Why not added then: a spread copies slowly. */
+/**
+ * The value field is created now and set once the body is read, because adding it later with a
+ * spread is slow.
+ */
 function putAttributesOf(
   fields: KeyFields,
   key: Uint8Array,
@@ -252,7 +255,10 @@ async function answerLarge(
 
 const WAIT_MS_MAX = 60_000;
 
-/** How long the answer may wait if the client already has the present value. 0: not at all. */
+/**
+ * How long the answer may wait if the client already has the current value, in milliseconds. 0
+ * means no wait.
+ */
 function waitOf(fields: KeyFields, { atRevision }: GetRequest, query: Query): number {
   if (query.get('wait') === undefined) return 0;
   const waitMs = durationOf(query, 'wait') ?? 0;

@@ -298,7 +298,7 @@ describe('conditions', () => {
     ['GET', 'a', { 'if-match': '"2"' }, 412],
     ['GET', 'missing', { 'if-match': '"2"' }, 404],
     ['HEAD', 'a', { 'if-none-match': '"1"' }, 304],
-    // Tags in the forms that compressing proxies send back.
+    // ETags in the forms that compressing proxies send back.
     ['GET', 'a', { 'if-none-match': 'W/"1"' }, 304],
     ['GET', 'a', { 'if-none-match': 'W/"2"' }, 200],
     ['GET', 'a', { 'if-none-match': '"1-gzip"' }, 304],

@@ -19,7 +19,7 @@ export function httpDate(time: LogTimeMs): string {
   return secondText(Math.trunc(time / 1_000));
 }
 
-/** `2026-01-02T03:04:` */
+/** Formats a time up to the minute, such as `2026-01-02T03:04:`. */
 const minuteText = remembered((minute) => new Date(minute * MINUTE_MS).toISOString().slice(0, -7));
 const secondText = remembered((second) => new Date(second * 1_000).toUTCString());
 

@@ -1,4 +1,4 @@
-/** Responses of the document: header fields, and the problems from the error table. */
+/** Responses of the OpenAPI document: header fields, and the problems from the error table. */
 import { ErrorCodes, errorRow } from '@kvstore/contract';
 import type { Schema } from './schemas.ts';
 
@@ -6,7 +6,7 @@ const text: Schema = { type: 'string' };
 const count: Schema = { type: 'integer' };
 const time: Schema = { type: 'string', format: 'date-time' };
 
-/** By name of the component. */
+/** The response headers, by component name. */
 const HEADERS = {
   ETag: ['The mod revision of the key, quoted, for `If-Match` and `If-None-Match`.', text],
   'KV-Revision': ['The store revision that the response reflects.', count],

@@ -141,7 +141,7 @@ test('each example answers as the document says', async () => {
   const routes = routesOf(documented)
     // A watch never ends.
     .filter((route) => !route.includes('/watch/'))
-    // It needs a second store.
+    // This route needs a second store.
     .filter((route) => !route.endsWith('/mirror/follow'))
     .filter((route) => route !== 'PUT /api/v1/admin/active/{namespace}')
     .toSorted((a, b) => placeOf(a) - placeOf(b));

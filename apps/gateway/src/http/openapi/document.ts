@@ -71,7 +71,8 @@ export function openApiDocument(version: string): Schema {
     },
     // Relative, so that it works behind a proxy that serves the store below another path.
     servers: [{ url: './' }],
-    // The first is none: only a store with `auth_token_file` or users asks for credentials.
+    // The empty first entry allows anonymous access: only a store with `auth_token_file` or users
+    // requires credentials.
     security: [{}, { token: [] }, { user: [] }],
     tags: allTags(),
     paths: { ...paths, ...watchPath(schemas), ...healthPaths },

@@ -21,7 +21,7 @@ export class OpenApiController {
     this.#identity = identity;
   }
 
-  /** Generated with the first request, so that unused processes save the time and memory. */
+  /** Generated on the first request, which saves time and memory in processes that never serve it. */
   @Get('openapi.json')
   async document(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
     this.#document ??= await documentOf(this.#identity.version);

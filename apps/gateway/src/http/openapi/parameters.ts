@@ -1,4 +1,4 @@
-/** Parameters of the document: those in the path, the query and the header fields. */
+/** Parameters of the OpenAPI document: those in the path, the query and the header fields. */
 import { declarationTexts, type FieldSchema, type MessageSchema } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';

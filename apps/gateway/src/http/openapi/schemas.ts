@@ -22,9 +22,9 @@ type Side = 'request' | 'answer';
  * have other required fields.
  */
 const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
-  // With `keys_only` an entry has only these; in a history it may be a removal.
+  // With `keys_only` an entry has only these fields; in a history it may be a removal.
   Entry: ['key', 'mod_revision'],
-  // A removal has no more.
+  // A removal has only these fields.
   Change: ['type', 'namespace', 'key', 'mod_revision'],
   ListResponse: ['entries', 'revision'],
   PutResponse: ['key', 'namespace', 'version', 'revision', 'created_at', 'updated_at'],
@@ -41,7 +41,7 @@ const WITH_NULLS: ReadonlySet<string> = new Set([
   'Member',
 ]);
 
-/** Their fields that are left out all the same. */
+/** Fields of `WITH_NULLS` responses that are still omitted instead of null. */
 const LEFT_OUT: ReadonlySet<string> = new Set(['Members.warning']);
 
 /** Additional JSON forms of a comparison. */

@@ -4,7 +4,7 @@ import { API_FEATURES } from '@kvstore/features/api';
 import type { CoreHandlerName } from '@kvstore/service';
 import { assert } from '@kvstore/std';
 
-/** In the order of the page: what programs do, then what operators do. */
+/** The groups in page order: application tasks first, then operator tasks. */
 const CORE_TAGS = {
   Keys: 'Read, write and list keys, and read their history.',
   Batches: 'Read and write many keys in one request, independently or in a transaction.',
@@ -21,7 +21,7 @@ const CORE_TAGS = {
   Health: 'Liveness and readiness checks for load balancers and supervisors.',
 } as const;
 
-/** `Changes` is handled by a feature, but readers look for it beside `Watch`. */
+/** `Changes` is handled by a feature, but readers look for it next to `Watch`. */
 type Listed = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
 
 /** There is no default: the build fails until a new operation of the core is listed here. */

@@ -1,4 +1,4 @@
-/** The route that answers with a stream, for the document. */
+/** The OpenAPI description of the watch route, which answers with a stream. */
 import { declarationTexts, type Route, streamOf } from '@kvstore/api';
 import { EVENT_STREAM } from '../accept.ts';
 import { queryFields } from '../json/query-fields.ts';

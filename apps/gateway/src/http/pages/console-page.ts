@@ -1,7 +1,8 @@
 /**
- * The console (`apps/console`) as one page: script and style stand in it. So it works below any path of a proxy, and its policy
- * names them by their hashes: no stored value can ever be loaded as a script. Editor and plots are further scripts, which
- * the page fetches when it needs them, and which the policy names by their hashes, too.
+ * The console (`apps/console`) as one page with inline script and style, so it works below any
+ * proxy path. Its content security policy allows them by hash, so no stored value can ever be
+ * loaded as a script. The editor and the plots are separate scripts, fetched on demand and also
+ * allowed by hash.
  *
  * Invariant: names and versions have no HTML characters.
  */

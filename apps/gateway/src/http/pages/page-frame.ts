@@ -1,8 +1,10 @@
 /**
- * What `/docs` and `/graphql` share: the header and colours of the console, and a content security policy. They load nothing
- * from other servers. Their links are relative, so that they work behind a proxy that serves the store below another path.
+ * The frame shared by `/docs` and `/graphql`: the header and colours of the console, and a content
+ * security policy. They load nothing from other servers. Their links are relative, so that they
+ * work behind a proxy that serves the store below another path.
  *
- * Why a nonce and not `'self'`: stored values have the same origin, and could run as scripts of these pages.
+ * The policy uses a nonce instead of `'self'`, because stored values have the same origin, and
+ * could run as scripts of these pages.
  *
  * Invariant: names and versions have no HTML characters.
  */

@@ -13,7 +13,7 @@ import { answerBytes, answerDocument } from '../json-answer.ts';
 @Controller()
 export class StartController {
   readonly #identity: GatewayIdentity;
-  /** Read when a browser first asks for it. */
+  /** The console page, loaded on the first browser request. */
   #page: ConsolePage | undefined;
 
   constructor(@Inject(Service) { identity }: Service) {

@@ -1,12 +1,15 @@
-/** An HTTP response of server-sent events, whatever the events are. The first write sends its head. */
+/** An HTTP response that carries server-sent events of any kind. The first write sends the headers. */
 import type { ServerResponse } from 'node:http';
 import { type HttpReply, type HttpRequest, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { WatchConnection } from '@kvstore/service';
 import { EVENT_STREAM } from '../accept.ts';
 
-/** If a client has not read this much, no further events are sent for now. */
+/** Sending pauses while a client has more unread bytes than this. */
 const UNREAD_BYTES_MAX = 256 * 1024;
-/** Time for a client to read the end of the stream. Otherwise its unread data would stay in memory. */
+/**
+ * How long a client may take to read the end of the stream. Without a limit, its unread data would
+ * stay in memory.
+ */
 const LINGER_MS = 30_000;
 
 export class EventResponse implements WatchConnection {
@@ -42,8 +45,8 @@ export class EventResponse implements WatchConnection {
   write(events: string | Buffer): void {
     if (!this.hasBegun) this.#begin();
     this.#response.write(events);
-    // Why uncorked: Node keeps written data until the end of the turn, and a large value would
-    // count as unread for every client.
+    // Uncork now, because Node buffers writes until the end of the event loop turn, and a large
+    // value would count as unread for every client.
     if (this.isFull) this.#response.socket?.uncork();
   }
 
@@ -62,7 +65,7 @@ export class EventResponse implements WatchConnection {
     this.#response.writeHead(200, {
       'content-type': EVENT_STREAM,
       'cache-control': 'no-store, no-transform',
-      // nginx then passes events on at once instead of buffering them.
+      // Tells nginx to forward events immediately instead of buffering them.
       'x-accel-buffering': 'no',
       [REQUEST_ID_HEADER]: this.#requestId,
     });

@@ -56,14 +56,15 @@ export class EventStream implements WatchOutput {
     const json = watched.as(JSON_FORMS[this.#valueForm].encode);
     if (this.#idSuffix === '' && this.#valueForm === 'text' && json.length <= SMALL_MESSAGE_BYTES)
       return this.#write(watched.as(changeEvent));
-    // Why in parts: all watchers share the JSON, and none copies it.
+    // Write in parts, so that all watchers share the JSON without copying it.
     this.#write(headOf('change', this.#idOf(watched.revision)));
     this.#write(json);
     return this.#write(EVENT_END);
   }
 
   progress(revision: Revision): void {
-    // Waiting data also shows the client that the connection is alive.
+    // Skip this event if data is buffered, which also shows the client that the connection is
+    // alive.
     if (this.connection.unsentBytes > 0) return;
     this.#write(eventOf('progress', this.#idOf(revision), JSON.stringify({ revision })));
   }

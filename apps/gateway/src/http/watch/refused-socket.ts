@@ -1,13 +1,14 @@
 /**
- * A connection without valid credentials, or for another store. It is opened, told why, and closed, because a page learns
- * nothing of a handshake that is refused.
+ * Handles a connection that has no valid credentials, or is meant for another store. The gateway
+ * accepts it, sends the reason and closes it, because a web page cannot see why a handshake was
+ * rejected.
  */
 import type { Failure } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
 import { isOutage } from '@kvstore/service';
 import { type OpenSocket, type SocketHandler, TRY_AGAIN_LATER } from '../websocket/open-socket.ts';
 
-/** As the protocols of GraphQL have it; codes from 4000 on are free. */
+/** The close code that the GraphQL WebSocket protocols use. Codes from 4000 up are application-defined. */
 const UNAUTHORIZED = 4401;
 const OTHER_STORE = 4421;
 

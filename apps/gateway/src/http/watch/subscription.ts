@@ -1,5 +1,5 @@
 /**
- * One of the watches on a socket. While the peer leaves too much unread, the next revision waits
+ * One of the watches on a socket. While the socket's send buffer is full, the next revision waits
  * here. It is encoded only when there is room.
  */
 import type { ValueForm } from '@kvstore/api';
@@ -68,7 +68,7 @@ export class Subscription implements WatchOutput {
     return false;
   }
 
-  /** Waiting data also shows the client that the connection is alive. */
+  /** Sends nothing if data is pending, which also shows the client that the connection is alive. */
   progress(revision: Revision): void {
     if (this.#next === undefined && !this.connection.isFull) this.#say('progress', { revision });
   }

@@ -23,7 +23,7 @@ export class WatchSocket implements SocketHandler {
   readonly #socket: OpenSocket;
   readonly #service: Service;
   readonly #subscriptions = new Map<SubscriptionId, Subscription>();
-  /** Full subscriptions, in the order in which they continue. */
+  /** Subscriptions that wait for room on the socket, in the order in which they resume. */
   readonly #waiting = new Set<Subscription>();
 
   constructor(socket: OpenSocket, service: Service) {
@@ -88,7 +88,7 @@ export class WatchSocket implements SocketHandler {
     }
   }
 
-  /** The subscription may have ended by itself a moment ago, which is no error. */
+  /** The subscription may have ended by itself a moment ago, which is not an error. */
   #unsubscribe(id: SubscriptionId, fields: object): void {
     const [more] = Object.keys(fields);
     if (more !== undefined) refuse(`An unsubscribe has no member ${JSON.stringify(more)}.`);

@@ -59,9 +59,10 @@ export class WatchController {
     }
     const refusal = await opened.promise;
     if (refusal === undefined) return;
-    // Other clients rely on the status, for example to try another gateway.
+    // Only resuming clients and `current` watches get a refusal as an event. Other clients rely on
+    // the HTTP status, for example to try another gateway.
     const resumes = 'last-event-id' in request.raw.headers;
-    // The watch of the lost connection may still count for the user's limit.
+    // The watch of the lost connection may still count toward the user's limit.
     const reconnects = isOutage(refusal)
       ? resumes || wanted.current
       : resumes && refusal.code === 'RATE_LIMITED';

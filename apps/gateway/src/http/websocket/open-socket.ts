@@ -1,6 +1,6 @@
 /**
- * One WebSocket, for any protocol. If the peer does not read, it is not read either, so that
- * answers do not pile up.
+ * One WebSocket, for any protocol. If the peer stops reading, the gateway stops reading from it, so
+ * that answers do not pile up.
  *
  * Invariant: a peer counts as gone if it has neither sent nor received anything for
  * `silentTicksMax` ticks.
@@ -13,11 +13,11 @@ import type { Origin } from '../../tls/client-certificate.ts';
 /** Implements a protocol on a socket. */
 export interface SocketHandler {
   receive(message: Buffer): void;
-  /** The peer has received what was sent. */
+  /** Called when the send buffer has drained. */
   drained(): void;
-  /** The last call. */
+  /** Called when the socket has closed. No calls follow. */
   closed(code: number, reason: string): void;
-  /** Whether nothing is under way. */
+  /** Whether the handler has no work in progress. */
   readonly isIdle: boolean;
   /** The close code for a peer that answers no ping. Default: 1008. */
   readonly silenceCode?: number;
@@ -26,7 +26,7 @@ export interface SocketHandler {
 /** The close code for an outage. Clients reconnect after it. */
 export const TRY_AGAIN_LATER = 1013;
 
-/** If the peer has not read this much, nothing more is sent for now. */
+/** Sending pauses while the peer has more unread bytes than this. */
 const UNREAD_BYTES_MAX = 256 * 1024;
 const OPEN = 1;
 /** RFC 6455, 7.4.1: the peer has violated a policy. */
@@ -39,7 +39,7 @@ const IDLE_TICKS_MAX = 15;
 export class OpenSocket implements WatchConnection {
   readonly requestId: string;
   readonly connection: Duplex;
-  /** That of its request. */
+  /** The origin of the upgrade request. */
   readonly #origin: Origin;
   readonly #socket: WebSocket;
   readonly #onError: (error: unknown) => void;
@@ -62,7 +62,7 @@ export class OpenSocket implements WatchConnection {
     socket
       .on('message', (message: Buffer) => this.#receive(message))
       .on('pong', () => (this.#silentTicks = 0))
-      // An invalid frame. The library closes the socket with the right code.
+      // An error means an invalid frame. The library closes the socket with the right code.
       .on('error', () => undefined)
       .on('close', (code: number, reason: Buffer) =>
         this.#callHandler((handler) => handler.closed(code, reason.toString())),
@@ -133,7 +133,8 @@ export class OpenSocket implements WatchConnection {
 
   tick(): void {
     if (this.#silentTicks++ >= SILENT_TICKS_MAX) {
-      // If the peer does not read this, the library cuts the connection within half a minute.
+      // If the peer does not read the close frame, the library cuts the connection within half a
+      // minute.
       const code = this.#handler?.silenceCode ?? POLICY;
       this.close(code, 'nothing was read or answered for about a minute');
       return;

@@ -1,8 +1,9 @@
 /**
- * The credentials of a WebSocket. A page cannot add header fields to it, only names of protocols. So
- * it may send the token as one of these, as Kubernetes takes it: `kvstore.bearer.` and the token in
- * base64url; or `kvstore.basic.` and a username, a colon and its password. The server must choose one
- * of the names, and that is another one, such as `kvstore`.
+ * The credentials of a WebSocket. A web page cannot add headers to a WebSocket, only subprotocol
+ * names. So it may send its credentials as a subprotocol, as with Kubernetes: `kvstore.bearer.`
+ * followed by the token in base64url, or `kvstore.basic.` followed by a username, a colon and the
+ * password. The server must select one of the offered names, and selects one without a secret, such
+ * as `kvstore`.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Origin, originOfRequest } from '../../tls/client-certificate.ts';
@@ -23,7 +24,7 @@ function authorizationOf({ headers }: IncomingMessage): string | undefined {
   return `Bearer ${bytes.toString('latin1')}`;
 }
 
-/** The first one without a secret, because the answer repeats it. */
+/** Selects the first subprotocol without a secret, because the response echoes it. */
 export function protocolOf(offered: Iterable<string>): string | false {
   return Array.from(offered).find((name) => !SECRET.test(name)) ?? false;
 }

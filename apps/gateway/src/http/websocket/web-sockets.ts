@@ -43,7 +43,8 @@ export class WebSockets {
     head: Buffer,
     handlerFactory: SocketHandlerFactory | Promise<SocketHandlerFactory>,
   ): Promise<void> {
-    // Needed until the library listens: without a listener, an error would end the process.
+    // Needed until the library adds its own listener: without a listener, an error would end the
+    // process.
     connection.on('error', () => connection.destroy());
     try {
       const [server, create] = await Promise.all([(this.#server ??= newServer()), handlerFactory]);
@@ -93,7 +94,7 @@ async function newServer(): Promise<WebSocketServer> {
   return new Server({
     noServer: true,
     clientTracking: false,
-    // Compression needs some hundred KiB per socket.
+    // Compression needs several hundred KiB per socket.
     perMessageDeflate: false,
     maxPayload: MESSAGE_BYTES_MAX,
     handleProtocols: (offered) =>

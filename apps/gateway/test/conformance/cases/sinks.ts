@@ -5,7 +5,7 @@ const ONE = { answer: 'sink', isInGraphql: false } as const;
 const name = 'search';
 const at = (place: string | number): string => `${CLUSTER}:${place}`;
 const next = (more: Fields) => (before: Fields) => ({ after: before['next'], ...more });
-/** A day and a little. */
+/** Lets slightly more than a day pass, then compacts the history. */
 const BEYOND_THE_HOLD = [{ passMs: 86_400_000 }, { compact: true }] as const;
 
 export const changes: OperationCases = {

@@ -12,7 +12,10 @@ const guarded = (revision: number): Fields => ({
 });
 
 const LIMIT = 352 * 1_024;
-/** Compares with two values that have `bytes` in all. Unlike those of puts, they have to be in the command. */
+/**
+ * A transaction that compares two values of `bytes` in total. Unlike the values of puts, compared
+ * values must fit in the command.
+ */
 const large = (bytes: number): Fields => ({
   compare: [300 * 1_024, bytes - 300 * 1_024].map((length) => ({
     key: 'a',
@@ -20,7 +23,7 @@ const large = (bytes: number): Fields => ({
     value: 'x'.repeat(length),
   })),
   failure: [put('a')],
-  // The size includes this key, and those that the client generates vary in length.
+  // A fixed key, because it counts towards the size and generated keys vary in length.
   idempotency_key: 'large',
 });
 /**

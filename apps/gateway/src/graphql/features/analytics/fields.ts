@@ -1,4 +1,4 @@
-/** What fills the store, what is hot, and aggregates of values. */
+/** Schema fields for storage usage, hot keys and aggregates of values. */
 const SCAN = `
     "Selects only keys with this prefix. Default: all keys."
     prefix: String

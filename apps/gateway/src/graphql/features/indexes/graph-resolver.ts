@@ -1,4 +1,7 @@
-/** Resolves `traverse`. Its limit is `first`, as in a listing, so that it counts for the complexity of a document. */
+/**
+ * Resolves `traverse`. Its limit is `first`, as in a listing, so that it counts toward the
+ * complexity of a document.
+ */
 import { refuse } from '@kvstore/contract';
 import { Args, Context, Query, Resolver } from '@nestjs/graphql';
 import { PAGE_SIZE } from '../../execution/document-limits.ts';

@@ -60,7 +60,8 @@ export class IndexResolver {
       refuse('The list eq is empty, so any key would match: give the value to find.');
     const query = { ...args, name: args['index'], limit: 1 };
     let page = await context.run('IndexQuery', query);
-    // After many deletes a page may end before its first entry. The document's deadline bounds this.
+    // After many deletes, a page may be empty although more follow. The document's deadline bounds
+    // this loop.
     while (!page.entries?.length && page.next_cursor) {
       page = await context.run('IndexQuery', { ...query, cursor: page.next_cursor });
     }
